@@ -56,6 +56,8 @@ test("a leader checks the directory id of a member whose removal is not committe
   acknowledge(node, 3, 3, { directoryId: 999 });
   expect(node.raft.status().strangers).toEqual([3]);
   expect(node.raft.status().progress.find(({ nodeId }) => nodeId === 3)?.matchIndex).toBe(0);
+  receive(node, 3, { ...vote(2, false), removed: true }, { directoryId: 999 });
+  expect(node.raft.status().exclusion).toBeUndefined();
 });
 
 test("a node handles a message that is addressed to its own directory id", () => {

@@ -63,8 +63,8 @@ function wasRemoved(core: Core, nodeId: NodeId): boolean {
 }
 
 function handleRemovalNotice(core: Core, from: NodeId, { directoryId, clusterId }: Sender): void {
-  const expected = core.configuration.identities?.directories[from];
-  if (expected !== undefined && expected !== directoryId) return;
+  const expected = senderTo(core, from).targetDirectoryId;
+  if (expected !== 0 && expected !== directoryId) return;
   // The sender counts as belonging to a different cluster only if both cluster ids are known.
   const ownClusterId = clusterIdOf(core);
   const isOther = ownClusterId !== 0 && clusterId !== 0 && clusterId !== ownClusterId;

@@ -9,13 +9,13 @@
  * safety argument.
  */
 import { isReply } from "@raftarium/observer";
-import { createRaft as createCore } from "@raftarium/raft";
+import { createRaft as createCore, isRetiredId } from "@raftarium/raft";
 import type * as Core from "@raftarium/raft";
 import type { Message, NodeId, RequestVote, Term } from "@raftarium/raft";
-import { mayBeMember } from "../handshake/member-ids.ts";
+import { classifyPeer, isForeign } from "../handshake/peer-class.ts";
 import { AddressBook } from "./address-book.ts";
 import { hasHost, isAddressTaken, isSameAddress, keepsEndpoints } from "./endpoints.ts";
-import { matchesMemberIdentity, mayMoveMember, proposeMove } from "./moves.ts";
+import { mayClaimAddress, mayMoveMember, proposeMove } from "./moves.ts";
 import { Relocation } from "./relocation.ts";
 import type { Effect, Input, MessageInput, Raft } from "./types.ts";
 import type { RaftOptions, RaftStatus, Sender } from "./types.ts";
@@ -69,6 +69,8 @@ class AddressFilter {
   readonly #relocation: Relocation | null;
   /** For each node id, the source of the last request that passed the filter. Responses go there. */
   readonly #requesters = new Map<NodeId, Sender>();
+  /** The same for ReadIndex requests, whose responses must not go to a copy that has campaigned since. */
+  readonly #readers = new Map<NodeId, Sender>();
   /** The process that received this node's last vote. The core records only the candidate's id. */
   #vote: { readonly term: Term; readonly candidate: Process } | null = null;
   /**
@@ -117,8 +119,10 @@ class AddressFilter {
   #receive(input: MessageInput): readonly Effect[] {
     const [core, book] = [this.#core, this.#book];
     const { from, message, sender } = input;
+    if (isForeign(classifyPeer(core.senderTo(from), sender))) return this.#receiveForeign(input);
     if (sender?.address === undefined || from === this.#id) {
       this.#requesters.delete(from);
+      this.#readers.delete(from);
       return this.#deliver(input);
     }
     const { address } = sender;
@@ -134,7 +138,7 @@ class AddressFilter {
     this.#recordExpectation(from, sender);
     if (this.#misplaced.size > 0 && (isLogged || isDeclared)) this.#misplaced.delete(from);
     const relocation = this.#relocation;
-    if (mayBeMember(sender, core.senderTo(from))) relocation?.observe(from, sender, isLogged);
+    relocation?.observe(from, sender, isLogged);
     if (relocation !== null && message.type === "request-vote-response" && message.voteGranted) {
       const mayCount = isLogged || relocation.isMover(from, sender);
       const votes = mayCount ? relocation.collect(input, sender, message) : [];
@@ -146,13 +150,14 @@ class AddressFilter {
     let effects: readonly Effect[] = [];
     if (isDeclared || this.#admits(input, sender, isLogged)) {
       if (!isResponse) this.#requesters.set(from, sender);
+      if (message.type === "read-index") this.#readers.set(from, sender);
       effects = this.#deliver(input);
     } else if (!isLogged && !isResponse) {
       effects = this.#turnAway(input, sender, address);
     }
     if (isLogged || !isAtDeclared) return effects;
     if (isDeclared) {
-      if (!matchesMemberIdentity(core, from, sender)) return effects;
+      if (!mayClaimAddress(core, from, sender)) return effects;
       // The leader's own move comes first, so that it stays electable if no peer stores the entry.
       return [...this.#withOwnMove(effects), ...proposeMove(core, from, declared, true)];
     }
@@ -160,6 +165,22 @@ class AddressFilter {
     // leads to an old data directory, or the log is behind.
     book.discardMove(from);
     return this.#withRedial(effects);
+  }
+
+  /**
+   * Handles a message of a process that is not the member, without believing what it reports. The
+   * core drops such a message, unless it shows that one of the two processes must exclude itself.
+   */
+  #receiveForeign(input: MessageInput): readonly Effect[] {
+    const { from, message, sender } = input;
+    if (sender?.address === undefined) return this.#core.step(input);
+    const isLogged = this.#book.isLogged(from, sender.address);
+    if (!this.#admits(input, sender, isLogged))
+      return isLogged || isReply(message) ? [] : this.#turnAway(input, sender, sender.address);
+    // A removal notice may wait for the disk, and a retired id has no member that needs responses.
+    const isRetired = isRetiredId(this.#core.committedConfiguration().configuration, from);
+    if (isRetired && !isReply(message)) this.#requesters.set(from, sender);
+    return this.#core.step(input);
   }
 
   /** Prepends a `configuration` effect, which makes the caller look up the addresses to dial. */
@@ -240,20 +261,20 @@ class AddressFilter {
     return [{ kind: "send", to: from, message: rejection, ...destinationOf(sender) }];
   }
 
-  /** Adds to each response the address of the process that it is meant for. */
+  /** Adds to each response the process that it is meant for, because several may report one address. */
   #addressResponses(effects: readonly Effect[]): readonly Effect[] {
     let addressed: Effect[] | null = null;
     for (let at = 0; at < effects.length; at += 1) {
       const effect = effects[at]!;
       if (effect.kind !== "send" || !isReply(effect.message) || "address" in effect) continue;
       const { to, message } = effect;
-      // Only the member's own ReadIndex requests pass, so their responses go to its address.
-      if (message.type === "read-index-response") continue;
-      let receiver: Process | undefined = this.#requesters.get(to);
+      const requesters = message.type === "read-index-response" ? this.#readers : this.#requesters;
+      let receiver: Process | undefined = requesters.get(to);
       if (message.type === "request-vote-response" && message.voteGranted && !message.preVote) {
         // If a later vote was cast while this one waited for the disk, its receiver is unknown.
         receiver = this.#vote?.term === message.term ? this.#vote.candidate : { address: "" };
-      } else if (receiver?.address === this.addressOf(to)) continue;
+      } else if (receiver?.instance === undefined && receiver?.address === this.addressOf(to))
+        continue;
       if (receiver?.address === undefined) continue;
       addressed ??= [...effects];
       addressed[at] = { ...effect, ...destinationOf(receiver) };

@@ -1,16 +1,18 @@
 /** Lets a leader write a member's new address to the log, as an ordinary membership change. */
 import type { Effect, NodeId, Raft } from "@raftarium/raft";
+import { classifyPeer, isForeign } from "../handshake/peer-class.ts";
 import { hasHost } from "./endpoints.ts";
 import type { Sender } from "./types.ts";
 
 /** The request id of these changes. No caller waits for their outcome. */
 const MOVE_REQUEST_ID = -1;
 
-/** Returns false if a process belongs to another cluster, or lacks the member's data directory. */
-export function matchesMemberIdentity(core: Raft, nodeId: NodeId, sender: Sender): boolean {
-  const { clusterId, targetDirectoryId } = core.senderTo(nodeId);
-  if (sender.clusterId !== 0 && sender.clusterId !== clusterId) return false;
-  return targetDirectoryId === 0 || targetDirectoryId === sender.directoryId;
+/** Returns true if a process's ids allow it to give a member a new address. */
+export function mayClaimAddress(core: Raft, nodeId: NodeId, sender: Sender): boolean {
+  const expected = core.senderTo(nodeId);
+  // A cluster id that this node cannot check yet may be that of another cluster.
+  if (expected.clusterId === 0 && sender.clusterId !== 0) return false;
+  return !isForeign(classifyPeer(expected, sender));
 }
 
 /**
@@ -22,7 +24,7 @@ export function matchesMemberIdentity(core: Raft, nodeId: NodeId, sender: Sender
 export function mayMoveMember(core: Raft, nodeId: NodeId, sender: Sender): boolean {
   const { id, role, configuration, progress } = core.status();
   if (role !== "leader" || sender.address === undefined || !hasHost(sender.address)) return false;
-  if (!matchesMemberIdentity(core, nodeId, sender)) return false;
+  if (!mayClaimAddress(core, nodeId, sender)) return false;
   const isActive = (member: NodeId): boolean =>
     member === id || progress.some((peer) => peer.nodeId === member && peer.recentlyActive);
   // The process at the new address does not count toward the quorum, because it may first need a

@@ -11,7 +11,7 @@ import type { Addresses, Configuration, NodeId, Raft, Term } from "@raftarium/ra
 import type { RequestVoteResponse } from "@raftarium/raft";
 import type { AddressBook } from "./address-book.ts";
 import { isSameAddress, keepsEndpoints } from "./endpoints.ts";
-import { matchesMemberIdentity } from "./moves.ts";
+import { mayClaimAddress } from "./moves.ts";
 import type { MessageInput, Sender } from "./types.ts";
 
 export class Relocation {
@@ -76,7 +76,7 @@ export class Relocation {
     const isCurrent = vote.preVote
       ? role === "pre-candidate" && vote.term === term + 1
       : role === "candidate" && vote.term === term;
-    if (!isCurrent || !matchesMemberIdentity(this.#core, input.from, sender)) return [];
+    if (!isCurrent || !mayClaimAddress(this.#core, input.from, sender)) return [];
     if (this.#election !== `${role} ${term}`) this.#votes.clear();
     this.#election = `${role} ${term}`;
     this.#votes.set(input.from, input);
