@@ -134,6 +134,7 @@ test("a request forwarded to a node that is shutting down fails definitely, so i
 test.each([
   ["the member", { directoryId: 102, clusterId: 1 }, 102, true],
   ["another data directory", { directoryId: 999, clusterId: 0 }, 102, false],
+  ["a recovered node", { directoryId: 102, clusterId: 7 }, 102, false],
   ["another cluster", { directoryId: 999, clusterId: 7 }, 0, false],
 ])("requests go to the member only: %s responds", async (_, ids, targetDirectoryId, isSent) => {
   const senderTo = () => ({ ...ids, targetDirectoryId: 0 });
@@ -155,4 +156,18 @@ test("a node that knows no ids forwards only to a process that has dialed it", a
   expect(follower.transport.forward(2, request("put"), () => {})).toBe(false);
   leader.transport.setPeers(new Map([[1, follower.address]]));
   await expect.poll(() => follower.transport.forward(2, request("put"), () => {})).toBe(true);
+});
+
+test("a request that a stranger forwards fails definitely", async () => {
+  const leader = await startPeer(2, {
+    senderTo: () => ({ directoryId: 102, clusterId: 1, targetDirectoryId: 101 }),
+    onRequest: (_source, forwarded, responder) => responder.add(echo(forwarded)),
+  });
+  const { transport, states } = await startPeer(1, {
+    peers: new Map([[2, leader.address]]),
+    senderTo: () => ({ directoryId: 999, clusterId: 1, targetDirectoryId: 102 }),
+  });
+  await expect.poll(() => states.at(-1)).toBe("2 ready");
+  const response = await new Promise((resolve) => transport.forward(2, request("put"), resolve));
+  expect(response).toMatchObject({ code: 14, headers: [{ value: "failed" }] });
 });

@@ -67,6 +67,21 @@ describe("delivery", () => {
     await expect.poll(() => nonMember.received).toHaveLength(1);
   });
 
+  test("a reply goes to the process that it names, although another has connected since", async () => {
+    const one = await startPeer(1);
+    const ids = { clusterId: 1, directoryId: 107, targetDirectoryId: 0 };
+    const member = openAndSendHello(one, { instance: 1, sender: { ...ids, address: ":7" } });
+    await expect.poll(() => member.frames).toHaveLength(1);
+    const other = openAndSendHello(one, { instance: 2, sender: { ...ids, address: "seven:7" } });
+    await expect.poll(() => other.frames).toHaveLength(1);
+    const reply = { source: 1, target: 7, replyTo: "seven:7" };
+    send(one, voteResponse(), { ...reply, replyToInstance: 1 });
+    await expect.poll(() => member.frames).toHaveLength(2);
+    send(one, voteResponse(), { ...reply, replyToInstance: 3 });
+    send(one, voteResponse(), { ...reply, replyTo: "" });
+    expect(one.transport.stats().lostMessages).toBe(2);
+  });
+
   test("a message to an unknown node is dropped, counted, and reported after send returns", async () => {
     const one = await startPeer(1);
     const observed: ObservationBody[] = [];
@@ -159,26 +174,26 @@ describe("handshake", () => {
   test("a peer without lease support is rejected once the cluster has used leases", async () => {
     let hadLeases = false;
     const [one] = await startPair({ hadLeases: () => hadLeases });
-    expect(one.transport.knowsLeases(2)).toBe(true);
+    expect(one.transport.supports(2, "knowsLeases")).toBe(true);
     const early = openAndSendHello(one);
     // The older peer is accepted while no lease has been used.
     await expect.poll(() => early.frames).toHaveLength(1);
-    expect(one.transport.knowsLeases(7)).toBe(false);
+    expect(one.transport.supports(7, "knowsLeases")).toBe(false);
     hadLeases = true;
     expect((await openAndSendHello(one).error).details).toMatch(
       /upgrade it to the version of the other nodes/,
     );
     openAndSendHello(one, { source: 8, knowsLeases: true });
-    await expect.poll(() => one.transport.knowsLeases(8)).toBe(true);
+    await expect.poll(() => one.transport.supports(8, "knowsLeases")).toBe(true);
   });
 
   test("a peer without support for negative lease ids is rejected once the cluster has granted one", async () => {
     let hadNegativeLeaseId = false;
     const [one] = await startPair({ hadNegativeLeaseId: () => hadNegativeLeaseId });
-    expect(one.transport.knowsNegativeLeaseIds(2)).toBe(true);
+    expect(one.transport.supports(2, "knowsNegativeLeaseIds")).toBe(true);
     const older = openAndSendHello(one, { knowsLeases: true });
     await expect.poll(() => older.frames).toHaveLength(1);
-    expect(one.transport.knowsNegativeLeaseIds(7)).toBe(false);
+    expect(one.transport.supports(7, "knowsNegativeLeaseIds")).toBe(false);
     hadNegativeLeaseId = true;
     expect((await openAndSendHello(one, { knowsLeases: true }).error).details).toMatch(
       /negative id/,
@@ -188,10 +203,10 @@ describe("handshake", () => {
   test("a peer without support for alarms is rejected once the cluster has raised one", async () => {
     let hadAlarms = false;
     const [one] = await startPair({ hadAlarms: () => hadAlarms });
-    expect(one.transport.knowsAlarms(2)).toBe(true);
+    expect(one.transport.supports(2, "knowsAlarms")).toBe(true);
     const older = openAndSendHello(one, { knowsLeases: true });
     await expect.poll(() => older.frames).toHaveLength(1);
-    expect(one.transport.knowsAlarms(7)).toBe(false);
+    expect(one.transport.supports(7, "knowsAlarms")).toBe(false);
     hadAlarms = true;
     expect((await openAndSendHello(one, { knowsLeases: true }).error).details).toMatch(
       /raised an alarm/,

@@ -1,4 +1,4 @@
-/** Classifies a process that uses a member's node id. Outside the core, only this file compares ids. */
+/** Classifies a process that uses a member's node id. */
 import type { Sender } from "../addresses/types.ts";
 
 /** This node's cluster id, and the peer's registered directory id. Each is 0 while it is unknown. */

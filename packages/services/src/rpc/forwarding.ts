@@ -5,7 +5,7 @@
  */
 import type { Message } from "@bufbuild/protobuf";
 import { Status, encodeRequest, pathOf, type RpcError } from "@raftarium/protocol/rpc";
-import { endpointsOf, mayBeMember } from "@raftarium/node";
+import { classifyPeer, endpointsOf, isForeign } from "@raftarium/node";
 import type { ForwardFailure, LogIndex, NodeApi, NodeId, RoutedWrite } from "@raftarium/node";
 import {
   adviceOf,
@@ -39,7 +39,8 @@ export function isMisdirected({ call, requests }: Rpc, node: ForwardingNode): bo
   const ids = call.caller.header(LEADER_IDS_HEADER);
   if (ids === undefined) return false;
   const [clusterId = 0, targetDirectoryId = 0] = ids.split(" ").map(Number);
-  return !mayBeMember(node.senderTo(requests.host.nodeId), { clusterId, targetDirectoryId });
+  const own = node.senderTo(requests.host.nodeId);
+  return isForeign(classifyPeer({ clusterId, targetDirectoryId }, own));
 }
 
 export class Forwarder {

@@ -1,5 +1,5 @@
 /** Tests that the simulator finds a handshake that locks out a member. */
-import { KnownProcesses } from "@raftarium/node";
+import { PeerTable } from "@raftarium/node";
 import { expect, test, vi } from "vitest";
 import { simulate } from "../fuzz/simulation.ts";
 
@@ -10,13 +10,17 @@ const violationOf = (seed: number) =>
 test("a handshake that records a copy's incarnation as the member's is found", () => {
   expect(violationOf(3)).toBeNull();
   // oxlint-disable-next-line unbound-method -- the mock passes `this`
-  const { remember } = KnownProcesses.prototype;
-  using spy = vi.spyOn(KnownProcesses.prototype, "remember");
-  spy.mockImplementation(function (this: KnownProcesses, hello) {
-    remember.call(this, {
-      ...hello,
-      sender: { ...hello.sender!, address: `node-${hello.source}` },
-    });
+  const { admit } = PeerTable.prototype;
+  using spy = vi.spyOn(PeerTable.prototype, "admit");
+  spy.mockImplementation(function (this: PeerTable, hello, origin) {
+    const sender = { ...hello.sender!, address: `node-${hello.source}` };
+    const refusal = admit.call(this, hello, origin);
+    admit.call(
+      this,
+      { source: hello.source, incarnation: hello.incarnation, instance: hello.instance, sender },
+      origin,
+    );
+    return refusal;
   });
   const isFound = (seed: number) => violationOf(seed)?.explanation.includes("expected incarnation");
   expect([3, 6, 9, 12, 15].some(isFound)).toBe(true);

@@ -4,22 +4,16 @@
  * a process that has its own data directory.
  */
 import type { InvariantChecker } from "@raftarium/checker";
-import { KnownProcesses, StaleDirectoryDetector, type Envelope } from "@raftarium/node";
+import { PeerTable, type Envelope } from "@raftarium/node";
 import { isReply } from "@raftarium/observer";
 import { instanceOf } from "../base/server-identity.ts";
 import { createViolationReporter } from "../base/violation-reporter.ts";
 import type { VirtualProcess } from "./process.ts";
 import type { RunningNode } from "./process-ports.ts";
 
-/** The state that a process's transport keeps about its peers. */
-interface PeerRecords {
-  readonly known: KnownProcesses;
-  readonly stale: StaleDirectoryDetector;
-}
-
 export class Handshakes {
   readonly #checker: InvariantChecker;
-  readonly #records = new WeakMap<RunningNode, PeerRecords>();
+  readonly #tables = new WeakMap<RunningNode, PeerTable>();
 
   constructor(checker: InvariantChecker) {
     this.#checker = checker;
@@ -30,31 +24,23 @@ export class Handshakes {
     const { source, incarnation, sender, message } = envelope;
     const { running } = receiver;
     if (running === null || sender === undefined) return;
-    const records = this.#records.get(running) ?? {
-      known: new KnownProcesses(),
-      stale: new StaleDirectoryDetector(),
-    };
-    this.#records.set(running, records);
-    const { known, stale } = records;
+    const table = this.#tables.get(running) ?? new PeerTable((id) => running.node.senderTo(id));
+    this.#tables.set(running, table);
     const instance = sender.instance ?? instanceOf({ serverId: source, incarnation });
     const peer = processes.find((process) => instanceOf(process) === instance);
     // A process that has exited opens no connection, but its last messages may still arrive.
     if (peer?.running != null) {
       const announced = peer.running.node.senderTo(receiver.nodeId);
       const hello = { source, incarnation, instance, sender: announced, started: peer.started };
-      const expected = running.node.senderTo(source);
       // A response arrives on a connection that the receiver has dialed.
-      const isDialed = isReply(message);
-      const refusal = isDialed
-        ? stale.checkHello(hello, peer.address)
-        : (stale.checkHello(hello) ?? known.checkHello(hello, true, expected));
+      const origin = isReply(message) ? { dialed: peer.address } : { isConnected: true };
+      const refusal = table.admit(hello, origin);
       if (refusal !== null) {
         if (!peer.isImpostor)
           createViolationReporter(this.#checker, receiver.nodeId)("progress", refusal);
         return;
       }
-      if (!isDialed) known.remember(hello, expected);
     }
-    stale.observe({ ...envelope, sender: { ...sender, instance } });
+    table.observe({ ...envelope, sender: { ...sender, instance } });
   }
 }
