@@ -1,5 +1,5 @@
 /** Mutants for watches, leases and locks. */
-import { withFaults, type Mutant } from "./mutant.ts";
+import type { Mutant } from "./mutant.ts";
 
 export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
@@ -96,13 +96,6 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader that is cut off renews a lease without confirming its leadership",
     packageName: "node",
-    overrides: {
-      ...withFaults("isolate node"),
-      nodeCount: 3,
-      lockUserCount: 3,
-      checkQuorum: false,
-      leaseReads: false,
-    },
     patches: [
       {
         file: "requests/confirm-leadership.ts",

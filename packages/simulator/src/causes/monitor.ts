@@ -65,6 +65,8 @@ export class CauseMonitor {
   readonly readIndexIds = new Map<number, Set<number>>();
   /** The first snapshot that any node produced after applying each index. */
   readonly snapshots = new Map<number, { readonly nodeId: number; readonly bytes: Uint8Array }>();
+  /** The latest time at which a linearizable read began that has succeeded since. */
+  confirmedReadUs = 0;
   readonly #isMuted: boolean;
 
   constructor({ checks, checker, timeline, isMuted, onResult }: CauseMonitorOptions) {

@@ -9,7 +9,8 @@ import type { LogPosition } from "./proposal-ledger.ts";
 
 /** Replaces the node's methods in place, so that the commands it proposes itself are checked too. */
 export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMonitor): void {
-  const { checker, proposals } = monitor.run;
+  const { run } = monitor;
+  const { checker, proposals, timeline } = run;
   const [receive, propose, read] = [
     node.receive.bind(node),
     node.propose.bind(node),
@@ -46,7 +47,9 @@ export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMon
 
   node.read = (done) => {
     const { commitIndex } = checker;
+    const startedUs = timeline.nowUs();
     read((outcome) => {
+      if (outcome.kind === "ready") run.confirmedReadUs = Math.max(run.confirmedReadUs, startedUs);
       if (outcome.kind === "ready" && outcome.index < commitIndex) {
         monitor.fail(
           "read quorum",
