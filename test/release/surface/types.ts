@@ -1,14 +1,22 @@
 /**
- * Uses of types that differ between 0.2.0 and 0.3.0. Each compiled against one of these releases, and
+ * Uses of types that differ between releases. Each compiled against one of them, and
  * all must keep compiling. The records list members, but cannot tell how programs use them.
  */
 import type { InvariantChecker } from "../../../apps/raftarium/libraries/checker.ts";
 import { defineStateMachine, startNode } from "../../../apps/raftarium/libraries/server.ts";
-import type { ApplyContext, NodeOptions, Peer } from "../../../apps/raftarium/libraries/server.ts";
+import type {
+  ApplyContext,
+  NodeOptions,
+  Peer,
+  StateMachineSpec,
+} from "../../../apps/raftarium/libraries/server.ts";
 import type { SimulationOptions } from "../../../apps/raftarium/libraries/simulator.ts";
 
 type Simulated = NonNullable<SimulationOptions["stateMachine"]>;
 type CommonMethods = Omit<Simulated, "isRejection" | "rejectionOf" | "versionsOf">;
+
+type Total = { total: number };
+type Spec = StateMachineSpec<Total, number, number, void, Total, Total>;
 
 interface OwnOptions extends NodeOptions {
   readonly label: string;
@@ -39,6 +47,9 @@ export const writtenFor030 = [
   (): typeof counter.apply =>
     (_state, add, { timeMs, random }) =>
       random.integer(add, timeMs + 1),
+  (): typeof counter.apply => (_state: Total, _add: number, context: ApplyContext) =>
+    context.timeMs,
+  (spec: Spec): Total => spec.migrate!({ total: 1 }),
   (): NodeOptions => ({ ...node, join: "127.0.0.1:7402" }),
   (): Promise<unknown> => startNode({ ...node, join: "127.0.0.1:7402" }),
   // @ts-expect-error `join` is a boolean or an address.
@@ -49,4 +60,10 @@ export const writtenFor030 = [
     rejectionOf: () => null,
     versionsOf: () => null,
   }),
+];
+
+export const writtenFor040 = [
+  (spec: Spec, context: ApplyContext): Total => spec.migrate!({ total: 1 }, context),
+  (): Spec["migrate"] =>
+    (_state, { timeMs }) => ({ total: timeMs }),
 ];

@@ -11,7 +11,7 @@ import {
   type StateMachineVersions,
   type VersionedMachine,
 } from "../replica/versions.ts";
-import type { Steps } from "../steps.ts";
+import { runSteps, type Steps } from "../steps.ts";
 import type { DefinedStateMachine, StateMachineSpec } from "./spec.ts";
 import { formatValue, stateRowsOf } from "./display.ts";
 import {
@@ -22,6 +22,7 @@ import {
   type CommandRejection,
 } from "./encoding.ts";
 import { SnapshotReader, SnapshotWriter } from "./snapshots.ts";
+import { StateCopier } from "./state-copy.ts";
 import { StateHasher } from "./state-hash.ts";
 import { TransactionRunner } from "./transaction.ts";
 import {
@@ -29,10 +30,18 @@ import {
   deepCopy,
   isObject,
   objectKindOf,
+  objectKindOrNull,
+  unsupportedValueError,
   type PlainObject,
 } from "./values.ts";
 
 type Spec = StateMachineSpec<object, unknown, unknown, unknown, unknown, object>;
+
+type StateReader = SnapshotWriter | StateHasher | StateCopier;
+type LoggedContext = ApplyContext & Partial<EntryContext>;
+
+/** Calls a version's `migrate`. */
+type CallMigrate = (spec: Spec, state: object, context: ApplyContext) => unknown;
 
 interface Change {
   /** True if the command fails when the state would hold a converted value, such as a getter's result. */
@@ -57,8 +66,8 @@ class VersionedState implements StateMachineVersions {
   readonly #specs = new Map<number, Spec>();
   #initialFields: readonly string[];
   readonly #transactions = new TransactionRunner();
-  /** The snapshots and hashes in progress, which read an earlier state. */
-  readonly #readers = new Set<SnapshotWriter | StateHasher>();
+  /** The snapshots, hashes and copies in progress, which read an earlier state. */
+  readonly #readers = new Set<StateReader>();
 
   constructor(latest: Spec) {
     for (let each: Spec | undefined = latest; each; each = each.previous as Spec | undefined) {
@@ -80,30 +89,54 @@ class VersionedState implements StateMachineVersions {
   }
 
   migrate(version: number, isTrial = false, context: ApplyContext = new EntryContext(0)): void {
-    const migrated = this.#migrated(this.state, this.current(), version, context);
-    if (!isTrial && version > this.current()) this.replace(version, migrated);
+    const specs = this.#specsThrough(version);
+    // A snapshot may be reading the state, and a migration that throws must leave it unchanged.
+    const needsCopy = specs.some((spec) => hasMigration(spec, context));
+    let state = needsCopy ? runSteps(new StateCopier().copy(this.state)) : this.state;
+    for (const spec of specs) state = migrateTo(spec, state, context, callWithContext, true);
+    if (!isTrial && specs.length > 0) this.replace(version, state);
   }
 
-  prepareTrial(version: number, context: ApplyContext): () => Steps<number> {
-    const [state, from] = [deepCopy(this.state), this.current()];
-    return () => new StateHasher().hash(this.#migrated(state, from, version, context));
+  prepareTrial(version: number, context: ApplyContext, call: CallMigrate): () => Steps<number> {
+    const specs = this.#specsThrough(version);
+    const copying = this.#copyTwice(this.state);
+    let copies: object[] | undefined;
+    return function* () {
+      let state = (copies ??= yield* copying).pop()!;
+      // The hash rejects the same values as a copy, so the last result needs none.
+      for (const spec of specs)
+        state = migrateTo(spec, state, context, call, versionOf(spec) < version);
+      try {
+        return yield* new StateHasher().hash(state);
+      } catch (cause) {
+        throw migrationError(version, cause);
+      }
+    };
   }
 
-  #migrated(state: object, from: number, to: number, context: ApplyContext): object {
-    let migrated = state;
-    for (let next = from + 1; next <= to; next += 1) {
-      migrated = migrateTo(this.#specs.get(next)!, migrated, context);
-    }
-    return migrated;
+  /** Returns the definitions after the current one, in ascending order. */
+  #specsThrough(version: number): Spec[] {
+    const from = this.current();
+    return Array.from({ length: version - from }, (_, at) => this.#specs.get(from + 1 + at)!);
   }
 
   *hash(): Steps<number> {
     const hasher = new StateHasher();
-    this.#readers.add(hasher);
+    return yield* this.#read(hasher, hasher.hash([this.current(), this.state]));
+  }
+
+  *#copyTwice(state: object): Steps<object[]> {
+    const copier = new StateCopier();
+    const first = yield* this.#read(copier, copier.copy(state));
+    return [first, yield* new StateCopier(copier.isTree).copy(first)];
+  }
+
+  *#read<Value>(reader: StateReader, steps: Steps<Value>): Steps<Value> {
+    this.#readers.add(reader);
     try {
-      return yield* hasher.hash([this.current(), this.state]);
+      return yield* steps;
     } finally {
-      this.#readers.delete(hasher);
+      this.#readers.delete(reader);
     }
   }
 
@@ -170,7 +203,12 @@ export function createReplica(latest: Spec): DefinedStateMachine & VersionedMach
   return {
     versions: current,
     isRejection,
-    prepareTrial: (version, context) => current.prepareTrial(version, context),
+    prepareTrial: (version, context, omitsUnreadContext = false) =>
+      current.prepareTrial(
+        version,
+        context,
+        omitsUnreadContext ? omittingUnreadContext() : callWithContext,
+      ),
     stateHash: () => current.hash(),
     apply(bytes, index, given?: ApplyContext) {
       const context = given ?? new EntryContext(index);
@@ -236,7 +274,7 @@ export function createReplica(latest: Spec): DefinedStateMachine & VersionedMach
  * Returns the context as the application sees it, with its random numbers at their start. Only its
  * enumerable fields are stored with it, and they depend on the cluster version.
  */
-function contextFor(context: ApplyContext & Partial<EntryContext>): ApplyContext {
+function contextFor(context: LoggedContext): ApplyContext {
   context.rewind?.();
   const { clusterVersion = LATEST_CLUSTER_VERSION } = context;
   if (clusterVersion === CLUSTER_VERSION.timestamps) return context;
@@ -299,36 +337,77 @@ function initialState(spec: Spec): object {
   }
 }
 
-/** Returns the migrated state, and leaves `state` as it is, because a snapshot may be reading it. */
+/** Raftarium 0.3.0 repeats an inherited migration, passes no context, and converts no values. */
+const isLegacy = (context: LoggedContext): boolean =>
+  context.clusterVersion === CLUSTER_VERSION.timestamps;
+
+function hasMigration(spec: Spec, context: LoggedContext): boolean {
+  if (spec.migrate === undefined) return false;
+  const target: unknown = Reflect.get(spec.migrate, MIGRATES_TO) ?? versionOf(spec);
+  return isLegacy(context) || target === versionOf(spec);
+}
+
+const callWithContext: CallMigrate = (spec, state, context) => spec.migrate!(state, context);
+
+/**
+ * Omits the context if a `migrate` does not require it, and has not read it in an earlier call. A program
+ * for Raftarium 0.3.0 may have a second parameter of its own, whose default the context would replace.
+ */
+function omittingUnreadContext(): CallMigrate {
+  const unread = new Set<Spec>();
+  return (spec, state, context) => {
+    if (spec.migrate!.length >= 2) return spec.migrate!(state, context);
+    if (unread.has(spec)) return spec.migrate!(state);
+    let isRead = false;
+    const get = (target: object, key: string | symbol): unknown => {
+      isRead ||= key in target && !(key in Object.prototype);
+      return Reflect.get(target, key);
+    };
+    const migrated = spec.migrate!(state, new Proxy<ApplyContext>(context, { get }));
+    if (!isRead) unread.add(spec);
+    return migrated;
+  };
+}
+
+/**
+ * Returns the migrated state. The migration may change `state`.
+ *
+ * @param copiesResult true to convert the result to plain data that the application cannot reach
+ */
 function migrateTo(
   spec: Spec,
   state: object,
-  context: ApplyContext & Partial<EntryContext>,
+  context: LoggedContext,
+  call: CallMigrate,
+  copiesResult: boolean,
 ): object {
-  // Raftarium 0.3.0 repeats an inherited migration, passes no context, and converts no values.
-  const isLegacy = context.clusterVersion === CLUSTER_VERSION.timestamps;
-  const target: unknown =
-    spec.migrate && (Reflect.get(spec.migrate, MIGRATES_TO) ?? versionOf(spec));
-  const migrates = spec.migrate !== undefined && (isLegacy || target === versionOf(spec));
   try {
-    const rest = (isLegacy ? [] : [contextFor(context)]) as [ApplyContext];
-    const migrated: unknown = migrates ? spec.migrate(deepCopy(state), ...rest) : state;
-    if (!isObject(migrated)) {
-      throw new TypeError(`expected migrate to return the state, got ${formatValue(migrated)}`);
+    let next = state;
+    if (hasMigration(spec, context)) {
+      const migrated = isLegacy(context)
+        ? spec.migrate!(state)
+        : call(spec, state, contextFor(context));
+      if (!isObject(migrated)) {
+        throw new TypeError(`expected migrate to return the state, got ${formatValue(migrated)}`);
+      }
+      if (objectKindOrNull(migrated) === null) throw unsupportedValueError(migrated);
+      const check = isLegacy(context) ? assertLosslessCopy : undefined;
+      next = copiesResult ? deepCopy(migrated, undefined, check) : migrated;
     }
-    const next =
-      migrated === state
-        ? state
-        : deepCopy(migrated, undefined, isLegacy ? assertLosslessCopy : undefined);
     const missing = fieldsOf(spec.initial()).filter((field) => !Object.hasOwn(next, field));
     if (missing.length === 0) return next;
     throw new TypeError(
       `expected migrate to add every field of initial(), found no ${missing.join(", ")}`,
     );
   } catch (cause) {
-    const message = `cannot migrate to version ${versionOf(spec)}: ${rejectionOf(cause).message}`;
-    throw new Error(message, { cause });
+    throw migrationError(versionOf(spec), cause);
   }
+}
+
+function migrationError(version: number, cause: unknown): Error {
+  return new Error(`cannot migrate to version ${version}: ${rejectionOf(cause).message}`, {
+    cause,
+  });
 }
 
 function encodeReturned(value: unknown): Uint8Array {

@@ -29,9 +29,10 @@ export interface StateMachineSpec<
   readonly previous?: { readonly initial: () => Before; create(): DefinedStateMachine };
   /**
    * Converts the state of `previous` to this version's state. By default, the state stays as it is.
-   * Like `apply`, it must depend only on its arguments.
+   * Like `apply`, it must depend only on its arguments. A node passes one context, which a unit test
+   * may omit.
    */
-  readonly migrate?: (state: NoInfer<Before>, context: ApplyContext) => NoInfer<State>;
+  readonly migrate?: (state: NoInfer<Before>, ...context: ApplyContext[]) => NoInfer<State>;
   /** Returns the state before the first command. */
   readonly initial: () => State;
   /**

@@ -11,7 +11,7 @@ import type { Steps } from "../steps.ts";
 import { isObject, objectKindOf, unsupportedValueError, type PlainObject } from "./values.ts";
 
 /** The work of one step. A unit of work is one value, or 32 bytes of a long one. */
-const STEP_WORK = knob("stateHash.stepWork", 16_384, [4, 32]);
+export const STEP_WORK = knob("stateHash.stepWork", 16_384, [4, 32]);
 /**
  * Cheaper objects are hashed again for each reference, because caching every object would stall. The
  * hash of a state with a cycle depends on this value.

@@ -53,8 +53,9 @@ test.each([
   },
 );
 
+type Runs = { runs: number };
 const first = defineStateMachine({ name: "runs", initial: () => ({ runs: 0 }), apply() {} });
-const migrate = ({ runs }: { runs: number }) => ({ runs: runs + 1 });
+const migrate = ({ runs }: Runs) => ({ runs: runs + 1 });
 const second = defineStateMachine({ ...first, version: 2, previous: first, migrate });
 
 test.each([
@@ -94,7 +95,10 @@ test.each([
     const broken = defineStateMachine({
       ...second,
       previous: first,
-      migrate: () => result as never,
+      migrate(state) {
+        state.runs = 9;
+        return result as never;
+      },
     });
     expect(replay(broken, [switchTo(2), switchTo(2, 2)])).toEqual({ runs: 0 });
     expect(() => replay(broken, [switchTo(1), switchTo(1, 2)])).toThrow(text);
@@ -111,24 +115,53 @@ function replicaAtFirstVersion(definition: { create(): StateMachine }): Replica 
   return replica;
 }
 
-test("the trial of a nondeterministic migration fails", () => {
-  let [runs, nowMs] = [0, 0];
-  const impure = defineStateMachine({
-    ...second,
-    previous: first,
-    migrate: () => ({ runs: (runs += 1) }),
-  });
+/** Returns the error of a migration's trial, or an empty string. */
+function trialErrorOf(tried: (state: Runs, second: never) => unknown): string {
+  let nowMs = 0;
+  const definition = defineStateMachine({ ...second, previous: first, migrate: tried as never });
   const ports = {
     clusterMs: () => 0,
     monotonicMs: () => nowMs,
     defer: (task: () => void) => task(),
     log() {},
   };
-  const trial = new MigrationTrial(replicaAtFirstVersion(impure), ports as never);
+  const trial = new MigrationTrial(replicaAtFirstVersion(definition), ports as never);
   trial.request(2);
-  nowMs = 60_000;
-  trial.tick();
-  expect(trial.result.trialError).toContain("the same state twice");
+  for (nowMs of [1000, 2000]) trial.tick();
+  expect(trial.result.triedVersion).toBe(2);
+  return trial.result.trialError;
+}
+
+let outerCount = 0;
+
+test.each([
+  ["is nondeterministic", () => ({ runs: (outerCount += 1) }), "the same state twice"],
+  [
+    "has its own second parameter",
+    ({ runs }: Runs, factor = 100) => ({ runs: runs * factor }),
+    "whose default value",
+  ],
+  [
+    "stores its own second parameter",
+    (state: Runs, plan = "free") => ({ ...state, plan }),
+    "whose default value",
+  ],
+  [
+    "stores a function",
+    () => ({ runs: [migrate] }),
+    /^cannot migrate to version 2: .* got a function/,
+  ],
+  ["returns a promise", (state: Runs) => Promise.resolve(state), "an instance of Promise"],
+])("the trial fails if a migration %s", (_, tried, error) => {
+  expect(trialErrorOf(tried)).toMatch(error);
+});
+
+test.each([
+  ["changes its argument", (state: Runs) => Object.assign(state, migrate(state))],
+  ["has a default for the context", (_: Runs, { index } = { index: 0 }) => ({ runs: index })],
+  ["stores the context", (state: Runs, context: ApplyContext) => ({ ...state, context })],
+])("the trial passes if a migration %s", (_, tried) => {
+  expect(trialErrorOf(tried)).toBe("");
 });
 
 test("a tie prevents a switch that every member has tried", () => {

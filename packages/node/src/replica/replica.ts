@@ -203,8 +203,9 @@ export class Replica implements SnapshotGate {
     return result instanceof Uint8Array && this.#defined?.isRejection(result) === true;
   }
 
-  prepareTrial(version: number): () => Steps<number> {
-    return this.#defined!.prepareTrial(version, this.#contextOf(this.appliedIndex + 1));
+  prepareTrial(version: number, omitsUnreadContext: boolean): () => Steps<number> {
+    const context = this.#contextOf(this.appliedIndex + 1);
+    return this.#defined!.prepareTrial(version, context, omitsUnreadContext);
   }
 
   appended(entries: readonly Entry[]): void {

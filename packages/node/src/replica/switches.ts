@@ -135,20 +135,26 @@ export class MigrationTrial {
 
   *#run(version: number): Steps<void> {
     try {
-      const migrateAndHash = this.#replica.prepareTrial(version);
-      yield;
-      const hash = yield* migrateAndHash();
-      this.#resumeMs = this.#ports.monotonicMs() + TRIAL_PAUSE_MS;
-      yield;
-      if (hash !== (yield* migrateAndHash())) {
-        throw new Error(
-          `cannot migrate to version ${version}: expected migrate to give the same state twice, ` +
-            "got different ones; take the time and random numbers from its second argument",
-        );
+      if (!(yield* this.#runsAgree(version, true))) {
+        // Two runs with the same arguments tell the two causes apart.
+        const problem = (yield* this.#runsAgree(version, false))
+          ? "expected the second parameter of migrate to be the context, found one whose default " +
+            "value the context replaces; make that value a constant, or remove the default to use the context"
+          : "expected migrate to give the same state twice, got different ones; take the time and " +
+            "random numbers from its second argument";
+        throw new Error(`cannot migrate to version ${version}: ${problem}`);
       }
       this.result = { triedVersion: version, trialError: "" };
     } catch (error) {
       this.fail(version, error as Error);
     }
+  }
+
+  *#runsAgree(version: number, omitsUnreadContext: boolean): Steps<boolean> {
+    const migrateAndHash = this.#replica.prepareTrial(version, omitsUnreadContext);
+    const hash = yield* migrateAndHash();
+    this.#resumeMs = this.#ports.monotonicMs() + TRIAL_PAUSE_MS;
+    yield;
+    return hash === (yield* migrateAndHash());
   }
 }

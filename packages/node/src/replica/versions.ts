@@ -30,8 +30,17 @@ export function unpackVersions(packed: number): Versions {
 export interface VersionedMachine extends StateMachine {
   readonly versions: StateMachineVersions;
   isRejection(result: Uint8Array): boolean;
-  /** Copies the state. Returns a function that migrates the copy anew, and hashes the outcome. */
-  prepareTrial(version: number, context: ApplyContext): () => Steps<number>;
+  /**
+   * Returns a function that may be called twice. Each call migrates a copy of the same state, and hashes
+   * the outcome.
+   *
+   * @param omitsUnreadContext true to run `migrate` without a context that its first run has ignored
+   */
+  prepareTrial(
+    version: number,
+    context: ApplyContext,
+    omitsUnreadContext?: boolean,
+  ): () => Steps<number>;
 }
 
 export interface StateMachineVersions {
