@@ -61,6 +61,9 @@ const add = (amount: number, sequence: number): Uint8Array =>
   );
 const LOG = [SWITCH, timestampedEntry(5, encodeOpenSession()), add(1, 1), add(2, 2), add(2, 2)];
 
+const emptyLog = (term: number) =>
+  ({ snapshot: null, entries: [], hardState: { term } }) as unknown as RecoveredState;
+
 function restore(target: Pick<StateMachine<unknown>, "restore">, bytes: Uint8Array, index: number) {
   const restoring = target.restore(index);
   let count = 0;
@@ -274,10 +277,14 @@ describe("a state machine on disk", () => {
   });
 
   test("stored state is refused on a new data directory, whose commands it would skip", () => {
-    const empty = { snapshot: null, entries: [] } as unknown as RecoveredState;
-    expect(() => replicaOf({ storedIndex: () => 4 }).replica.inspect(empty, null)).toThrow(
+    expect(() => replicaOf({ storedIndex: () => 4 }).replica.inspect(emptyLog(0), null)).toThrow(
       "has applied index 4",
     );
+  });
+
+  test("stored state is accepted if a follower crashed before its first entries were durable", () => {
+    const { replica } = replicaOf({ storedIndex: () => 4 });
+    expect(() => replica.inspect(emptyLog(1), null)).not.toThrow();
   });
 });
 

@@ -11,6 +11,7 @@ import type { Applied, Restore, SnapshotGate, StateMachine } from "../ports.ts";
 import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
+import { isBlank } from "../startup.ts";
 import { runSteps, type Steps } from "../steps.ts";
 import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "./checksums.ts";
 import { UNKNOWN_CHECKSUM, checksumOf } from "./checksums.ts";
@@ -164,8 +165,10 @@ export class Replica implements SnapshotGate {
    * @param divergedIndex the index from which the node had diverged when it stopped, or null
    * @throws Error if the state machine cannot apply this log
    */
-  inspect({ snapshot, entries, hardState }: RecoveredState, divergedIndex: LogIndex | null): void {
-    if (this.startIndex > 0 && snapshot === null && entries.length === 0) {
+  inspect(recovered: RecoveredState, divergedIndex: LogIndex | null): void {
+    const { snapshot, entries, hardState } = recovered;
+    // A follower applies committed entries before they are durable, so a crash can leave its log empty.
+    if (this.startIndex > 0 && isBlank(recovered)) {
       throw new Error(
         `cannot start: expected a new data directory to have an empty state machine, found one ` +
           `that has applied index ${this.startIndex}; delete its files, or restore the data directory`,

@@ -62,8 +62,8 @@ export class ReplicaHosts {
   /** The leader of each term in which a command was appended. */
   readonly leaders = new Map<number, ReplicaProcess>();
   readonly #processes = new WeakMap<object, ReplicaProcess>();
-  /** The content of each server's `diverged` file. */
-  readonly #divergedIndexes = new Map<number, number>();
+  /** The content of each disk's `diverged` file. */
+  readonly #divergedIndexes = new Map<object, number>();
 
   constructor(scenario: MachineScenario, runOf: () => RunContext) {
     this.scenario = scenario;
@@ -76,14 +76,14 @@ export class ReplicaHosts {
   }
 
   readonly host = (host: CustomMachineHost): HostedMachine => {
-    const { nodeId, serverId, recovered } = host;
+    const { nodeId, disk, recovered } = host;
     const { machine, isDefined } = this.scenario.createMachine(host);
     const replica = new Replica(machine, { nodeId, isDefined, monotonicMs: this.#nowMs });
     const files = this.#divergedIndexes;
     const record = {
-      read: () => files.get(serverId) ?? null,
-      write: (index: number) => void files.set(serverId, index),
-      forget: () => void files.delete(serverId),
+      read: () => files.get(disk) ?? null,
+      write: (index: number) => void files.set(disk, index),
+      forget: () => void files.delete(disk),
     };
     superviseReplica(replica, nodeId, record, recovered, loggerOf(nodeId, this.#runOf().log));
     return {

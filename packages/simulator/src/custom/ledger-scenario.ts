@@ -59,7 +59,7 @@ export class LedgerScenario implements MachineScenario {
   readonly #offered = new Map<number, number>();
   readonly #repairing = new Set<ReplicaProcess>();
   readonly #kind: "defined" | "byte-level" | "on disk";
-  readonly #files = new Map<number, LedgerFile>();
+  readonly #files = new Map<object, LedgerFile>();
   /** The cluster versions that followers report in turn, as during upgrades of Raftarium itself. */
   readonly #olderClusterVersions: number[];
   /** True until a cluster that began with older versions has switched to the latest one. */
@@ -106,6 +106,7 @@ export class LedgerScenario implements MachineScenario {
   createMachine({
     nodeId,
     serverId,
+    disk,
   }: CustomMachineHost): ReturnType<MachineScenario["createMachine"]> {
     const release = this.#releases.get(nodeId) ?? this.#base;
     const version = Math.max(release.version, this.#versionMin);
@@ -117,8 +118,8 @@ export class LedgerScenario implements MachineScenario {
     this.#offered.set(nodeId, Math.max(usable, this.#offered.get(nodeId) ?? 1));
     const machine = createLedger({ ...release, version, migration }, () => !this.#isStopped);
     if (this.#kind === "defined") return { machine, isDefined: true };
-    const file = this.#files.get(serverId) ?? { index: 0, chunks: [] };
-    this.#files.set(serverId, file);
+    const file = this.#files.get(disk) ?? { index: 0, chunks: [] };
+    this.#files.set(disk, file);
     const exports = {
       stateMachineName: "ledger",
       default: () => asByteLevel(machine, this.#kind === "on disk" ? file : null, this.#rng),

@@ -29,3 +29,14 @@ test("a repair that keeps the wrong state is found", () => {
     true,
   );
 });
+
+test("a ledger on disk is lost together with its node's data directory", () => {
+  using inspect = vi.spyOn(Replica.prototype, "inspect");
+  const deed = { kind: "lost directory", nodeId: 3, newId: 4 } as const;
+  const schedule = [{ fault: deed.kind, atUs: 8_000_000, untilUs: 9_500_000, deed }];
+  const result = simulate({ seed: 250, nodeCount: 3, seconds: 10, runsLedger: true, schedule });
+  expect(result.violation).toBeNull();
+  expect(result.schedule).toMatchObject([{ deed }]);
+  // The seed must choose a ledger that stores its own state.
+  expect(inspect.mock.contexts.some((replica) => (replica as Replica).startIndex > 0)).toBe(true);
+});
