@@ -12,6 +12,8 @@ export const CLUSTER_VERSION = {
   timestamps: 1,
   /** Raftarium 0.4.0. Stored values are converted, and replicas compare hashes of their states. */
   stateHashes: 2,
+  /** Raftarium 0.5.0. A serializable query from `apply` no longer discards the command's earlier writes. */
+  deferredQueries: 3,
 } as const;
 
-export const LATEST_CLUSTER_VERSION: number = CLUSTER_VERSION.stateHashes;
+export const LATEST_CLUSTER_VERSION: number = CLUSTER_VERSION.deferredQueries;

@@ -228,7 +228,7 @@ export function createReplica(latest: Spec): DefinedStateMachine & VersionedMach
         const checksum = hasWritten ? CHANGED_CHECKSUM : UNCHANGED_CHECKSUM;
         return { result, changes: NO_CHANGES, isPartial: hasWritten, checksum };
       } catch (error) {
-        const result = encodeRejection(rejectionOf(error));
+        const result = encodeRejection(withCloneAdvice(rejectionOf(error), context));
         return { result, changes: NO_CHANGES, checksum: REJECTED_CHECKSUM };
       }
     },
@@ -295,6 +295,18 @@ const fieldsOf = (state: object): string[] =>
 
 const isCloneError = (error: unknown): boolean =>
   isObject(error) && (error as Error).name === "DataCloneError";
+
+/** Explains a `DataCloneError` that `apply` has caught and wrapped, so that it was not run again. */
+function withCloneAdvice(rejection: CommandRejection, context: LoggedContext): CommandRejection {
+  const { name, message } = rejection;
+  const { clusterVersion = LATEST_CLUSTER_VERSION } = context;
+  const isWrapped = name !== "DataCloneError" && message.includes("could not be cloned");
+  // Sessions store results, so those of earlier entries must not change.
+  if (!isWrapped || clusterVersion < CLUSTER_VERSION.deferredQueries) return rejection;
+  const advice =
+    "structuredClone can copy the state only outside a try block; move the call out of it";
+  return { ...rejection, message: `${message} (${advice})` };
+}
 
 /** Replaces the global `structuredClone`, during `run`, by one that also accepts drafts. */
 function withCloneOfDrafts<Value>(run: () => Value): Value {

@@ -1,5 +1,6 @@
 /** Tests what a leader decides when voters have diverged. */
 import { expect, test } from "vitest";
+import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import { decideCheckpoint } from "./checkpoints.ts";
 import { planSwitch } from "./switches.ts";
 
@@ -14,7 +15,12 @@ function decide(hashes: number[]) {
       ];
     }),
   );
-  const state = { clusterVersion: 2, hashIndex: 9, tiedIndex: 0, disputes: [] };
+  const state = {
+    clusterVersion: LATEST_CLUSTER_VERSION,
+    hashIndex: 9,
+    tiedIndex: 0,
+    disputes: [],
+  };
   const verifier = { own: { index: 9, hash: hashes[0] }, canHash: true, unverifiedIndex: 8 };
   const configuration = { voters: [1, 2, 3], votersOutgoing: [] };
   const survey = { configuration, poll: { count: 0 }, reports, latest: reports, awaited: [] };
@@ -36,16 +42,19 @@ test("a diverged node does not decide a tie", () => {
 test("a divergence blocks a switch, which would prevent a rollback", () => {
   const targetOf = (isDiverged: boolean) => {
     const report = {
-      clusterVersion: 2,
+      clusterVersion: LATEST_CLUSTER_VERSION,
       latestVersion: 2,
       triedVersion: 2,
       trialError: "",
       isDiverged,
     };
     const configuration = { voters: [1], votersOutgoing: [], learners: [] };
-    const replica = { state: { clusterVersion: 2, version: 1, tiedIndex: 0 } };
+    const replica = { state: { clusterVersion: LATEST_CLUSTER_VERSION, version: 1, tiedIndex: 0 } };
     return planSwitch(replica as never, { configuration, latest: new Map([[1, report]]) } as never)
       .target;
   };
-  expect([targetOf(false), targetOf(true)]).toEqual([{ clusterVersion: 2, version: 2 }, null]);
+  expect([targetOf(false), targetOf(true)]).toEqual([
+    { clusterVersion: LATEST_CLUSTER_VERSION, version: 2 },
+    null,
+  ]);
 });

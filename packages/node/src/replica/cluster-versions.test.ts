@@ -1,6 +1,7 @@
 /** Tests that each entry is applied by the rules of the release that acknowledged it. */
 import { expect, test } from "vitest";
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
+import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import { decodeValue, defineStateMachine, encodeValue } from "../machine/index.ts";
 import type { StateMachine } from "../ports.ts";
 import { timestampedEntry, versionSwitchEntry } from "./entries.ts";
@@ -73,7 +74,7 @@ test.each([
 });
 
 test("a node stops at the switch to a cluster version that it does not know", () => {
-  expect(() => replay(first, [switchTo(2), switchTo(3)])).toThrow(
+  expect(() => replay(first, [switchTo(2), switchTo(LATEST_CLUSTER_VERSION + 1)])).toThrow(
     "run the later release of Raftarium",
   );
 });
@@ -111,7 +112,7 @@ function replicaAtFirstVersion(definition: { create(): StateMachine }): Replica 
     isDefined: true,
     monotonicMs: () => 0,
   });
-  replica.replicated.apply(switchTo(2), 1);
+  replica.replicated.apply(switchTo(LATEST_CLUSTER_VERSION), 1);
   return replica;
 }
 
@@ -166,10 +167,11 @@ test.each([
 
 test("a tie prevents a switch that every member has tried", () => {
   const replica = replicaAtFirstVersion(second);
-  const report = { clusterVersion: 2, latestVersion: 2, triedVersion: 2, trialError: "" };
+  const clusterVersion = LATEST_CLUSTER_VERSION;
+  const report = { clusterVersion, latestVersion: 2, triedVersion: 2, trialError: "" };
   const configuration = { voters: [1], votersOutgoing: [], learners: [] };
   const survey = { configuration, latest: new Map([[1, report]]), awaited: [] } as never;
-  expect(planSwitch(replica, survey).target).toEqual({ clusterVersion: 2, version: 2 });
+  expect(planSwitch(replica, survey).target).toEqual({ clusterVersion, version: 2 });
   replica.state.tiedIndex = 1;
   expect(planSwitch(replica, survey).target).toBeNull();
 });
@@ -184,3 +186,25 @@ test.each([
     restoring.end();
   }).toThrow(message);
 });
+
+test.each([
+  [2, false],
+  [3, true],
+])(
+  "in cluster version %i, a wrapped error of structuredClone has advice: %s",
+  (clusterVersion, hasAdvice) => {
+    const machine = defineStateMachine({
+      ...first,
+      apply(state) {
+        try {
+          return structuredClone(state);
+        } catch (cause) {
+          throw new Error(`no copy: ${String(cause)}`, { cause });
+        }
+      },
+    }).create();
+    const context = new EntryContext(1, 1, 1, 1, false, clusterVersion);
+    const { result } = machine.apply(encodeValue(null), 1, context);
+    expect(Buffer.from(result).includes("only outside a try block")).toBe(hasAdvice);
+  },
+);

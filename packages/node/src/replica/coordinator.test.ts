@@ -1,5 +1,6 @@
 /** Tests the operator's requests and the refusals of a coordinator, with a fake node and fake peers. */
 import { describe, expect, test, vi } from "vitest";
+import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { StateMachine } from "../ports.ts";
 import { ReplicaCoordinator } from "./coordinator.ts";
 import { readReplicaEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
@@ -43,7 +44,7 @@ class Rig {
   nowMs = 1000;
   readonly #tasks: (() => void)[] = [];
 
-  constructor(clusterVersion = 2, machine = MACHINE) {
+  constructor(clusterVersion = LATEST_CLUSTER_VERSION, machine = MACHINE) {
     const now = (): number => this.nowMs;
     this.replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: now });
     // The leader's no-op entry.

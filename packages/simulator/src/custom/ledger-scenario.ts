@@ -2,7 +2,7 @@
  * The operator of a ledger. It deploys upgrades, rollbacks, refactorings, broken migrations and faulty
  * releases, sets one clock wrong, and repairs nodes. In the end it follows the upgrade guide.
  */
-import { CLUSTER_VERSION, readReplicaEntry } from "@raftarium/node";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION, readReplicaEntry } from "@raftarium/node";
 import {
   decodeValue,
   encodeValue,
@@ -76,10 +76,10 @@ export class LedgerScenario implements MachineScenario {
     };
     this.#kind = rng.pick(["defined", "defined", "defined", "byte-level", "on disk"]);
     this.#faultyIds = rng.pick([[], [1], [2], [1, 2, 3, 4, 5]]);
-    // Older cluster versions compare no hashes, so they run only without faulty releases.
-    this.#olderClusterVersions = [CLUSTER_VERSION.plain, CLUSTER_VERSION.timestamps].filter(
-      () => this.#faultyIds.length === 0 && rng.happens(0.6),
-    );
+    // The first cluster versions compare no hashes, so upgrades run only without faulty releases.
+    this.#olderClusterVersions = Object.values(CLUSTER_VERSION)
+      .slice(0, -1)
+      .filter(() => this.#faultyIds.length === 0 && rng.happens(0.6));
     this.#isUpgrading = this.#olderClusterVersions.length > 0;
     this.#clock = { nodeId: rng.integer(1, 3), skewMs: 0, wasUnchecked: false };
     this.#areBugsTransient = rng.happens(0.6);
@@ -130,7 +130,8 @@ export class LedgerScenario implements MachineScenario {
   onStarted(process: ReplicaProcess): void {
     this.checks.watch(process);
     const { node, coordinator, replica } = process;
-    replica.listeners.add({ onSwitched: () => (this.#isUpgrading &&= !replica.verifier.canHash) });
+    const isOutdated = (): boolean => replica.state.clusterVersion < LATEST_CLUSTER_VERSION;
+    replica.listeners.add({ onSwitched: () => (this.#isUpgrading &&= isOutdated()) });
     const poll = coordinator.poll.bind(coordinator);
     coordinator.poll = (request, reply) =>
       poll(request, (report) => {
