@@ -4,6 +4,7 @@ import {
   byHostFaultChange,
   isSetTo,
   type HostFaultKind,
+  currentViolationOf,
   isKnownViolation,
   linksByKey,
   type BodyOf,
@@ -132,8 +133,13 @@ export const clusterDescribers: ObservationDescribers = {
       richText`Clients write ${strong(`${requestsPerSecond} times a second`)}`,
     );
   },
-  "invariant-violated"({ body: { invariant, explanation }, timeUs, view }) {
-    if (isKnownViolation(view, explanation, timeUs)) return null;
+  "invariant-violated"({ body: { invariant, explanation, hasEnded }, timeUs, view }) {
+    // Every node reports the same tie, and later its end.
+    const isOpen = currentViolationOf(view)?.explanation === explanation;
+    if (hasEnded === true)
+      return isOpen ? feedEvent(null, richText`A difference between the replicas has ended`) : null;
+    if ((isOpen && invariant === "determinism") || isKnownViolation(view, explanation, timeUs))
+      return null;
     const words = richText`${strong(`Invariant violated: ${invariantName(invariant)}. `)}${explanation}`;
     return feedEvent(null, words, { tone: "broken" });
   },

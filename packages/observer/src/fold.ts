@@ -197,6 +197,9 @@ export class Fold {
       this.#view.timing = body.timing;
     } else if (body.kind === "load-changed") {
       this.#view.load = body.load;
+    } else if (body.kind === "invariant-violated" && body.hasEnded === true) {
+      const { violations } = this.#view;
+      this.#view.violations = violations.filter((each) => each.explanation !== body.explanation);
     } else if (body.kind === "invariant-violated") {
       const { invariant, explanation } = body;
       const { nodeId, incarnation, timeUs: atUs } = observation;

@@ -26,7 +26,13 @@ export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";
 export { SNAPSHOT_STREAMS_MAX } from "./handlers/snapshot-stream.ts";
 export { describeQuery, stateMachineService } from "./handlers/state-machine.ts";
 export type { WatchTap } from "./handlers/watch.ts";
-export { divergenceText, tieText, disputeText, superviseReplica } from "./replica/reports.ts";
+export {
+  differenceText,
+  divergenceText,
+  tieText,
+  disputeText,
+  superviseReplica,
+} from "./replica/reports.ts";
 export type { DivergenceRecord } from "./replica/reports.ts";
 export {
   COUNTED_BYTES_MIN,

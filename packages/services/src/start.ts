@@ -23,7 +23,7 @@ import { maintenanceService } from "./handlers/maintenance.ts";
 import { membershipService } from "./handlers/membership.ts";
 import { StorageQuota } from "./handlers/quota.ts";
 import { sessionService } from "./handlers/session.ts";
-import { stateMachineService } from "./handlers/state-machine.ts";
+import { stateMachineService, tieErrorOf } from "./handlers/state-machine.ts";
 import { unimplementedService } from "./handlers/unimplemented.ts";
 import { replicaService } from "./replica/service.ts";
 import { startCoordinator } from "./replica/start-coordinator.ts";
@@ -80,7 +80,8 @@ export function startServices(
   const headers = new ResponseHeaders(host.clusterName, host.nodeId, node);
   const replication = hosted.kind === "custom" ? startCoordinator(hosted, host) : null;
   const coordinator = replication?.coordinator ?? null;
-  const writes = new WritePath(requests, node, coordinator?.propose);
+  const obstacle = hosted.kind === "custom" ? () => tieErrorOf(hosted) : undefined;
+  const writes = new WritePath(requests, node, coordinator?.propose, obstacle);
   const reads = new ReadPath(requests, writes);
   const quota = hosted.kind === "kv" ? new StorageQuota(hosted, host, authenticator.tokens) : null;
   const parts = { headers, reads, writes };

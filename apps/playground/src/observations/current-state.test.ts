@@ -33,6 +33,10 @@ test("a node's divergence leaves the headline when that node restarts, also for 
   const restarted = after(diverged, 3, 2, health("running"));
   expectHeadline(restarted, false);
   expectHeadline(after(restarted, 3, 2, report), true);
+  // One node's word ends a tie that several have reported.
+  const tied = after(diverged, 2, 1, report);
+  expect(after(tied, 2, 1, { ...report, hasEnded: true }).violations).toEqual([]);
+  expectHeadline(after(tied, 2, 1, { ...report, explanation: "other", hasEnded: true }), true);
   // No restart repairs a violation by the cluster as a whole.
   expectHeadline(after(after(diverged, 0, 1, report), 3, 2, health("running")), true);
 });

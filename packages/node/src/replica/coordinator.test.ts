@@ -3,7 +3,13 @@ import { describe, expect, test, vi } from "vitest";
 import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { StateMachine } from "../ports.ts";
 import { ReplicaCoordinator } from "./coordinator.ts";
-import { readReplicaEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
+import {
+  EMPTY_CHECKPOINT,
+  checkpointEntry,
+  readReplicaEntry,
+  timestampedEntry,
+  versionSwitchEntry,
+} from "./entries.ts";
 import { INTERVAL_MS } from "./polls.ts";
 import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
 import type { CoordinatorPorts, ReplicaNode, ReplicaPeer, Report } from "./ports.ts";
@@ -315,4 +321,19 @@ describe("proposals", () => {
     rig.run();
     expect(isSettled()).toBe(true);
   });
+});
+
+test("a tie is reported once, and only if it still holds when the node has caught up", () => {
+  const rig = new Rig().becomeFollower();
+  const onTied = vi.fn();
+  rig.replica.listeners.add({ onTied });
+  const applyTie = (tiedIndex: number, hasQuorum: boolean): void => {
+    rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, tiedIndex }, LATEST_CLUSTER_VERSION));
+    rig.hasQuorum = hasQuorum;
+    rig.run();
+  };
+  applyTie(2, false);
+  applyTie(0, true);
+  applyTie(4, true);
+  expect(onTied.mock.calls).toEqual([[4, [1, 2, 3]]]);
 });

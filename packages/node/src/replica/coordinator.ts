@@ -47,6 +47,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
   #nextRepairMs = 0;
   #obstacle = { text: "", logAtMs: Infinity };
   #clockWarning = "";
+  #reportedTiedIndex: LogIndex = 0;
   #isReading = false;
   #isAwake = false;
   #isClosed = false;
@@ -57,7 +58,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
     this.#ports = ports;
     this.#trial = new MigrationTrial(replica, ports);
     this.#sender = new StateSender(replica, ports);
-    node.follow(() => this.#waiters.length > 0 && this.#wake());
+    node.follow(() => (this.#waiters.length > 0 || this.#hasUnreportedTie) && this.#wake());
     replica.listeners.add({
       // After a snapshot, this node no longer needs the earlier versions of the state machine.
       onSwitched: () => ports.defer(() => node.requestSnapshot()),
@@ -85,7 +86,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
         leaderId: leaderId === id ? null : leaderId,
       });
     }
-    if (verifier.isQuarantined) return done(TRY_AGAIN);
+    if (verifier.lacksMajority) return done(TRY_AGAIN);
     const timeMs = this.#held.length > 0 ? null : leader.timestamp();
     if (timeMs === null) {
       if (this.#held.push([command, done, onAccepted]) === 1)
@@ -102,7 +103,6 @@ export class ReplicaCoordinator implements ReplicaPeer {
     const nowMs = this.#ports.clusterMs();
     this.#trial.tick();
     this.#sender.expire(nowMs);
-    this.#checkStoredIndex();
     if (this.#replica.needsRepair && this.#repairing === null && nowMs >= this.#nextRepairMs) {
       this.#repairSelf(() => (this.#nextRepairMs = this.#ports.clusterMs() + 4 * INTERVAL_MS));
     }
@@ -226,6 +226,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
       else if (this.#isClosed || nowMs >= waiter.deadlineMs) waiter.done(false);
       else this.#waiters.push(waiter);
     }
+    if (!this.#isClosed) this.#checkAfterRead();
     if (this.#replica.takeSnapshotRequest(this.#appliedIndex)) this.#node.requestSnapshot();
     const leader = this.#currentLeader();
     leader?.step(this.#held.length > 0);
@@ -305,14 +306,28 @@ export class ReplicaCoordinator implements ReplicaPeer {
     this.#wake();
   }
 
-  #checkStoredIndex(): void {
-    const { verifier } = this.#replica;
+  get #hasUnreportedTie(): boolean {
+    return this.#replica.state.tiedIndex !== this.#reportedTiedIndex;
+  }
+
+  /**
+   * Reports a tie, or a state on disk that is ahead of the log. A node that replays or catches up sees
+   * both in passing, so they count only if they outlast a linearizable read.
+   */
+  #checkAfterRead(): void {
+    const { verifier, state, listeners } = this.#replica;
+    if (state.tiedIndex === 0) this.#reportedTiedIndex = 0;
     const isAhead = this.#appliedIndex < verifier.storedIndex && verifier.divergedIndex === null;
-    if (!isAhead || this.#isReading) return;
+    if (!(isAhead || this.#hasUnreportedTie) || this.#isReading) return;
     this.#isReading = true;
     this.#node.read(({ kind }) => {
       this.#isReading = false;
-      if (kind === "ready") this.#replica.checkStartIndex(this.#appliedIndex);
+      if (kind !== "ready") return;
+      this.#replica.checkStartIndex(this.#appliedIndex);
+      if (state.tiedIndex === 0 || !this.#hasUnreportedTie) return;
+      this.#reportedTiedIndex = state.tiedIndex;
+      const { voters } = this.#node.configuration();
+      for (const listener of listeners) listener.onTied?.(state.tiedIndex, voters);
     });
   }
 

@@ -201,10 +201,19 @@ describe("the hash in a snapshot", () => {
   });
 });
 
-test("a hash after a restore does not confirm the commands that the replaced state acknowledged", () => {
+test("a deposed leader that restores a snapshot disputes nothing, unless it had diverged", () => {
   const { apply, replica, ...node } = replicaOf({ stateHash: () => 1 });
   for (const [at, entry] of LOG.slice(0, 3).entries()) apply(entry, at + 1);
   replica.verifier.recordAcknowledgment(3);
+  restore(node, Buffer.concat([...node.snapshot()]), 9);
+  expect(replica.verifier).toMatchObject({ isUnverifiable: false, acknowledged: null });
+});
+
+test("a hash after a restore does not confirm the commands that a diverged state acknowledged", () => {
+  const { apply, replica, ...node } = replicaOf({ stateHash: () => 1 });
+  for (const [at, entry] of LOG.slice(0, 3).entries()) apply(entry, at + 1);
+  replica.verifier.recordAcknowledgment(3);
+  replica.verifier.markDiverged(3, 3);
   restore(node, Buffer.concat([...node.snapshot()]), 9);
   apply(checkpointOf({ startsHash: true }), 10);
   apply(checkpointOf({ hashIndex: 10, hash: replica.verifier.own.hash }), 11);

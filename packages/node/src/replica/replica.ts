@@ -40,6 +40,8 @@ export interface ReplicaOptions {
 export interface ReplicaListener extends VerifierListener {
   /** A command has reached the state machine. Duplicates and skipped commands are not reported. */
   onCommand?(index: LogIndex, command: Uint8Array, result: Uint8Array): void;
+  /** These voters have no majority for any state. A tie that has ended is not reported. */
+  onTied?(index: LogIndex, voters: readonly NodeId[]): void;
   onRestored?(index: LogIndex): void;
   /** The state machine version or the cluster version has changed. */
   onSwitched?(version: number, index: LogIndex): void;

@@ -15,7 +15,6 @@ export interface VerifierListener {
   onDiverged?(index: LogIndex): void;
   /** The node had diverged, and has the cluster's state again. */
   onRepaired?(): void;
-  onTied?(index: LogIndex): void;
   onDisputed?(range: IndexRange): void;
   /** A hash needs further calls of `stepHash`. */
   onHashStarted?(): void;
@@ -33,6 +32,7 @@ export class Verifier {
   divergedIndex: LogIndex | null = null;
   /** If false, a node that has diverged continues as if it had not. */
   stopsOnDivergence = true;
+  stopsOnTie = false;
   /** The last index at which this process had the state that a majority confirmed, or 0. */
   verifiedIndex: LogIndex = 0;
   /** The index that a state on disk or from a repair already reflects, or 0. */
@@ -42,7 +42,7 @@ export class Verifier {
   own = { index: 0, hash: 0 };
   /** The time that the latest hash has taken. */
   hashCostMs = 0;
-  /** Commands that this node acknowledged with a state that was replaced before a comparison. */
+  /** Commands that this node acknowledged with a diverged state that has been replaced since. */
   #replaced: IndexRange | null = null;
 
   readonly #machine: Pick<StateMachine, "stateHash">;
@@ -83,6 +83,16 @@ export class Verifier {
   /** True if this node must serve neither queries nor proposals. */
   get isQuarantined(): boolean {
     return this.divergedIndex !== null && this.stopsOnDivergence;
+  }
+
+  /** True if this node must serve neither proposals nor linearizable queries until a tie ends. */
+  get isStoppedByTie(): boolean {
+    return this.#state.tiedIndex > 0 && this.stopsOnTie;
+  }
+
+  /** True if this node refuses requests, because it knows that no majority shares its state. */
+  get lacksMajority(): boolean {
+    return this.isQuarantined || this.isStoppedByTie;
   }
 
   get canHash(): boolean {
@@ -155,10 +165,14 @@ export class Verifier {
     this.#acknowledged.lastIndex = index;
   }
 
-  /** Records that no hash can confirm the unverified commands any more, because the state was replaced. */
+  /**
+   * Records that no hash can confirm the unverified commands any more, because the state was replaced.
+   * They are disputed only if that state had diverged, because any deposed leader may need a snapshot.
+   */
   abandonAcknowledged(): void {
     if (!this.canHash || this.#acknowledged.firstIndex === 0) return;
-    this.#replaced = spanOf([this.acknowledged!, this.#acknowledged]);
+    if (this.divergedIndex !== null)
+      this.#replaced = spanOf([this.acknowledged!, this.#acknowledged]);
     Object.assign(this.#acknowledged, { firstIndex: 0, lastIndex: 0 });
   }
 
@@ -239,9 +253,7 @@ export class Verifier {
     }
     this.#compareOutcomes(checkpoint, index);
     if (confirmsHash && this.own.index === hashIndex) this.#compareHash(checkpoint.hash, index);
-    const isNewTie = tiedIndex > 0 && state.tiedIndex === 0;
     state.tiedIndex = tiedIndex;
-    if (isNewTie) for (const listener of this.#listeners) listener.onTied?.(tiedIndex);
     if (disputed !== null) this.recordDispute(disputed);
     if (checkpoint.startsHash) this.startComparison(index);
     const waiters = this.#waiters;

@@ -91,7 +91,7 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
       if (exclusion !== null) return request.fail(exclusion);
       // A read has no side effects, so it is always safe to retry.
       const reason = outcome.reason === "leader-changed" ? "leader-changed" : "no-leader";
-      this.#retry(request, request.requests.failed(reason), () => this.read(request, execute));
+      this.retry(request, request.requests.failed(reason), () => this.read(request, execute));
     });
   }
 
@@ -112,7 +112,7 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
       return this.#forward(write, leaderId);
     }
     const failure = requests.failed(refusal === null ? "leader-changed" : "no-leader");
-    this.#retry(request, failure, () => write.attempt());
+    this.retry(request, failure, () => write.attempt());
   }
 
   #forward(write: Sent, leaderId: NodeId): void {
@@ -126,7 +126,7 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
       // requests.
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) request.fail(exclusion);
-      else this.#retry(request, failure, () => write.attempt());
+      else this.retry(request, failure, () => write.attempt());
     };
     if (write.isIdempotent === true) this.#forwardIdempotent(write, leaderId, onFailure);
     else this.#ports.forward(write, leaderId, onFailure);
@@ -165,7 +165,8 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
     this.#ports.later(checkLeader);
   }
 
-  #retry(request: OpenRequest<Failure>, failure: Failure, attempt: () => void): void {
+  /** Repeats an attempt later. The request gets `failure` if it times out first. */
+  retry(request: OpenRequest<Failure>, failure: Failure, attempt: () => void): void {
     request.lastFailure = failure;
     this.#ports.later(() => {
       if (!request.over) attempt();

@@ -41,6 +41,10 @@ const second = defineStateMachine({
 
 const versionsOf = (nodes: readonly Pick<EmbeddedNode, "status">[]) => () =>
   nodes.map((node) => node.status().version);
+const statusErrorsOf = async ({ address }: { address: string }): Promise<unknown> => {
+  const response = await fetch(`http://${address}/v3/maintenance/status`, { method: "POST" });
+  return ((await response.json()) as { errors?: string[] }).errors;
+};
 const silent = () => ({ info() {}, warn: vi.fn(), error: vi.fn() });
 const logged = (text: string) => [expect.anything(), expect.stringContaining(text)];
 
@@ -270,6 +274,7 @@ test("a node that differs from the majority reports the first unverified command
     const metrics = await (await fetch(`http://${address}/metrics`)).text();
     expect(metrics).toContain(`\nraftarium_is_diverged ${Number(id === odd.id)}\n`);
   }
+  expect(await statusErrorsOf(odd)).toEqual([expect.stringContaining("node 3 has diverged")]);
   const backup = await fetch(`http://${odd.address}/v3/maintenance/snapshot`, { method: "POST" });
   expect(await backup.text()).toContain("node 3 has diverged");
   const repaired = await cluster.restart(3, { stateMachine: wallet({ bonus: 1 }) });
@@ -294,7 +299,8 @@ describe("a repair", () => {
     expect(await (await cluster.restart(3)).query()).toBe(1);
   });
 
-  test("a tie stops nobody, and ends when the operator names a source", async () => {
+  test("by default, a tie only causes warnings, and it ends when the operator names a source", async () => {
+    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
       nodes: 2,
       stateMachine: wallet({ bonus: 1 }),
@@ -307,6 +313,11 @@ describe("a repair", () => {
     const answers = () => Promise.all(cluster.nodes.map((node) => node.query()));
     await expect.poll(() => other.status().tiedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
     expect(await answers()).toEqual([1, 70]);
+    await expect
+      .poll(() => warn.mock.calls.map(([text]) => /^node (\d): .* a tie/.exec(String(text))?.[1]))
+      .toEqual(expect.arrayContaining(["1", "2"]));
+    expect(await statusErrorsOf(other)).toEqual([expect.stringContaining("found a tie")]);
+    expect((await fetch(`http://${other.address}/readyz`)).status).toBe(200);
     await expect(other.repair()).rejects.toThrow("found a tie");
     const diverged = new Promise<{ message: string }>((resolve) =>
       cluster.node(1).once("diverged", resolve),
@@ -318,6 +329,31 @@ describe("a repair", () => {
       tiedIndex: null,
       disputes: [{ firstIndex: index, lastIndex: index }],
     });
+  });
+
+  test("with stopOnTie, tied nodes refuse requests until the missing voter decides the tie", async () => {
+    using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+    await using cluster = await startCluster({
+      stateMachine: wallet({ bonus: 1 }),
+      timing: { ...SLOW_HOST_TIMING, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 },
+      features: { stopOnTie: true },
+    });
+    await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
+    await cluster.crash(3);
+    const tied = cluster.nodes.map((node) => new Promise((resolve) => node.once("tied", resolve)));
+    await cluster.node(1).propose("bonus");
+    await Promise.all(tied);
+    const message: unknown = expect.stringContaining("found a tie");
+    const refusal = { code: "diverged", outcome: "failed", message };
+    for (const node of cluster.nodes) {
+      await expect(node.query()).rejects.toMatchObject(refusal);
+      await expect(node.propose("deposit", { timeoutMs: 100 })).rejects.toMatchObject(refusal);
+      expect((await fetch(`http://${node.address}/readyz`)).status).toBe(503);
+    }
+    expect(await cluster.node(2).query(undefined, { serializable: true })).toBe(70);
+    const waiting = cluster.node(1).propose("deposit");
+    await cluster.restart(3);
+    expect(await waiting).toBe(2);
   });
 
   test("resetTime lowers a time that the only voter's clock has frozen", async () => {

@@ -9,6 +9,7 @@ import { headerToWire } from "@raftarium/protocol/kv";
 import { API_VERSION } from "../base/api-version.ts";
 import { activeAlarms, alarmHandler, alarmText, type AlarmParts } from "./alarms.ts";
 import { ERROR_MESSAGES, failed, kvFailure } from "../base/errors.ts";
+import { differenceText } from "../replica/reports.ts";
 import type { HostedStateMachine } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
@@ -108,6 +109,7 @@ function statusOf(
     misplaced === null
       ? diagnoseLocally(node.view(true), inactivePeers, host.nowUs())
       : `Node ${id} ${misplaced}`;
+  const difference = hosted.kind === "custom" ? differenceText(hosted.node, hosted.replica) : null;
   const dbSize = host.diskBytes();
   const { quotaBytes = Infinity } = hosted.kind === "kv" ? hosted.limits : {};
   return {
@@ -125,7 +127,7 @@ function statusOf(
     errors: [
       ...(leaderId === null ? [ERROR_MESSAGES.noLeader] : []),
       ...activeAlarms(host, hosted, status).map(alarmText),
-      ...(diagnosis === null ? [] : [diagnosis]),
+      ...[difference, diagnosis].filter((text) => text !== null),
     ],
     // `isLearner` is false for a node that was removed or is waiting to be added.
     isLearner: configuration.learners.includes(id),

@@ -8,7 +8,7 @@ import { decodeValue, formatValue } from "@raftarium/node/machine";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { decodedText } from "@raftarium/bytes";
 import { failed } from "../base/errors.ts";
-import { divergenceText } from "../replica/reports.ts";
+import { differenceText } from "../replica/reports.ts";
 import type { HostedCustom } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import type { WriteOperation, WritePath } from "../rpc/writes.ts";
@@ -28,6 +28,13 @@ export function describeQuery(question: Uint8Array, isDefined: boolean): string 
   } catch {
     return bySize;
   }
+}
+
+/** Returns the error of the proposals that wait for a tie to end, or null if they need not wait. */
+export function tieErrorOf({ node, replica }: HostedCustom): RpcError | null {
+  return replica.verifier.isStoppedByTie
+    ? failed(Status.DATA_LOSS, differenceText(node, replica)!)
+    : null;
 }
 
 export function stateMachineService(
@@ -63,10 +70,8 @@ export function stateMachineService(
       const describe = (): string => describeQuery(question, isDefined);
       const execute = function* (): Steps<{ answer: Uint8Array } | RpcError> {
         if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
-        if (replica.verifier.isQuarantined) {
-          const text = divergenceText(node.basicStatus().id, replica);
-          return failed(Status.DATA_LOSS, text);
-        }
+        if (serializable ? replica.verifier.isQuarantined : replica.verifier.lacksMajority)
+          return failed(Status.DATA_LOSS, differenceText(node, replica)!);
         try {
           const steps = machine.queryInSteps?.(question) ?? null;
           return { answer: steps === null ? machine.query(question) : yield* steps };

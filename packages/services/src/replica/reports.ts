@@ -1,8 +1,21 @@
 /** Tells the operator what happens to a custom state machine: switches, missing fields and divergence. */
 import type { IndexRange, NodeApi, NodeId, RecoveredState, Replica } from "@raftarium/node";
+import { CLUSTER_VERSION } from "@raftarium/node";
 import type { ServiceHost, Logger } from "../rpc/host.ts";
 
 const GUIDE = "(docs/guides/upgrade-a-state-machine.md#divergence)";
+
+const CAUSES =
+  "Either apply is not deterministic, or the state machine was changed without raising its version";
+
+type ReportingNode = Pick<NodeApi<unknown>, "basicStatus" | "configuration">;
+
+/** Describes the node's divergence or the cluster's tie. Returns null if there is neither. */
+export function differenceText(node: ReportingNode, replica: Replica): string | null {
+  if (replica.verifier.divergedIndex !== null)
+    return divergenceText(node.basicStatus().id, replica);
+  return replica.state.tiedIndex === 0 ? null : tieText(node.configuration().voters, replica);
+}
 
 /** Explains why a node does not serve its own state. The node must have a `divergedIndex`. */
 export function divergenceText(nodeId: NodeId, { needsRepair, verifier }: Replica): string {
@@ -15,23 +28,35 @@ export function divergenceText(nodeId: NodeId, { needsRepair, verifier }: Replic
   }
   return (
     `node ${nodeId} has diverged: expected the state that the cluster recorded, found a difference ` +
-    `at or after log entry ${index}. Either apply is not deterministic, or the state machine was ` +
-    `changed without raising its version; correct that, and then restart or repair the node ${GUIDE}`
+    `at or after log entry ${index}. ${CAUSES}; correct that, and then restart or repair the node. If no ` +
+    `other node is healthy, keep this node's state with ${repairFrom(nodeId)} ${GUIDE}`
   );
 }
 
-export function tieText(index: number): string {
+export function tieText(voters: readonly NodeId[], { state, verifier }: Replica): string {
+  const effect = verifier.stopsOnTie
+    ? "Proposals and linearizable queries fail until it ends"
+    : "All nodes keep serving their own states (features.stopOnTie prevents that), but save no snapshots";
   return (
-    `the replicas differ at or after log entry ${index}: expected a majority of the voters to agree, ` +
-    "found a tie. All nodes keep serving, but save no snapshots; start the missing voters, or " +
-    `correct the cause and repair the cluster from a node of your choice ${GUIDE}`
+    `the replicas differ at or after log entry ${state.tiedIndex}: expected a majority of nodes ` +
+    `${voters.join(", ")} to agree, found a tie. ${effect}. ${CAUSES}; correct that, and start all ` +
+    `voters. If the tie remains, keep one node's state with ${repairFrom("ID")} ${GUIDE}`
   );
 }
 
-export function disputeText({ firstIndex, lastIndex }: IndexRange): string {
+const repairFrom = (source: NodeId | "ID"): string =>
+  `repair({ from: ${source} }) or \`raftarium client repair --from ${source}\``;
+
+/** The log does not say who acknowledged the commands, so only that node can name itself. */
+export function disputeText(nodeId: NodeId, { verifier }: Replica, range: IndexRange): string {
+  const { firstIndex, lastIndex } = range;
+  const own = verifier.acknowledged;
+  const isOwn = own !== null && own.firstIndex <= lastIndex && firstIndex <= own.lastIndex;
   return (
-    `the results of the commands in log entries ${firstIndex} to ${lastIndex} came from a replica ` +
-    `that differs or could not be compared, so they may be undone; check their effects ${GUIDE}`
+    `${isOwn ? `node ${nodeId}` : "the leader of that time"} returned the results of log entries ` +
+    `${firstIndex} to ${lastIndex} from a state that no majority has confirmed, so they may be undone; ` +
+    "once the replicas agree, query the state, and repeat the commands that it lacks. The applied " +
+    `event has the index of each command ${GUIDE}`
   );
 }
 
@@ -56,6 +81,7 @@ export function superviseReplica(
   log: Logger,
 ): void {
   logReplica(replica, nodeId, log);
+  warnIfUnverified(replica, log);
   replica.inspect(recovered, record.read());
   if (replica.verifier.divergedIndex === null) record.forget();
   replica.listeners.add({
@@ -74,12 +100,12 @@ function logReplica(replica: Replica, nodeId: NodeId, log: Logger): void {
       ),
     onDiverged: (index) => log.error({ index }, divergenceText(nodeId, replica)),
     onRepaired: () => log.info({}, "this node has the cluster's state again"),
-    onTied: (index) => log.error({ index }, tieText(index)),
+    onTied: (index, voters) => log.error({ index }, tieText(voters, replica)),
     onDisputed(range) {
       // Without a majority, the same range grows with every checkpoint.
       const isGrowing = range.firstIndex === disputedIndex;
       disputedIndex = range.firstIndex;
-      if (!isGrowing) log.error({ ...range }, disputeText(range));
+      if (!isGrowing) log.error({ ...range }, disputeText(nodeId, replica, range));
     },
     onRestored() {
       const missing = replica.versions.missingFields();
@@ -93,20 +119,44 @@ function logReplica(replica: Replica, nodeId: NodeId, log: Logger): void {
   });
 }
 
-/** Reports a divergence to each new observer, as a failed safety check. Returns a function that stops. */
+/** Only a command shows whether a byte-level state machine returns checksums. */
+function warnIfUnverified(replica: Replica, log: Logger): void {
+  const listener = {
+    onCommand(): void {
+      if (replica.state.clusterVersion < CLUSTER_VERSION.stateHashes) return;
+      replica.listeners.delete(listener);
+      if (replica.verifier.canHash || replica.hasChecksums) return;
+      log.warn(
+        {},
+        "expected the state machine to have stateHash or to return checksums, found neither, so " +
+          "replicas can differ unnoticed; add stateHash (docs/guides/custom-state-machine.md)",
+      );
+    },
+  };
+  replica.listeners.add(listener);
+}
+
+/**
+ * Reports a divergence or a tie to each new observer as a failed safety check, and later its end. Returns
+ * a function that stops.
+ */
 export function observeDivergence(
   replica: Replica,
-  node: Pick<NodeApi<unknown>, "observe">,
-  host: Pick<ServiceHost, "nodeId" | "onTimeAdvance" | "viewsSent">,
+  node: ReportingNode & Pick<NodeApi<unknown>, "observe">,
+  host: Pick<ServiceHost, "onTimeAdvance" | "viewsSent">,
 ): () => void {
-  let reportedViews = 0;
+  const check = { kind: "invariant-violated", invariant: "determinism" } as const;
+  let reported: { views: number; text: string | null } = { views: 0, text: null };
+  /** The last report that has ended. An observer that reconnects may have missed that. */
+  let ended: string | null = null;
   return host.onTimeAdvance(() => {
     const views = host.viewsSent?.() ?? 0;
     // The choice of a source does not show that this node is nondeterministic.
-    const hasDiverged = replica.verifier.divergedIndex !== null && !replica.needsRepair;
-    if (!hasDiverged || views === reportedViews) return;
-    reportedViews = views;
-    const explanation = divergenceText(host.nodeId, replica);
-    node.observe({ kind: "invariant-violated", invariant: "determinism", explanation });
+    const text = replica.needsRepair ? null : differenceText(node, replica);
+    if (views === 0 || (views === reported.views && text === reported.text)) return;
+    if (text !== reported.text) ended = reported.text;
+    reported = { views, text };
+    if (ended !== null) node.observe({ ...check, explanation: ended, hasEnded: true });
+    if (text !== null) node.observe({ ...check, explanation: text });
   });
 }

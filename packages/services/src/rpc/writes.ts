@@ -109,12 +109,22 @@ export class WritePath {
   readonly #requests: RpcTracker;
   readonly #node: ProposingNode;
   readonly #proposer: Pick<ProposingNode, "propose">;
+  readonly #obstacle: () => RpcError | null;
   readonly #forwarder: Forwarder;
   readonly dispatcher: RequestDispatcher<PendingWrite, RpcError>;
   readonly acknowledged: AcknowledgedWrites;
 
-  /** @param propose replaces the node's own `propose` */
-  constructor(requests: RpcTracker, node: ProposingNode, propose?: ProposingNode["propose"]) {
+  /**
+   * @param propose replaces the node's own `propose`
+   * @param obstacle returns an error while commands have to wait. They get it at their timeout.
+   */
+  constructor(
+    requests: RpcTracker,
+    node: ProposingNode,
+    propose?: ProposingNode["propose"],
+    obstacle = (): RpcError | null => null,
+  ) {
+    this.#obstacle = obstacle;
     this.#requests = requests;
     this.#node = node;
     this.#proposer = propose === undefined ? node : { propose };
@@ -173,8 +183,11 @@ export class WritePath {
 
   /** Runs the leader's steps. They are repeated if an attempt cannot have taken effect. */
   #attempt(write: PendingWrite): void {
-    if (this.dispatcher.forwardToLeader(write)) return;
     const { request: rpc, operation } = write;
+    const obstacle = "encode" in operation ? this.#obstacle() : null;
+    if (obstacle !== null && rpc.forwardedBy === null)
+      return this.dispatcher.retry(rpc, obstacle, () => write.attempt());
+    if (this.dispatcher.forwardToLeader(write)) return;
 
     // 3. Admit.
     const release = operation.admit?.() ?? null;

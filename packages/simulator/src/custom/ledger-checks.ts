@@ -1,5 +1,11 @@
 /** Checks a ledger's replicas against the guarantees for state machines in docs/internals/safety.md. */
-import { readReplicaEntry, runSteps, type Steps, type StateMachine } from "@raftarium/node";
+import {
+  readReplicaEntry,
+  runSteps,
+  type IndexRange,
+  type Steps,
+  type StateMachine,
+} from "@raftarium/node";
 import { decodeOutcome, decodeValue } from "@raftarium/node/machine";
 import type { RunContext } from "../clients/run-context.ts";
 import type { ReplicaProcess, ClientChecks } from "./hosted-machine.ts";
@@ -23,6 +29,8 @@ export class LedgerChecks implements ClientChecks {
   readonly #holders = new Map<number, Map<string, Set<number>>>();
   readonly #responses: Response[] = [];
   readonly #failedIds: number[] = [];
+  /** The commands of leaders that restored a snapshot before any comparison showed a difference. */
+  readonly #uncompared: IndexRange[] = [];
 
   constructor(run: RunContext) {
     this.#run = run;
@@ -49,10 +57,17 @@ export class LedgerChecks implements ClientChecks {
       onDiverged: onDifference("divergence"),
       onTied: onDifference("tie"),
       onRepaired: () => counts.add("replicas: repair"),
-      onDisputed: () => counts.add("replicas: disputed commands"),
+      onDisputed: ({ firstIndex }) => onDifference("dispute")(firstIndex),
       onMigrationFailed: () => counts.add("replicas: migration failed at the switch"),
       onSwitched: (version) => version > 1 && counts.add("replicas: switch to a later version"),
     });
+    const { verifier } = replica;
+    const abandon = verifier.abandonAcknowledged.bind(verifier);
+    verifier.abandonAcknowledged = () => {
+      if (this.mayDiffer && verifier.divergedIndex === null && verifier.acknowledged !== null)
+        this.#uncompared.push(verifier.acknowledged);
+      abandon();
+    };
     const propose = node.propose.bind(node);
     node.propose = (bytes, ...callbacks) => {
       const entry = readReplicaEntry(bytes);
@@ -110,10 +125,11 @@ export class LedgerChecks implements ClientChecks {
       const found = bookings.get(id)?.amount ?? null;
       if (found === amount) continue;
       const { acknowledged } = leader.replica.verifier;
-      // The fault model excludes a faulty leader that is lost before it has reported its commands.
+      // The fault model excludes a faulty leader whose state is lost before it has reported its commands.
       const isLost = amount !== null && this.mayDiffer && !running.includes(leader);
       const excused = [
         ...replica.state.disputes,
+        ...(amount === null ? [] : this.#uncompared),
         ...(isLost && acknowledged ? [acknowledged] : []),
       ];
       if (excused.some((range) => range.firstIndex <= index && index <= range.lastIndex)) continue;

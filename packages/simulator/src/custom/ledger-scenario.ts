@@ -50,6 +50,7 @@ export class LedgerScenario implements MachineScenario {
   readonly #faultyIds: readonly number[];
   /** If true, the bugs end without a restart, whose replay would often make a repair unnecessary. */
   readonly #areBugsTransient: boolean;
+  readonly #stopsOnTie: boolean;
   /** The highest version that a leader has proposed. No rollback goes below it. */
   #versionMin = 1;
   #targetVersion = 1;
@@ -86,6 +87,7 @@ export class LedgerScenario implements MachineScenario {
     for (const nodeId of this.#faultyIds) {
       if (rng.happens(0.5)) this.#releases.set(nodeId, { ...this.#base, bug: rng.pick(BUGS) });
     }
+    this.#stopsOnTie = rng.happens(0.5);
   }
 
   start(run: RunContext, hosts: ReplicaHosts): void {
@@ -130,6 +132,7 @@ export class LedgerScenario implements MachineScenario {
   onStarted(process: ReplicaProcess): void {
     this.checks.watch(process);
     const { node, coordinator, replica } = process;
+    replica.verifier.stopsOnTie = this.#stopsOnTie;
     const isOutdated = (): boolean => replica.state.clusterVersion < LATEST_CLUSTER_VERSION;
     replica.listeners.add({ onSwitched: () => (this.#isUpgrading &&= isOutdated()) });
     const poll = coordinator.poll.bind(coordinator);

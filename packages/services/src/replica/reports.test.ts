@@ -1,0 +1,43 @@
+import { Replica, type StateMachine } from "@raftarium/node";
+import { expect, test, vi } from "vitest";
+import { disputeText, observeDivergence, superviseReplica } from "./reports.ts";
+
+const BYTE = Uint8Array.of(1);
+
+function replicaOf(members: Partial<StateMachine> = {}): Replica {
+  const machine = { apply: () => ({ result: BYTE, changes: [] }), ...members } as StateMachine;
+  const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
+  replica.adoptBackup(1);
+  return replica;
+}
+
+test.each([
+  ["nothing to compare", 1, {}],
+  ["a hash", 0, { stateHash: () => 1 }],
+  ["checksums", 0, { apply: () => ({ result: BYTE, changes: [], checksum: 7 }) }],
+])("a byte-level state machine with %s gets %i warnings", (_, count, members) => {
+  const replica = replicaOf(members);
+  const log = { info() {}, warn: vi.fn(), error() {} };
+  const record = { read: () => null, write() {}, forget() {} };
+  superviseReplica(replica, 1, record, { snapshot: null, entries: [] } as never, log);
+  for (const index of [2, 3]) replica.replicated.apply(BYTE, index);
+  expect(log.warn).toHaveBeenCalledTimes(count);
+});
+
+test("a dispute names the node that acknowledged the commands", () => {
+  const replica = replicaOf();
+  replica.verifier.recordAcknowledgment(1);
+  expect(disputeText(1, replica, { firstIndex: 1, lastIndex: 2 })).toMatch(/^node 1 returned/);
+  expect(disputeText(1, replica, { firstIndex: 2, lastIndex: 2 })).not.toContain("node 1");
+});
+
+test("observers learn of a tie once, and then of its end", () => {
+  const [replica, observe, onTimeAdvance] = [replicaOf(), vi.fn(), vi.fn()];
+  const node = { observe, configuration: () => ({ voters: [1, 2] }) };
+  observeDivergence(replica, node as never, { onTimeAdvance, viewsSent: () => 1 });
+  const [tick] = onTimeAdvance.mock.lastCall as [() => void];
+  for (replica.state.tiedIndex of [0, 5, 5, 0, 0]) tick();
+  const explanation: unknown = expect.stringContaining("nodes 1, 2 to agree");
+  const report = { kind: "invariant-violated", invariant: "determinism", explanation };
+  expect(observe.mock.calls).toEqual([[report], [{ ...report, hasEnded: true }]]);
+});
