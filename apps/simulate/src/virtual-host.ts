@@ -4,6 +4,7 @@
  * that depend on the time zone or the locale are reported, but return their usual results.
  */
 import type { VirtualHost } from "@raftarium/simulator";
+import { interceptCalls } from "@raftarium/system/intercept";
 
 let current: VirtualHost | null = null;
 let isInstalled = false;
@@ -60,16 +61,9 @@ function watch(
   caller: string,
   isLocal?: (args: unknown[]) => boolean,
 ): void {
-  const note = (args: unknown[]): unknown[] => {
+  interceptCalls(owner, name, (args) => {
     if (isLocal?.(args) !== false) current?.readLocale(caller);
-    return args;
-  };
-  const watched = new Proxy(Reflect.get(owner, name) as new () => object, {
-    apply: (target, self, args) => Reflect.apply(target, self, note(args)) as unknown,
-    construct: (target, args, newTarget) =>
-      Reflect.construct(target, note(args), newTarget) as object,
   });
-  Reflect.set(owner, name, watched);
 }
 
 function lacksZone([locale, options]: unknown[]): boolean {
