@@ -89,6 +89,7 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
     ? process.stderr
     : process.stdout;
   const progress = createProgressDisplay(screen, options.scenarios, options.repeat);
+  if (options.note !== undefined) progress.note(options.note);
   const assets = distribution.assets((text) => progress.note(text));
   const signal = stopSignal();
   const report = await runSession({ options, assets, progress, signal }).finally(() =>

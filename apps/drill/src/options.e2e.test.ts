@@ -58,3 +58,12 @@ test("the reference lists the scenarios in the order in which they run", () => {
   const names = [...section.matchAll(/^\| `([a-z-]+)`/gm)].map(([, name]) => name);
   expect(names).toEqual(SCENARIOS.map(({ name }) => name));
 });
+
+test.each([
+  [["--only", "long-outage"], true],
+  [["--only", "long-outage,long-no-quorum"], false],
+  [[], false],
+])("with %j, a note names the fault that long-outage was in 0.3.0: %s", (flags, hasNote) => {
+  const { note = "" } = parseDrillOptions([...flags, "--", "service"]);
+  expect(note.includes("long-no-quorum")).toBe(hasNote);
+});

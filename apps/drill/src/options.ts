@@ -15,6 +15,8 @@ export interface DrillOptions {
   /** The program and its arguments. Empty with `--list` or `--open`. */
   readonly command: readonly string[];
   readonly scenarios: readonly Scenario[];
+  /** A remark on the choice of scenarios. */
+  readonly note?: string;
   readonly repeat: number;
   readonly strict: boolean;
   /** The kinds of findings that do not fail the drill. */
@@ -201,5 +203,10 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
   // Most programs accept the deletion of their key, so that fails a strict drill only on request.
   const tolerated = flags.strict && only === SCENARIOS ? ["key-not-restored"] : [];
   const allow = [...(flags.allow ?? []), ...tolerated];
-  return { ...flags, allow, command: command.args, scenarios };
+  // In Raftarium 0.3.0, `long-outage` was the fault that `long-no-quorum` is now.
+  const isNamed = (name: string): boolean => [...only, ...skip].some((each) => each.name === name);
+  const note =
+    "long-outage stops the nodes. To keep them running without a quorum, add long-no-quorum and --outage.";
+  const needsNote = isNamed("long-outage") && !isNamed("long-no-quorum");
+  return { ...flags, allow, command: command.args, scenarios, ...(needsNote && { note }) };
 }

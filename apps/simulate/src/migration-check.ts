@@ -34,7 +34,7 @@ export function withMigrationCheck(
   return defineStateMachine({ ...definition, migrate: Object.assign(checked, migrate) as never });
 }
 
-/** Finds a field that both versions have, and that was reset to its initial value or has lost items. */
+/** Finds a field that both versions have, and that was reset to its initial value or has lost items, which no other field has got. */
 function findLoss(
   before: State,
   after: State,
@@ -48,7 +48,14 @@ function findLoss(
       isDeepStrictEqual(old, next)
     )
       return false;
-    return isDeepStrictEqual(next, initialAfter[field]) || sizeOf(next) < sizeOf(old);
+    const isReset = isDeepStrictEqual(next, initialAfter[field]);
+    if (!isReset && !(sizeOf(next) < sizeOf(old))) return false;
+    const items = without(itemsOf(old), itemsOf(next));
+    // The items that remain may have changed, so a shorter collection counts only its lost length.
+    const removedCount = isReset ? Math.max(1, items.length) : sizeOf(old) - sizeOf(next);
+    const others = (state: State): unknown[] => valuesWithin({ ...state, [field]: undefined });
+    const added = without(others(after), others(before));
+    return items.length - without(items, added).length < removedCount;
   };
   const field = Object.keys(before).find(isLost);
   if (field === undefined) return undefined;
@@ -56,6 +63,37 @@ function findLoss(
     `expected migrate to keep the data in ${field}, but ${formatValue(before[field])} became ` +
     `${formatValue(after[field])}; if that is intended, export checkMigration(before, after)`
   );
+}
+
+/** Returns the values of a container, or else the value itself. */
+function itemsOf(value: unknown): unknown[] {
+  if (value instanceof Map || value instanceof Set) return [...value.values()];
+  const isLeaf = Object(value) !== value || value instanceof Date || value instanceof Uint8Array;
+  return isLeaf ? [value] : Object.values(value as object);
+}
+
+/** Returns the values at every depth. */
+function valuesWithin(root: object): unknown[] {
+  const values: unknown[] = [];
+  const reached = new Set<unknown>([root]);
+  for (const parent of reached) {
+    for (const item of itemsOf(parent)) {
+      if (Object.is(item, parent)) continue;
+      values.push(item);
+      reached.add(item);
+    }
+  }
+  return values;
+}
+
+/** Subtracts one multiset from another, and compares by value. */
+function without(values: readonly unknown[], removed: readonly unknown[]): unknown[] {
+  const rest = [...values];
+  for (const value of removed) {
+    const at = rest.findIndex((each) => isDeepStrictEqual(each, value));
+    if (at >= 0) rest.splice(at, 1);
+  }
+  return rest;
 }
 
 function sizeOf(value: unknown): number {
