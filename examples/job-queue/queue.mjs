@@ -4,37 +4,37 @@ import { defineStateMachine } from "raftarium/server";
 /** A worker has this long to finish a job. */
 const LEASE_MS = 30_000;
 
-export default defineStateMachine({
+function applyAt(state, command, nowMs) {
+  const { waiting, running } = state;
+  switch (command.type) {
+    case "add":
+      // The client chooses the id, so it can repeat a request whose outcome is unknown.
+      if (waiting.has(command.id) || running.has(command.id)) return { added: false };
+      waiting.set(command.id, { payload: command.payload, attempt: 0 });
+      return { added: true };
+    case "take": {
+      const expired = running.entries().find(([, job]) => job.dueMs <= nowMs);
+      const [id, job] = expired ?? waiting.entries().next().value ?? [];
+      if (job === undefined) return null;
+      waiting.delete(id);
+      running.set(id, { ...job, attempt: job.attempt + 1, dueMs: nowMs + LEASE_MS });
+      return { id, ...running.get(id) };
+    }
+    case "finish":
+      if (!running.delete(command.id)) throw new Error(`job ${command.id} is not running`);
+      state.finished += 1;
+      return { finished: true };
+    default:
+      throw new Error(`expected the type add, take or finish, got ${command.type}`);
+  }
+}
+
+/** Version 1 takes the time from the command. It stays for the entries that it has logged. */
+const first = defineStateMachine({
   name: "job-queue",
   // A Map keeps its keys in insertion order, so the first job is the oldest.
   initial: () => ({ waiting: new Map(), running: new Map(), finished: 0 }),
-
-  apply(state, command) {
-    const { waiting, running } = state;
-    switch (command.type) {
-      case "add":
-        // The client chooses the id, so it can repeat a request whose outcome is unknown.
-        if (waiting.has(command.id) || running.has(command.id)) return { added: false };
-        waiting.set(command.id, { payload: command.payload, attempt: 0 });
-        return { added: true };
-      case "take": {
-        // The time is part of the command, because each node's clock would give another result.
-        const expired = running.entries().find(([, job]) => job.dueMs <= command.nowMs);
-        const [id, job] = expired ?? waiting.entries().next().value ?? [];
-        if (job === undefined) return null;
-        waiting.delete(id);
-        running.set(id, { ...job, attempt: job.attempt + 1, dueMs: command.nowMs + LEASE_MS });
-        return { id, ...running.get(id) };
-      }
-      case "finish":
-        if (!running.delete(command.id)) throw new Error(`job ${command.id} is not running`);
-        state.finished += 1;
-        return { finished: true };
-      default:
-        throw new Error(`expected the type add, take or finish, got ${command.type}`);
-    }
-  },
-
+  apply: (state, command) => applyAt(state, command, command.nowMs),
   query: ({ waiting, running, finished }) => ({
     waiting: [...waiting.keys()],
     running: [...running.keys()],
@@ -48,4 +48,12 @@ export default defineStateMachine({
     nowMs: random.integer(0, 3 * LEASE_MS),
   }),
   invariant: ({ waiting, running }) => running.keys().every((id) => !waiting.has(id)),
+});
+
+/** Version 2 takes the time from the context, which is the same on every node and never decreases. */
+export default defineStateMachine({
+  ...first,
+  version: 2,
+  previous: first,
+  apply: (state, command, context) => applyAt(state, command, context.timeMs),
 });

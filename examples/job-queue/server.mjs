@@ -19,6 +19,8 @@ const node = await startNode({
   // Only the first start may found the cluster. Otherwise lost data could lead to a second one.
   bootstrap: values.bootstrap,
   stateMachine: queue,
+  // If the replicas ever differ without a majority, fail requests instead of giving different answers.
+  features: { stopOnTie: true },
 });
 node.on("leadership", ({ leaderId }) => console.log(`the leader is ${leaderId ?? "unknown"}`));
 node.on("error", (error) => {
@@ -42,8 +44,11 @@ async function route(request) {
       }
       return [200, await node.propose({ type: "add", id: jobId, payload })];
     }
-    case "POST /take":
-      return [200, await node.propose({ type: "take", nowMs: Date.now() })];
+    case "POST /take": {
+      // Version 1 of the queue needs the time, and applies commands until every server is upgraded.
+      const time = node.status().version < 2 ? { nowMs: Date.now() } : {};
+      return [200, await node.propose({ type: "take", ...time })];
+    }
     case "DELETE /jobs/ID":
       return [200, await node.propose({ type: "finish", id: jobId })];
     default:
