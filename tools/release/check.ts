@@ -9,6 +9,9 @@ import { findTypeBreaks } from "./types.ts";
 const names = new Set(await listNames(WORKING_TREE));
 using graph = new TypeGraph(WORKING_TREE);
 
+const findMissing = (released: string[]): string[] =>
+  released.flatMap((name) => (names.has(name) ? [] : `${name} is missing`));
+
 function problemsOf(record: ReleaseRecord): string[] {
   const advice = `run pnpm release:record v${record.version}`;
   if (!existsSync(record.path())) return [`expected a record, found none; ${advice}`];
@@ -18,14 +21,19 @@ function problemsOf(record: ReleaseRecord): string[] {
       `expected a generated record, found edits of ${edited.join(", ")}; undo them, or ${advice}`,
     ];
   return [
-    ...record.lines("names.txt").flatMap((name) => (names.has(name) ? [] : `${name} is missing`)),
+    ...findMissing(record.lines("names.txt")),
     ...findTypeBreaks(graph, record.lines("types.txt")),
   ];
 }
 
-for (const record of releaseRecords()) {
-  for (const problem of problemsOf(record)) {
-    process.stderr.write(`${record.version}: ${problem}\n`);
+function report(version: string, problems: string[]): void {
+  for (const problem of problems) {
+    process.stderr.write(`${version}: ${problem}\n`);
     process.exitCode = 1;
   }
 }
+
+for (const record of releaseRecords()) report(record.version, problemsOf(record));
+// The records up to this release lack the drill's scenarios, and records are never edited.
+const unrecorded = WORKING_TREE.read("test/release/surface/names.txt");
+report("0.4.0", findMissing(unrecorded.trimEnd().split("\n")));

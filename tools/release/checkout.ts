@@ -1,6 +1,6 @@
 /** Gives the same access to the sources of a release and to those of the working tree. */
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
@@ -55,3 +55,12 @@ export class Checkout {
 }
 
 export const WORKING_TREE = new Checkout(join(import.meta.dirname, "../.."));
+
+/** Checks a commit out in a new directory, and installs its dependencies. */
+export function install(commit: string, directory: string): Checkout {
+  WORKING_TREE.run("git", "clone", "--quiet", "--shared", "--no-checkout", ".", directory);
+  const checkout = new Checkout(realpathSync(directory));
+  checkout.run("git", "checkout", "--quiet", "--detach", commit);
+  checkout.run("npx", "--yes", "pnpm@12", "install", "--frozen-lockfile");
+  return checkout;
+}

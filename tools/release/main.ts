@@ -1,10 +1,10 @@
 /** `pnpm release:record`: writes the record of a release, by reading and running that release's code. */
-import { mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { packFolder } from "./archive.ts";
-import { Checkout, WORKING_TREE } from "./checkout.ts";
+import { install, WORKING_TREE, type Checkout } from "./checkout.ts";
 import { recordLinks } from "./links.ts";
 import { recordMachines } from "./machine-data.ts";
 import { listNames } from "./names.ts";
@@ -14,14 +14,6 @@ import { formatJson, formatLines, ReleaseRecord, type Files } from "./records.ts
 import { recordStore } from "./store-data.ts";
 import { TypeGraph } from "./type-graph.ts";
 import { listTypes } from "./types.ts";
-
-function install(commit: string, directory: string): Checkout {
-  WORKING_TREE.run("git", "clone", "--quiet", "--shared", "--no-checkout", ".", directory);
-  const checkout = new Checkout(realpathSync(directory));
-  checkout.run("git", "checkout", "--quiet", "--detach", commit);
-  checkout.run("npx", "--yes", "pnpm@12", "install", "--frozen-lockfile");
-  return checkout;
-}
 
 async function recordOutputs(checkout: Checkout, scratch: string): Promise<Files> {
   const playground = await startOneNodePlayground(checkout, join(scratch, "playground"));

@@ -1,4 +1,4 @@
-/** Lists the public names of a checkout: commands, flags, configuration keys and URL parameters. */
+/** Lists the public names of a checkout: commands, flags, configuration keys, URL parameters and drill scenarios. */
 import type * as Completion from "../../apps/raftarium/src/completion.ts";
 import type * as Config from "../../packages/server/src/config/schema.ts";
 import type { Checkout } from "./checkout.ts";
@@ -91,7 +91,10 @@ export async function listNames(checkout: Checkout): Promise<string[]> {
   const { LESSONS } = await checkout.load<{ LESSONS: readonly { name: string }[] }>(
     "packages/lessons/src/index.ts",
   );
+  const [scenarios] = checkout.find("apps/{drill/src,playground/src/drill}/scenarios/index.ts");
+  const { SCENARIOS } = await checkout.load<{ SCENARIOS: readonly { name: string }[] }>(scenarios!);
   return [
+    ...SCENARIOS.map(({ name }) => `scenario ${name}`),
     ...Object.keys(checkout.manifest.scripts).map((name) => `script ${name}`),
     ...Object.entries(COMMAND_FACTORIES).flatMap(([name, create]) =>
       namesOfCommand(create(), name),

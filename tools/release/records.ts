@@ -30,6 +30,10 @@ export class ReleaseRecord {
     this.version = version;
   }
 
+  get commit(): string {
+    return (this.json(MANIFEST) as Manifest).commit;
+  }
+
   path(file = ""): string {
     return join(RECORDS, this.version, file);
   }

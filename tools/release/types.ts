@@ -10,6 +10,8 @@ import { kindsOf, type Edge, type TypeGraph } from "./type-graph.ts";
  * of the core, which only the version that wrote it can interpret.
  */
 const OPAQUE = /^(simulator\/Sabotage|node\/CoreImage) \.\w+$/;
+/** Programs of 0.2.0 read `join` as a boolean, and later ones assign an address, so only `any` serves both. */
+const UNTYPED = /^server\/Node(Options|Settings) \.join$/;
 /** Generic methods can produce new types without end. */
 const DEPTH_MAX = 10;
 const STEP = /(?:"(?:\\.|[^"\\])*"|[^\s"])+/g;
@@ -64,7 +66,7 @@ function isCompatible(
   current: readonly string[],
 ): boolean {
   if (released.includes("optional") && !current.includes("optional")) return false;
-  if (current.includes("any")) return true;
+  if (current.includes("any")) return released.includes("any") || UNTYPED.test(steps.join(" "));
   const isWider = current.some((trait) => trait !== "optional" && !released.includes(trait));
   const isNarrower = released.some(
     (trait) => !current.includes(trait) && !(trait === "undefined" && current.includes("optional")),
