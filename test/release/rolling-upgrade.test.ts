@@ -1,0 +1,135 @@
+/**
+ * Upgrades three hosts from an earlier commit to the working tree, one at a time, while all of them write.
+ * `UPGRADE_FROM` lists the commits. By default, they are those of the releases since 0.3.0.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { consecutiveFreePorts } from "@raftarium/supervisor";
+import { expect, onTestFinished, test } from "vitest";
+import { install, WORKING_TREE, type Checkout } from "../../tools/release/checkout.ts";
+import { releaseRecords } from "../../tools/release/records.ts";
+import { eventually, startChildProcess, stopChildProcess } from "../e2e/processes/spawn.ts";
+import type { RunningProcess } from "../e2e/processes/spawn.ts";
+
+// The context of 0.2.0 has neither the time nor random numbers.
+const COMMITS =
+  process.env["UPGRADE_FROM"]?.split(",") ??
+  releaseRecords().flatMap(({ version, commit }) => (version === "0.2.0" ? [] : commit));
+const PROGRAM = join(import.meta.dirname, "upgraded-program.ts");
+const IDS = [1, 2, 3];
+const WRITES_PER_STEP = 30;
+
+/** Returns the values that a host has printed for an event. */
+function printed(host: RunningProcess, event: string): unknown[] {
+  const lines = host.output().matchAll(new RegExp(`^${event} (.*)\\n`, "gm"));
+  return Array.from(lines, ([, json]): unknown => JSON.parse(json!));
+}
+
+class Deployment {
+  readonly hosts = new Map<number, RunningProcess>();
+  /** Every process that has run. */
+  readonly all: RunningProcess[] = [];
+  readonly #directory: string;
+  readonly #port: number;
+
+  constructor(directory: string, port: number) {
+    this.#directory = directory;
+    this.#port = port;
+  }
+
+  start(id: number, { root }: Checkout): void {
+    const args = [PROGRAM, root, String(id), String(this.#port)];
+    const host = startChildProcess(process.execPath, args, this.#directory);
+    onTestFinished(() => stopChildProcess(host));
+    this.hosts.set(id, host);
+    this.all.push(host);
+  }
+
+  async replace(id: number, checkout: Checkout, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    const host = this.hosts.get(id)!;
+    this.hosts.delete(id);
+    host.child.kill(signal);
+    expect(await host.ended).toBe(signal === "SIGTERM" ? 0 : signal);
+    await this.waitForWrites();
+    this.start(id, checkout);
+    await this.waitForWrites();
+  }
+
+  /** Waits until both clusters have acknowledged further writes of every running host. */
+  async waitForWrites(): Promise<void> {
+    const waits = [...this.hosts].flatMap(([id, host]) =>
+      ["put", "proposed"].map((event) => {
+        const goal = printed(host, event).length + WRITES_PER_STEP;
+        return eventually(`keys ${event} by host ${id}`, () => {
+          if (host.child.exitCode !== null) throw new Error(host.output().slice(-4000));
+          return printed(host, event).length >= goal;
+        });
+      }),
+    );
+    await Promise.all(waits);
+  }
+
+  /** Signals every host, and returns what each prints in response. */
+  ask(signal: NodeJS.Signals, event: string): Promise<unknown[]> {
+    const answers = [...this.hosts].map(([id, host]) => {
+      host.child.kill(signal);
+      return eventually(`host ${id} to print ${event}`, () => printed(host, event)[0]);
+    });
+    return Promise.all(answers);
+  }
+
+  storedKeys(id: number): Promise<string[]> {
+    const request = { method: "POST", body: JSON.stringify({ key: "AA==", range_end: "AA==" }) };
+    return eventually(`the keys of host ${id}`, async () => {
+      const response = await fetch(`http://127.0.0.1:${this.#port + id}/v3/kv/range`, request);
+      const { kvs } = (await response.json()) as { kvs?: { key: string }[] };
+      return kvs?.map(({ key }) => atob(key));
+    });
+  }
+
+  /** Returns the acknowledged keys that are not among the given ones. */
+  lostKeys(event: string, keys: readonly unknown[]): unknown[] {
+    const kept = new Set(keys);
+    return this.all.flatMap((host) => printed(host, event)).filter((key) => !kept.has(key));
+  }
+
+  get output(): string {
+    return this.all.map((host) => host.output()).join("");
+  }
+}
+
+test.for(COMMITS)(
+  "a rolling upgrade from %s under load loses nothing",
+  async (commit, { skip }) => {
+    const isShallow = WORKING_TREE.run("git", "rev-parse", "--is-shallow-repository") === "true";
+    skip(isShallow, "it needs the git history; run git fetch --unshallow");
+    const directory = mkdtempSync(join(tmpdir(), "raftarium-upgrade-"));
+    onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+    const old = install(commit, join(directory, "checkout"));
+    const deployment = new Deployment(directory, (await consecutiveFreePorts(6)) - 1);
+    for (const id of IDS) deployment.start(id, old);
+    await deployment.waitForWrites();
+
+    await deployment.replace(1, WORKING_TREE, "SIGTERM");
+    await deployment.replace(2, WORKING_TREE, "SIGKILL");
+    // A host can be rolled back until the last one is upgraded.
+    await deployment.replace(1, old, "SIGTERM");
+    await deployment.replace(3, WORKING_TREE, "SIGTERM");
+    await deployment.replace(1, WORKING_TREE, "SIGTERM");
+    const switched = `"clusterVersion":${LATEST_CLUSTER_VERSION}`;
+    await eventually("the switch", () => deployment.output.includes(switched));
+    await deployment.replace(2, WORKING_TREE, "SIGKILL");
+
+    await deployment.ask("SIGUSR2", "idle");
+    const [journal, ...others] = (await deployment.ask("SIGHUP", "journal")) as string[][][];
+    expect(others).toEqual([journal, journal]);
+    const keys = journal!.map(([key]) => key);
+    expect(new Set(keys).size, "the number of distinct commands").toBe(keys.length);
+    expect(deployment.lostKeys("proposed", keys)).toEqual([]);
+    for (const id of IDS)
+      expect(deployment.lostKeys("put", await deployment.storedKeys(id))).toEqual([]);
+    expect(deployment.output.match(/(diverged|replicas differ|RAFTARIUM_).*/g)).toBeNull();
+  },
+);

@@ -1,0 +1,76 @@
+/**
+ * The program that the rolling-upgrade test runs on each host: `upgraded-program.ts CHECKOUT ID PORT`. It
+ * embeds the key-value store and a custom state machine, with the library of the given checkout.
+ */
+import type * as Library from "../../apps/raftarium/libraries/server.ts";
+import { Checkout } from "../../tools/release/checkout.ts";
+
+const [root, idText, portText] = process.argv.slice(2);
+const id = Number(idText);
+const library = await new Checkout(root!).load<typeof Library>(
+  "apps/raftarium/libraries/server.ts",
+);
+
+function optionsOf(cluster: string, offset: number) {
+  const addressOf = (each: number): string => `127.0.0.1:${Number(portText) + offset + each}`;
+  const peers = [1, 2, 3].map((each) => ({ id: each, address: addressOf(each) }));
+  // A restarted node often needs a snapshot that another release has written.
+  const limits = { snapshotEntries: 60, trailingEntries: 20 };
+  const log = (fields: object, text: string) =>
+    process.stdout.write(`${JSON.stringify(fields)} ${text}\n`);
+  const logger = { info: log, warn: log, error: log };
+  return { cluster, id, listen: addressOf(id), peers, dataDir: `${cluster}-${id}`, limits, logger };
+}
+
+const stateMachine = library.defineStateMachine({
+  name: "journal",
+  initial: (): unknown[][] => [],
+  apply: (state, key: string, { timeMs, random }) => state.push([key, timeMs, random.fraction()]),
+});
+const store = await library.startNode(optionsOf("store", 0));
+const journal = await library.startNode({ ...optionsOf("journal", 3), stateMachine });
+const print = (event: string, value: unknown) =>
+  process.stdout.write(`${event} ${JSON.stringify(value)}\n`);
+
+let isWriting = true;
+
+/** Writes unique keys, and prints each one that was acknowledged. */
+async function writeKeys(event: string, write: (key: string) => Promise<boolean>): Promise<void> {
+  // oxlint-disable-next-line no-unmodified-loop-condition -- a signal handler changes it
+  while (isWriting) {
+    const key = crypto.randomUUID();
+    if (await write(key)) print(event, key);
+  }
+}
+
+const writers = Promise.all([
+  writeKeys("proposed", (key) =>
+    journal.propose(key).then(
+      () => true,
+      (error: Library.RaftError) => {
+        if (error.code === "timeout" || error.code === "no-leader") return false;
+        throw error;
+      },
+    ),
+  ),
+  writeKeys("put", async (key) => {
+    const body = JSON.stringify({ key: btoa(key) });
+    const response = await fetch(`http://${store.address}/v3/kv/put`, { method: "POST", body });
+    await response.text();
+    return response.ok;
+  }),
+]);
+
+/** Runs a task after a signal, once the writes have ended. */
+function onSignal(signal: NodeJS.Signals, task: () => unknown): void {
+  process.once(signal, () => {
+    isWriting = false;
+    void writers.then(task);
+  });
+}
+
+onSignal("SIGTERM", () => Promise.all([store.stop(), journal.stop()]));
+onSignal("SIGUSR2", () => print("idle", true));
+onSignal("SIGHUP", async () =>
+  print("journal", await journal.query(undefined, { timeoutMs: 60_000 })),
+);
