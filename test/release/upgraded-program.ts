@@ -11,13 +11,14 @@ const library = await new Checkout(root!).load<typeof Library>(
   "apps/raftarium/libraries/server.ts",
 );
 
+const log = (fields: object, text: string) =>
+  process.stdout.write(`${JSON.stringify(fields)} ${text}\n`);
+
 function optionsOf(cluster: string, offset: number) {
   const addressOf = (each: number): string => `127.0.0.1:${Number(portText) + offset + each}`;
   const peers = [1, 2, 3].map((each) => ({ id: each, address: addressOf(each) }));
   // A restarted node often needs a snapshot that another release has written.
   const limits = { snapshotEntries: 60, trailingEntries: 20 };
-  const log = (fields: object, text: string) =>
-    process.stdout.write(`${JSON.stringify(fields)} ${text}\n`);
   const logger = { info: log, warn: log, error: log };
   return { cluster, id, listen: addressOf(id), peers, dataDir: `${cluster}-${id}`, limits, logger };
 }

@@ -134,6 +134,7 @@ function trialErrorOf(tried: (state: Runs, second: never) => unknown): string {
 }
 
 let outerCount = 0;
+const withOptionalContext = (_: Runs, { index } = { index: 0 }): Runs => ({ runs: index });
 
 test.each([
   ["is nondeterministic", () => ({ runs: (outerCount += 1) }), "the same state twice"],
@@ -159,7 +160,7 @@ test.each([
 
 test.each([
   ["changes its argument", (state: Runs) => Object.assign(state, migrate(state))],
-  ["has a default for the context", (_: Runs, { index } = { index: 0 }) => ({ runs: index })],
+  ["has a default for the context", withOptionalContext],
   ["stores the context", (state: Runs, context: ApplyContext) => ({ ...state, context })],
 ])("the trial passes if a migration %s", (_, tried) => {
   expect(trialErrorOf(tried)).toBe("");

@@ -4,7 +4,8 @@ import { status as Status } from "@grpc/grpc-js";
 import { Replica } from "@raftarium/node";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
-import { expect, test } from "vitest";
+import { RpcError } from "@raftarium/protocol/rpc";
+import { expect, test, vi } from "vitest";
 import { withSafeDescribe } from "../runtime/state-machine-loader.ts";
 import {
   describeQuery,
@@ -28,6 +29,13 @@ const throwingMachine: StateMachine = {
   restore: () => ({ write() {}, end() {} }),
   describe: (command) => command.join(" "),
   rows: () => [],
+};
+
+const CALL = {
+  caller: { peer: "test", header: () => undefined },
+  deadlineMs: Infinity,
+  onClose: () => () => undefined,
+  cancelled: false,
 };
 
 /** Returns the response, or the error's code, message and outcome. */
@@ -64,13 +72,7 @@ function query(question: Uint8Array, serializable: boolean): unknown {
     new ReadPath(requests, writes),
     writes,
   );
-  const call = {
-    request: { question, serializable },
-    caller: { peer: "test", header: () => undefined },
-    deadlineMs: Infinity,
-    onClose: () => () => undefined,
-    cancelled: false,
-  };
+  const call = { ...CALL, request: { question, serializable } };
   let received: unknown = "nothing";
   service.query(call as never, (error, answer) => {
     received =
@@ -114,4 +116,21 @@ test.each([
   ["1".repeat(5000), true, "query of 5000 bytes"],
 ])("a query is described by its contents, or else by its size: %#", (text, isDefined, expected) => {
   expect(describeQuery(Buffer.from(text), isDefined)).toBe(expected);
+});
+
+test("a proposal waits during a tie, and gets the tie's error when it expires", () => {
+  const host = {
+    loop: NODE_LOOP,
+    requestTimeoutMs: () => 1000,
+    observing: () => false,
+  } as ServiceHost;
+  const requests = new RpcTracker(host, new Authenticator(null, host), () => undefined);
+  const tie = new RpcError(Status.DATA_LOSS, "a tie");
+  const writes = new WritePath(requests, {} as never, undefined, () => tie);
+  const operation = { method: StateMachineService.method.propose, kind: "command", encode() {} };
+  const done = vi.fn();
+  writes.write(operation as never, CALL as never, done);
+  expect(done).not.toHaveBeenCalled();
+  requests.close();
+  expect(done.mock.lastCall?.[0]).toBe(tie);
 });
