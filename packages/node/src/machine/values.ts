@@ -185,7 +185,8 @@ export function deepCopy<Value>(
   >(),
   check?: (value: object, kind: ObjectKind) => void,
 ): Value {
-  const unfilled: [source: object, copy: object, kind: ObjectKind][] = [];
+  // Each container takes three items: its source, its copy and its kind. Tuples would double the garbage.
+  const unfilled: (object | ObjectKind)[] = [];
   const copyOf = (value: unknown): unknown => {
     if (typeof value === "function" || typeof value === "symbol")
       throw unsupportedValueError(value);
@@ -196,13 +197,16 @@ export function deepCopy<Value>(
       check?.(value, kind);
       copy = copyWithoutChildren(value, kind);
       copies.set(value, copy);
-      if (!isLeaf(kind)) unfilled.push([value, copy, kind]);
+      if (!isLeaf(kind)) unfilled.push(value, copy, kind);
     }
     return copy;
   };
   const result = copyOf(root);
-  for (const [source, copy, kind] of unfilled) {
-    append(copy, kind, contentsOf(source, kind).map(copyOf));
+  for (let next = 0; next < unfilled.length; next += 3) {
+    const kind = unfilled[next + 2] as ObjectKind;
+    const contents = contentsOf(unfilled[next] as object, kind);
+    for (let at = 0; at < contents.length; at += 1) contents[at] = copyOf(contents[at]);
+    append(unfilled[next + 1] as object, kind, contents);
   }
   return result as Value;
 }
