@@ -1,6 +1,7 @@
 /** Tests that each entry is applied by the rules of the release that acknowledged it. */
 import { expect, test } from "vitest";
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
+import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import { decodeValue, defineStateMachine, encodeValue } from "../machine/index.ts";
 import type { StateMachine } from "../ports.ts";
 import { timestampedEntry, versionSwitchEntry } from "./entries.ts";
@@ -53,8 +54,9 @@ test.each([
   },
 );
 
+type Runs = { runs: number };
 const first = defineStateMachine({ name: "runs", initial: () => ({ runs: 0 }), apply() {} });
-const migrate = ({ runs }: { runs: number }) => ({ runs: runs + 1 });
+const migrate = ({ runs }: Runs) => ({ runs: runs + 1 });
 const second = defineStateMachine({ ...first, version: 2, previous: first, migrate });
 
 test.each([
@@ -72,7 +74,7 @@ test.each([
 });
 
 test("a node stops at the switch to a cluster version that it does not know", () => {
-  expect(() => replay(first, [switchTo(2), switchTo(3)])).toThrow(
+  expect(() => replay(first, [switchTo(2), switchTo(LATEST_CLUSTER_VERSION + 1)])).toThrow(
     "run the later release of Raftarium",
   );
 });
@@ -94,7 +96,10 @@ test.each([
     const broken = defineStateMachine({
       ...second,
       previous: first,
-      migrate: () => result as never,
+      migrate(state) {
+        state.runs = 9;
+        return result as never;
+      },
     });
     expect(replay(broken, [switchTo(2), switchTo(2, 2)])).toEqual({ runs: 0 });
     expect(() => replay(broken, [switchTo(1), switchTo(1, 2)])).toThrow(text);
@@ -107,36 +112,67 @@ function replicaAtFirstVersion(definition: { create(): StateMachine }): Replica 
     isDefined: true,
     monotonicMs: () => 0,
   });
-  replica.replicated.apply(switchTo(2), 1);
+  replica.replicated.apply(switchTo(LATEST_CLUSTER_VERSION), 1);
   return replica;
 }
 
-test("the trial of a nondeterministic migration fails", () => {
-  let [runs, nowMs] = [0, 0];
-  const impure = defineStateMachine({
-    ...second,
-    previous: first,
-    migrate: () => ({ runs: (runs += 1) }),
-  });
+/** Returns the error of a migration's trial, or an empty string. */
+function trialErrorOf(tried: (state: Runs, second: never) => unknown): string {
+  let nowMs = 0;
+  const definition = defineStateMachine({ ...second, previous: first, migrate: tried as never });
   const ports = {
     clusterMs: () => 0,
     monotonicMs: () => nowMs,
     defer: (task: () => void) => task(),
     log() {},
   };
-  const trial = new MigrationTrial(replicaAtFirstVersion(impure), ports as never);
+  const trial = new MigrationTrial(replicaAtFirstVersion(definition), ports as never);
   trial.request(2);
-  nowMs = 60_000;
-  trial.tick();
-  expect(trial.result.trialError).toContain("the same state twice");
+  for (nowMs of [1000, 2000]) trial.tick();
+  expect(trial.result.triedVersion).toBe(2);
+  return trial.result.trialError;
+}
+
+let outerCount = 0;
+const withOptionalContext = (_: Runs, { index } = { index: 0 }): Runs => ({ runs: index });
+
+test.each([
+  ["is nondeterministic", () => ({ runs: (outerCount += 1) }), "the same state twice"],
+  [
+    "has its own second parameter",
+    ({ runs }: Runs, factor = 100) => ({ runs: runs * factor }),
+    "whose default value",
+  ],
+  [
+    "stores its own second parameter",
+    (state: Runs, plan = "free") => ({ ...state, plan }),
+    "whose default value",
+  ],
+  [
+    "stores a function",
+    () => ({ runs: [migrate] }),
+    /^cannot migrate to version 2: .* got a function/,
+  ],
+  ["returns a promise", (state: Runs) => Promise.resolve(state), "an instance of Promise"],
+])("the trial fails if a migration %s", (_, tried, error) => {
+  expect(trialErrorOf(tried)).toMatch(error);
+});
+
+test.each([
+  ["changes its argument", (state: Runs) => Object.assign(state, migrate(state))],
+  ["has a default for the context", withOptionalContext],
+  ["stores the context", (state: Runs, context: ApplyContext) => ({ ...state, context })],
+])("the trial passes if a migration %s", (_, tried) => {
+  expect(trialErrorOf(tried)).toBe("");
 });
 
 test("a tie prevents a switch that every member has tried", () => {
   const replica = replicaAtFirstVersion(second);
-  const report = { clusterVersion: 2, latestVersion: 2, triedVersion: 2, trialError: "" };
+  const clusterVersion = LATEST_CLUSTER_VERSION;
+  const report = { clusterVersion, latestVersion: 2, triedVersion: 2, trialError: "" };
   const configuration = { voters: [1], votersOutgoing: [], learners: [] };
   const survey = { configuration, latest: new Map([[1, report]]), awaited: [] } as never;
-  expect(planSwitch(replica, survey).target).toEqual({ clusterVersion: 2, version: 2 });
+  expect(planSwitch(replica, survey).target).toEqual({ clusterVersion, version: 2 });
   replica.state.tiedIndex = 1;
   expect(planSwitch(replica, survey).target).toBeNull();
 });
@@ -151,3 +187,25 @@ test.each([
     restoring.end();
   }).toThrow(message);
 });
+
+test.each([
+  [2, false],
+  [3, true],
+])(
+  "in cluster version %i, a wrapped error of structuredClone has advice: %s",
+  (clusterVersion, hasAdvice) => {
+    const machine = defineStateMachine({
+      ...first,
+      apply(state) {
+        try {
+          return structuredClone(state);
+        } catch (cause) {
+          throw new Error(`no copy: ${String(cause)}`, { cause });
+        }
+      },
+    }).create();
+    const context = new EntryContext(1, 1, 1, 1, false, clusterVersion);
+    const { result } = machine.apply(encodeValue(null), 1, context);
+    expect(Buffer.from(result).includes("only outside a try block")).toBe(hasAdvice);
+  },
+);

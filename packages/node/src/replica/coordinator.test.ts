@@ -1,8 +1,15 @@
 /** Tests the operator's requests and the refusals of a coordinator, with a fake node and fake peers. */
 import { describe, expect, test, vi } from "vitest";
+import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { StateMachine } from "../ports.ts";
 import { ReplicaCoordinator } from "./coordinator.ts";
-import { readReplicaEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
+import {
+  EMPTY_CHECKPOINT,
+  checkpointEntry,
+  readReplicaEntry,
+  timestampedEntry,
+  versionSwitchEntry,
+} from "./entries.ts";
 import { INTERVAL_MS } from "./polls.ts";
 import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
 import type { CoordinatorPorts, ReplicaNode, ReplicaPeer, Report } from "./ports.ts";
@@ -43,7 +50,7 @@ class Rig {
   nowMs = 1000;
   readonly #tasks: (() => void)[] = [];
 
-  constructor(clusterVersion = 2, machine = MACHINE) {
+  constructor(clusterVersion = LATEST_CLUSTER_VERSION, machine = MACHINE) {
     const now = (): number => this.nowMs;
     this.replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: now });
     // The leader's no-op entry.
@@ -314,4 +321,19 @@ describe("proposals", () => {
     rig.run();
     expect(isSettled()).toBe(true);
   });
+});
+
+test("a tie is reported once, and only if it still holds when the node has caught up", () => {
+  const rig = new Rig().becomeFollower();
+  const onTied = vi.fn();
+  rig.replica.listeners.add({ onTied });
+  const applyTie = (tiedIndex: number, hasQuorum: boolean): void => {
+    rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, tiedIndex }, LATEST_CLUSTER_VERSION));
+    rig.hasQuorum = hasQuorum;
+    rig.run();
+  };
+  applyTie(2, false);
+  applyTie(0, true);
+  applyTie(4, true);
+  expect(onTied.mock.calls).toEqual([[4, [1, 2, 3]]]);
 });

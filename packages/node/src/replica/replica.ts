@@ -11,6 +11,7 @@ import type { Applied, Restore, SnapshotGate, StateMachine } from "../ports.ts";
 import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
+import { isBlank } from "../startup.ts";
 import { runSteps, type Steps } from "../steps.ts";
 import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "./checksums.ts";
 import { UNKNOWN_CHECKSUM, checksumOf } from "./checksums.ts";
@@ -39,6 +40,8 @@ export interface ReplicaOptions {
 export interface ReplicaListener extends VerifierListener {
   /** A command has reached the state machine. Duplicates and skipped commands are not reported. */
   onCommand?(index: LogIndex, command: Uint8Array, result: Uint8Array): void;
+  /** These voters have no majority for any state. A tie that has ended is not reported. */
+  onTied?(index: LogIndex, voters: readonly NodeId[]): void;
   onRestored?(index: LogIndex): void;
   /** The state machine version or the cluster version has changed. */
   onSwitched?(version: number, index: LogIndex): void;
@@ -164,8 +167,10 @@ export class Replica implements SnapshotGate {
    * @param divergedIndex the index from which the node had diverged when it stopped, or null
    * @throws Error if the state machine cannot apply this log
    */
-  inspect({ snapshot, entries, hardState }: RecoveredState, divergedIndex: LogIndex | null): void {
-    if (this.startIndex > 0 && snapshot === null && entries.length === 0) {
+  inspect(recovered: RecoveredState, divergedIndex: LogIndex | null): void {
+    const { snapshot, entries, hardState } = recovered;
+    // A follower applies committed entries before they are durable, so a crash can leave its log empty.
+    if (this.startIndex > 0 && isBlank(recovered)) {
       throw new Error(
         `cannot start: expected a new data directory to have an empty state machine, found one ` +
           `that has applied index ${this.startIndex}; point dataDir at the original directory, or move the state machine's files aside`,
@@ -203,8 +208,9 @@ export class Replica implements SnapshotGate {
     return result instanceof Uint8Array && this.#defined?.isRejection(result) === true;
   }
 
-  prepareTrial(version: number): () => Steps<number> {
-    return this.#defined!.prepareTrial(version, this.#contextOf(this.appliedIndex + 1));
+  prepareTrial(version: number, omitsUnreadContext: boolean): () => Steps<number> {
+    const context = this.#contextOf(this.appliedIndex + 1);
+    return this.#defined!.prepareTrial(version, context, omitsUnreadContext);
   }
 
   appended(entries: readonly Entry[]): void {

@@ -2,7 +2,7 @@
  * The operator of a ledger. It deploys upgrades, rollbacks, refactorings, broken migrations and faulty
  * releases, sets one clock wrong, and repairs nodes. In the end it follows the upgrade guide.
  */
-import { CLUSTER_VERSION, readReplicaEntry } from "@raftarium/node";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION, readReplicaEntry } from "@raftarium/node";
 import {
   decodeValue,
   encodeValue,
@@ -50,6 +50,7 @@ export class LedgerScenario implements MachineScenario {
   readonly #faultyIds: readonly number[];
   /** If true, the bugs end without a restart, whose replay would often make a repair unnecessary. */
   readonly #areBugsTransient: boolean;
+  readonly #stopsOnTie: boolean;
   /** The highest version that a leader has proposed. No rollback goes below it. */
   #versionMin = 1;
   #targetVersion = 1;
@@ -59,7 +60,7 @@ export class LedgerScenario implements MachineScenario {
   readonly #offered = new Map<number, number>();
   readonly #repairing = new Set<ReplicaProcess>();
   readonly #kind: "defined" | "byte-level" | "on disk";
-  readonly #files = new Map<number, LedgerFile>();
+  readonly #files = new Map<object, LedgerFile>();
   /** The cluster versions that followers report in turn, as during upgrades of Raftarium itself. */
   readonly #olderClusterVersions: number[];
   /** True until a cluster that began with older versions has switched to the latest one. */
@@ -76,16 +77,17 @@ export class LedgerScenario implements MachineScenario {
     };
     this.#kind = rng.pick(["defined", "defined", "defined", "byte-level", "on disk"]);
     this.#faultyIds = rng.pick([[], [1], [2], [1, 2, 3, 4, 5]]);
-    // Older cluster versions compare no hashes, so they run only without faulty releases.
-    this.#olderClusterVersions = [CLUSTER_VERSION.plain, CLUSTER_VERSION.timestamps].filter(
-      () => this.#faultyIds.length === 0 && rng.happens(0.6),
-    );
+    // The first cluster versions compare no hashes, so upgrades run only without faulty releases.
+    this.#olderClusterVersions = Object.values(CLUSTER_VERSION)
+      .slice(0, -1)
+      .filter(() => this.#faultyIds.length === 0 && rng.happens(0.6));
     this.#isUpgrading = this.#olderClusterVersions.length > 0;
     this.#clock = { nodeId: rng.integer(1, 3), skewMs: 0, wasUnchecked: false };
     this.#areBugsTransient = rng.happens(0.6);
     for (const nodeId of this.#faultyIds) {
       if (rng.happens(0.5)) this.#releases.set(nodeId, { ...this.#base, bug: rng.pick(BUGS) });
     }
+    this.#stopsOnTie = rng.happens(0.5);
   }
 
   start(run: RunContext, hosts: ReplicaHosts): void {
@@ -106,6 +108,7 @@ export class LedgerScenario implements MachineScenario {
   createMachine({
     nodeId,
     serverId,
+    disk,
   }: CustomMachineHost): ReturnType<MachineScenario["createMachine"]> {
     const release = this.#releases.get(nodeId) ?? this.#base;
     const version = Math.max(release.version, this.#versionMin);
@@ -117,8 +120,8 @@ export class LedgerScenario implements MachineScenario {
     this.#offered.set(nodeId, Math.max(usable, this.#offered.get(nodeId) ?? 1));
     const machine = createLedger({ ...release, version, migration }, () => !this.#isStopped);
     if (this.#kind === "defined") return { machine, isDefined: true };
-    const file = this.#files.get(serverId) ?? { index: 0, chunks: [] };
-    this.#files.set(serverId, file);
+    const file = this.#files.get(disk) ?? { index: 0, chunks: [] };
+    this.#files.set(disk, file);
     const exports = {
       stateMachineName: "ledger",
       default: () => asByteLevel(machine, this.#kind === "on disk" ? file : null, this.#rng),
@@ -129,7 +132,9 @@ export class LedgerScenario implements MachineScenario {
   onStarted(process: ReplicaProcess): void {
     this.checks.watch(process);
     const { node, coordinator, replica } = process;
-    replica.listeners.add({ onSwitched: () => (this.#isUpgrading &&= !replica.verifier.canHash) });
+    replica.verifier.stopsOnTie = this.#stopsOnTie;
+    const isOutdated = (): boolean => replica.state.clusterVersion < LATEST_CLUSTER_VERSION;
+    replica.listeners.add({ onSwitched: () => (this.#isUpgrading &&= isOutdated()) });
     const poll = coordinator.poll.bind(coordinator);
     coordinator.poll = (request, reply) =>
       poll(request, (report) => {
