@@ -59,6 +59,7 @@ const QUESTION_ARGUMENTS: Readonly<Record<string, string>> = {
   from: "1",
   prev: "2",
   count: "1",
+  term: "3",
 };
 const BASE = "http://localhost:7100/";
 const CHALLENGE_LINKS = "apps/web/src/challenges/links.ts";

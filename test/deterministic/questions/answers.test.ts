@@ -21,6 +21,7 @@ import { AnswerChecker } from "./exhaustive.ts";
 const referee = createReferee();
 const FIGURE_7 =
   "1.1.1.4.4.5.5.6.6.6_1.1.1.4.4.5.5.6.6_1.1.1.4_1.1.1.4.4.5.5.6.6.6.6_1.1.1.4.4.5.5.6.6.6.7.7_1.1.1.4.4.4.4_1.1.1.2.2.2.3.3.3.3.3";
+const FIGURE_8C = "1.2_1.2_1.2_1_1.3";
 
 function solve(query: string): SolvedQuestion {
   return solveQuestion(readQuestion(Object.fromEntries(new URLSearchParams(`question=${query}`))));
@@ -47,6 +48,10 @@ test.each([
     "appends,overwrites,only accepts,rejects",
   ],
   ["append-entries&logs=1.2_1.1_-&prev=1&count=0", "only accepts,rejects"],
+  [`next-leader&logs=${FIGURE_8C}`, "yes,yes,yes,,yes"],
+  [`safe-entries&logs=${FIGURE_8C}`, "yes,,"],
+  [`append-entries&logs=${FIGURE_8C}`, "appends,appends,rejects,rejects"],
+  ["request-vote&logs=1.1.3_1.1.2.2", "yes"],
   ["possible-alone&logs=2.1_1.x.1_2.2.5", ",,yes"],
   ["possible-followers&logs=1.2.4_1.3.4_1.1.1.1_5", ",yes,yes"],
   ["possible-logs&logs=1.1.1_1.1.1_1.1", "yes"],
@@ -57,6 +62,49 @@ test.each([
   expect(wrongPartsOf(question, [])).not.toEqual([]);
   checkDemonstrations(question);
 });
+
+test("only the premise of possible-logs rules out Figure 8 (c), and other kinds leave term 4 to its leader", () => {
+  expect(solve(`possible-logs&logs=${FIGURE_8C}`).parts[0]).toMatchObject({
+    verdict: "These logs cannot occur.",
+    reason: expect.stringContaining("needs the premise that no node has gone beyond term 3"),
+  });
+  expect(solve(`request-vote&logs=${FIGURE_8C}`)).toMatchObject({
+    message: { term: 5 },
+    note: expect.stringContaining("cannot demonstrate"),
+  });
+});
+
+test.each([
+  [1, "yes", "rejects", "appends"],
+  [2, "yes", "rejects", "rejects"],
+  [3, "", "overwrites", "only accepts"],
+  [4, "", "overwrites", "only accepts"],
+  [5, "yes", "rejects", "rejects"],
+  [6, "yes", "rejects", "rejects"],
+])("the leader of Figure 7 and its follower %i can be asked about alone", (at, ...answers) => {
+  const logs = FIGURE_7.split("_");
+  const questions = ["request-vote", "append-entries", "append-entries&term=8&prev=9"].map((kind) =>
+    solve(`${kind}&logs=${logs[0]}_${logs[at]}`),
+  );
+  expect(questions.flatMap(({ parts }) => parts.flatMap(({ accepted }) => accepted))).toEqual(
+    answers,
+  );
+  questions.forEach(checkDemonstrations);
+});
+
+test.each([
+  ["4.6.6", "appends"],
+  ["4.6.6.7", "rejects"],
+])(
+  "if the sender already leads term 6, it has no no-op, and the follower %s %s",
+  (log, outcome) => {
+    expect(solve(`append-entries&logs=4.6.6.6_${log}&term=6&prev=3`)).toMatchObject({
+      message: { term: 6, prevLogIndex: 3, "entries (terms)": "[6]" },
+      parts: [{ accepted: [outcome] }],
+      note: expect.stringContaining("cannot demonstrate"),
+    });
+  },
+);
 
 test("an entry that every next leader has is unsafe if a voter's log can become less up to date", () => {
   const question = solve("safe-entries&logs=2_1.4_-_1.4_1.1.3");
@@ -88,6 +136,13 @@ test.each([
   ["safe-entries&logs=1_1&down=1", "no 'down'"],
   ["request-vote&logs=1_1&down=1", "a running sender"],
   ["append-entries&logs=1_1.1_1.1", "a sender that can be elected"],
+  ["next-leader&logs=1_2_3", "impossible in a cluster of 3 nodes"],
+  ["request-vote&logs=1.3_2.3", "By Log Matching"],
+  ["append-entries&logs=1.2_1&term=1", "term to be a number from 2 to 99"],
+  ["append-entries&logs=1_1.1&term=1", "to have every entry of that term"],
+  ["append-entries&logs=1_1.1_1.1&term=2", "a sender that can be elected"],
+  ["append-entries&logs=1_1.2_1&term=1", "whether node 3 knows that node 1 is deposed"],
+  ["append-entries&logs=1_1&term=1&count=1", "from 0 to 0"],
   ["append-entries&logs=1_1&count=2", "from 0 to 1"],
 ])("the question %s is rejected", (query, message) => {
   expect(() => solve(query)).toThrow(message);

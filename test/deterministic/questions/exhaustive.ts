@@ -147,8 +147,11 @@ export interface Bounds {
   readonly elections: number;
 }
 
-/** Returns every state that a run reaches without going beyond the state's latest term. */
-function reachableStates({ nodeCount, termMax, lengthMax }: Bounds): Map<string, Logs> {
+/**
+ * Returns every state that a run reaches, and those that it reaches without going beyond the
+ * state's latest term.
+ */
+function reachableStates({ nodeCount, termMax, lengthMax }: Bounds) {
   const empty = range(1, nodeCount).map(() => []);
   const all = new Map<string, Logs>([[keyOf(empty), empty]]);
   const found = new Map(all);
@@ -160,7 +163,11 @@ function reachableStates({ nodeCount, termMax, lengthMax }: Bounds): Map<string,
       }
     }
   }
-  return found;
+  // Any number of later leaders append nothing. The iterator also visits the states that they add.
+  for (const logs of all.values()) {
+    for (const next of successorsOf(logs, termMax + 1, () => 0)) all.set(keyOf(next), next);
+  }
+  return { all, byLatestTerm: found };
 }
 
 export class AnswerChecker {
@@ -194,12 +201,13 @@ export class AnswerChecker {
     );
   }
 
-  #checkAppends(logs: Logs, senderId: number): void {
-    const own = [...logs[senderId - 1]!, Math.max(...logs.flat()) + 1];
+  #checkAppends(logs: Logs, senderId: number, leader: Pick<Question, "leaderTerm"> = {}): void {
+    const noOp = "leaderTerm" in leader ? [] : [Math.max(0, ...logs.flat()) + 1];
+    const own = [...logs[senderId - 1]!, ...noOp];
     for (const prevLogIndex of range(0, own.length)) {
       for (const entryCount of range(0, own.length - prevLogIndex)) {
         this.#check(
-          { kind: "append-entries", logs, senderId, prevLogIndex, entryCount },
+          { kind: "append-entries", logs, senderId, prevLogIndex, entryCount, ...leader },
           ({ nodeId }) => {
             const log = logs[nodeId! - 1]!;
             const after = receive(log, own.slice(0, prevLogIndex + entryCount), prevLogIndex);
@@ -212,11 +220,20 @@ export class AnswerChecker {
     }
   }
 
+  #checkPair(sender: Log, receiver: Log): void {
+    const logs = [sender, receiver];
+    this.#check({ kind: "request-vote", logs }, () => grants(receiver, sender));
+    this.#checkAppends(logs, 1);
+    const isCurrent = sender.length > 0 && grants(receiver, sender);
+    this.#checkAppends(logs, 1, { leaderTerm: isCurrent ? sender.at(-1)! : TERM });
+  }
+
   checkAll(bounds: Bounds): this {
     const { nodeCount, termMax, lengthMax, elections } = bounds;
-    const reachable = reachableStates(bounds);
+    const { all, byLatestTerm } = reachableStates(bounds);
     const pairs = new Set<string>();
-    for (const logs of reachable.values()) {
+    // A question that calls any of these states impossible throws.
+    for (const logs of all.values()) {
       logs.forEach((log, at) =>
         logs.slice(0, at).forEach((other) => pairs.add(keyOf([log, other]))),
       );
@@ -240,13 +257,15 @@ export class AnswerChecker {
     const occurring = everyLog.filter((log) => pairs.has(keyOf([log, []])));
     for (const log of everyLog) {
       this.#check({ kind: "possible-alone", logs: [log] }, () => occurring.includes(log));
-      for (const leader of occurring)
+      for (const leader of occurring) {
+        if (pairs.has(keyOf([leader, log]))) this.#checkPair(leader, log);
         this.#check({ kind: "possible-followers", logs: [leader, log] }, () =>
           pairs.has(keyOf([leader, log])),
         );
+      }
     }
     for (const logs of combinations(range(1, nodeCount).map(() => occurring)))
-      this.#check({ kind: "possible-logs", logs }, () => reachable.has(keyOf(logs)));
+      this.#check({ kind: "possible-logs", logs }, () => byLatestTerm.has(keyOf(logs)));
     return this;
   }
 }

@@ -127,6 +127,7 @@ export function QuestionCard({ question, recorded, onCheck, next }: QuestionProp
         </p>
         {wrong && next}
       </div>
+      {wrong && question.note ? <p className="note">{question.note}</p> : null}
       {wrong && (
         <ul className="explanations" aria-label="Explanations">
           {[...new Set([...wrong, ...parts])].map((part) => (

@@ -26,7 +26,7 @@ test.each([
   ["1 ".repeat(31), "at most 30 entries in a log, but node 1 has 31"],
   ["1 3 2", "node 1 has term 2 at index 3, after term 3"],
   ["1 1 3\n1 2 3\n1", "nodes 1 and 2 both have term 3 at index 3, but differ at index 2"],
-  ["1 1\n1 1\n2", "no leader could have been elected in term 2"],
+  ["1\n2\n3", "no leader could have been elected in term 3"],
   ["1 2\n1 1 2\n1", "nodes 1 and 2 differ at index 2, yet both have entries of term 2"],
 ])("the logs %j are rejected", (text, message) => {
   expect(() => parseStartingLogs(text)).toThrow(message);

@@ -61,12 +61,8 @@ export function structuralContradictionsOf(logs: Logs): Contradiction[] {
   return [...logs.flatMap((log, at) => contradictionsWithin(log, at + 1)), ...pairs];
 }
 
-/**
- * Checks that the leader of the latest term could have won. That leader cannot have given a node a
- * log that lacks its term and yet is more up to date than its own was, so such a node did not vote
- * for it.
- */
-function electionContradictionsOf(logs: Logs): Contradiction[] {
+/** Returns the log with which the latest term's leader was elected, and the nodes that are ahead of it. */
+function latestElectionOf(logs: Logs) {
   const term = latestTermOf(logs);
   const leader = logs.find((log) => log.includes(term)) ?? [];
   const before = leader.slice(0, leader.indexOf(term));
@@ -74,11 +70,45 @@ function electionContradictionsOf(logs: Logs): Contradiction[] {
     logs,
     (log) => lastTermOf(log) < term && compareLogs(log, before) > 0,
   );
-  if (logs.length - refusers.length >= quorumOf(logs)) return [];
+  const ahead = refusers.map((nodeId) => logs[nodeId - 1]!);
+  const longest = ahead.filter(
+    (log) => !ahead.some((other) => other.length > log.length && startsWith(other, log)),
+  );
+  const branchCount = new Set(longest.map(String)).size;
+  const canWinAgainst = (count: number): boolean => logs.length - count >= quorumOf(logs);
+  return {
+    term,
+    before,
+    refusers,
+    /** The number of conflicting logs among `refusers`. */
+    branchCount,
+    /** The leader cannot have sent the logs of `refusers`, so without a later one they all refused. */
+    needsLaterLeader: !canWinAgainst(refusers.length),
+    /** Later leaders can copy a branch, but some node has held it all along, and refused. */
+    isImpossible: !canWinAgainst(branchCount),
+  };
+}
+
+/**
+ * Returns how many terms to allow after the latest entry's, for leaders that spread older entries
+ * without appending their own, as in Figure 8 (c) of the paper. Most logs need none.
+ */
+export function laterTermCountOf(logs: Logs): number {
+  const { needsLaterLeader, branchCount } = latestElectionOf(logs);
+  return needsLaterLeader ? branchCount : 0;
+}
+
+/** Checks that the leader of the latest term could have won, if no leader came after it. */
+function electionContradictionsOf(logs: Logs): Contradiction[] {
+  const { term, before, refusers, needsLaterLeader, isImpossible } = latestElectionOf(logs);
+  if (!needsLaterLeader) return [];
   const cells = [...nodesWhere(logs, (log) => log.includes(term)), ...refusers].flatMap((nodeId) =>
     cellsOf(nodeId, commonLengthOf(logs[nodeId - 1]!, before) + 1, logs[nodeId - 1]!.length),
   );
-  const text = `no leader could have been elected in term ${term}. Its log ended at index ${before.length} then, so ${formatNodes(refusers)} would have rejected it as less up to date.`;
+  const premise = isImpossible
+    ? ""
+    : ` This argument needs the premise that no node has gone beyond term ${term}: a later leader may spread older entries without adding its own, as in Figure 8 (c) of the Raft paper.`;
+  const text = `no leader could have been elected in term ${term}. Its log ended at index ${before.length} then, so ${formatNodes(refusers)} would have rejected it as less up to date.${premise}`;
   return [{ text, cells }];
 }
 
@@ -87,15 +117,15 @@ export function contradictionsOf(logs: Logs): Contradiction[] {
   return [...structuralContradictionsOf(logs), ...electionContradictionsOf(logs)];
 }
 
-/** Throws an error for the user if the logs contain a contradiction. */
+/** Throws an error for the user if Figure 2 provably rules out these logs of a whole cluster. */
 export function checkLogs(logs: Logs): Logs {
-  const [first] = contradictionsOf(logs);
-  if (first === undefined) return logs;
-  const advice =
-    structuralContradictionsOf(logs).length === 0
-      ? " Shorten one of their logs, or add the entry of a later leader that sent them."
-      : "";
-  throw new Error(`These logs are impossible: ${first.text}${advice}`);
+  const [first] = structuralContradictionsOf(logs);
+  if (first !== undefined) throw new Error(`These logs are impossible: ${first.text}`);
+  const { term, before, refusers, branchCount, isImpossible } = latestElectionOf(logs);
+  if (!isImpossible) return logs;
+  throw new Error(
+    `These logs are impossible in a cluster of ${logs.length} nodes: no leader could have been elected in term ${term}. Its log ended at index ${before.length} then, and the entries of ${formatNodes(refusers)} made at least ${branchCount} of the nodes more up to date. Shorten a log, or add nodes with empty logs (-).`,
+  );
 }
 
 interface Leadership {

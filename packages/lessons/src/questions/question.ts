@@ -1,7 +1,15 @@
 /** Defines questions about logs, reads them from the parameters of a link, and grades answers. */
 import type { SimulatedRun } from "@raftarium/simulator/cluster";
 import type { StageMark } from "../view/stage-view.ts";
-import { fail, logLinesOf, parseLogs, type Logs, type PlanStep } from "./logs.ts";
+import {
+  fail,
+  lastTermOf,
+  LOG_LIMITS,
+  logLinesOf,
+  parseLogs,
+  type Logs,
+  type PlanStep,
+} from "./logs.ts";
 
 export const QUESTION_KINDS = {
   "next-leader": "Which nodes can win the next election?",
@@ -19,7 +27,7 @@ export type QuestionKind = keyof typeof QUESTION_KINDS;
 export const QUESTION_PARAMETERS: Partial<Record<QuestionKind, readonly string[]>> = {
   "next-leader": ["down"],
   "request-vote": ["down", "from"],
-  "append-entries": ["down", "from", "prev", "count"],
+  "append-entries": ["down", "from", "prev", "count", "term"],
 };
 
 const TEXT_LENGTH_MAX = 500;
@@ -33,7 +41,9 @@ export interface Question {
   readonly down?: readonly number[];
   /** The sender of the message. The default is node 1. */
   readonly senderId?: number;
-  /** By default, AppendEntries carries only the new leader's no-op. */
+  /** The term that the sender already leads. By default, it wins a new one and appends a no-op. */
+  readonly leaderTerm?: number;
+  /** By default, AppendEntries starts after the sender's given log. */
   readonly prevLogIndex?: number;
   readonly entryCount?: number;
 }
@@ -71,6 +81,8 @@ export interface Part {
 export interface SolvedQuestion extends Question {
   readonly premise: string;
   readonly instruction: string;
+  /** Explains how the simulated cluster differs from the question, if it does. */
+  readonly note?: string;
   /** The node that is a candidate or the leader, and its term. */
   readonly sender?: { nodeId: number; role: "candidate" | "leader"; term: number };
   readonly message?: Readonly<Record<string, string | number>>;
@@ -91,13 +103,14 @@ function readNumber(text: string, name: string, min: number, max: number): numbe
 
 /** Throws an error for the user if a parameter is invalid. */
 export function readQuestion(parameters: Readonly<Record<string, string>>): Question {
-  const { question = "", logs: lines = "", text = "", down = "", from, prev, count } = parameters;
+  const { question = "", logs: lines = "", text = "", down = "" } = parameters;
+  const { from, prev, count, term } = parameters;
   if (!Object.hasOwn(QUESTION_KINDS, question)) {
     const kinds = Object.keys(QUESTION_KINDS).join(", ");
     fail(`one of the questions ${kinds}`, `it is "${question.slice(0, 20)}"`);
   }
   const kind = question as QuestionKind;
-  for (const [name, value] of Object.entries({ down, from, prev, count })) {
+  for (const [name, value] of Object.entries({ down, from, prev, count, term })) {
     if (value && QUESTION_PARAMETERS[kind]?.includes(name) !== true)
       fail(`no '${name}' in a question of the kind ${kind}`, "it has one");
   }
@@ -109,9 +122,21 @@ export function readQuestion(parameters: Readonly<Record<string, string>>): Ques
     readNumber(word, "a crashed node", 1, logs.length),
   );
   const senderId = from ? readNumber(from, "the sender", 1, logs.length) : 1;
-  const { length } = logs[senderId - 1]!;
-  const prevLogIndex = prev ? readNumber(prev, "prevLogIndex", 0, length + 1) : length;
-  const countMax = length + 1 - prevLogIndex;
+  const own = logs[senderId - 1]!;
+  const lastIndex = term ? own.length : own.length + 1;
+  const prevLogIndex = prev ? readNumber(prev, "prevLogIndex", 0, lastIndex) : own.length;
+  const countMax = lastIndex - prevLogIndex;
   const entryCount = count ? readNumber(count, "the count of entries", 0, countMax) : countMax;
-  return { kind, logs, text, down: [...new Set(crashed)], senderId, prevLogIndex, entryCount };
+  const read = {
+    kind,
+    logs,
+    text,
+    down: [...new Set(crashed)],
+    senderId,
+    prevLogIndex,
+    entryCount,
+  };
+  if (!term) return read;
+  const termMin = Math.max(1, lastTermOf(own));
+  return { ...read, leaderTerm: readNumber(term, "the sender's term", termMin, LOG_LIMITS.term) };
 }

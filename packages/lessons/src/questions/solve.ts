@@ -9,6 +9,7 @@ import {
   contradictionsOf,
   contradictionsWithin,
   findHistory,
+  laterTermCountOf,
   type Contradiction,
 } from "./possible-logs.ts";
 import type { Part, Plan, Question, QuestionKind, SolvedQuestion } from "./question.ts";
@@ -38,8 +39,24 @@ function checkboxOf(
   };
 }
 
-function electionOf({ logs, down = [] }: Question, nodeId: number): Plan {
-  return { logs, down, steps: [{ kind: "campaign", nodeId }] };
+/** Returns true if the logs are those of a sender and one receiver in a larger cluster. */
+function isPair({ kind, logs }: Question): boolean {
+  return logs.length === 2 && (kind === "request-vote" || kind === "append-entries");
+}
+
+/** Returns the logs of all nodes. A pair gets a third node, whose empty log lets anyone win. */
+function clusterOf(question: Question): Logs {
+  return isPair(question) ? [...question.logs, []] : question.logs;
+}
+
+function newTermOf(cluster: Logs): number {
+  return latestTermOf(cluster) + laterTermCountOf(cluster) + 1;
+}
+
+function electionOf(question: Question, nodeId: number): Plan {
+  const logs = clusterOf(question);
+  const { down = [] } = question;
+  return { logs, down, steps: [{ kind: "campaign", nodeId, term: newTermOf(logs) }] };
 }
 
 function describeCluster({ logs, down = [] }: Question): string {
@@ -238,7 +255,7 @@ export function formatComparison(voter: Log, candidate: Log): string {
 function requestVote(question: Question): Solution {
   const { logs, senderId = 1 } = question;
   const own = logs[senderId - 1]!;
-  const term = latestTermOf(logs) + 1;
+  const term = newTermOf(clusterOf(question));
   return {
     premise: `Node ${senderId} times out and sends this request. No other node has voted in term ${term}.`,
     instruction: "Select every node that grants its vote.",
@@ -269,7 +286,13 @@ function appendOutcomeOf(
   log: Log,
   sent: Log,
   prevLogIndex: number,
+  term: number,
 ): [outcome: keyof typeof APPEND_OUTCOMES, reason: string] {
+  if (lastTermOf(log) > term)
+    return [
+      "rejects",
+      `It has an entry of term ${lastTermOf(log)}, so its currentTerm is later than the request's term ${term}.`,
+    ];
   const common = commonLengthOf(log, sent);
   if (log.length < prevLogIndex)
     return ["rejects", `It has no entry at prevLogIndex ${prevLogIndex}.`];
@@ -291,20 +314,57 @@ function appendOutcomeOf(
   ];
 }
 
-function appendEntries(question: Question): Solution {
-  const { logs, down = [], senderId = 1 } = question;
-  const receivers = receiversOf(question);
-  if (!canWin(logs, senderId, down))
+/** Throws an error for the user unless the sender can be the leader that the question describes. */
+function checkLeader(question: Question): void {
+  const { down = [], senderId = 1, leaderTerm: term } = question;
+  const logs = clusterOf(question);
+  const own = logs[senderId - 1]!;
+  const isElected =
+    term === undefined
+      ? canWin(logs, senderId, down)
+      : term < latestTermOf(logs) ||
+        laterTermCountOf(logs.with(senderId - 1, [...own, term])) === 0;
+  if (!isElected)
     fail("a sender that can be elected", `node ${senderId} cannot get ${quorumOf(logs)} votes`);
-  const term = latestTermOf(logs) + 1;
-  const own = [...logs[senderId - 1]!, term];
-  const { prevLogIndex = own.length - 1, entryCount = own.length - prevLogIndex } = question;
+  if (term === undefined) return;
+  const advice = `Let it lead term ${newTermOf(logs)}`;
+  const [holderId] = nodesWhere(logs, (log) => log.lastIndexOf(term) > own.lastIndexOf(term));
+  if (holderId !== undefined)
+    fail(
+      `the leader of term ${term} to have every entry of that term`,
+      `node ${senderId} lacks one that node ${holderId} has. ${advice}`,
+    );
+  // A majority has voted in any later term, and the logs do not show which nodes.
+  const unknownId = receiversOf(question).find((nodeId) => lastTermOf(logs[nodeId - 1]!) <= term);
+  if (term < latestTermOf(logs) && unknownId !== undefined)
+    throw new UncertainAnswerError(
+      `node ${unknownId} knows that node ${senderId} is deposed`,
+      `${advice}, or give only two logs.`,
+    );
+}
+
+function appendEntries(question: Question): Solution {
+  const { logs, senderId = 1, leaderTerm } = question;
+  const receivers = receiversOf(question);
+  checkLeader(question);
+  const isNew = leaderTerm === undefined;
+  const term = leaderTerm ?? newTermOf(clusterOf(question));
+  const given = logs[senderId - 1]!;
+  const own = isNew ? [...given, term] : given;
+  const { prevLogIndex = given.length, entryCount = own.length - prevLogIndex } = question;
   const sent = own.slice(0, prevLogIndex + entryCount);
-  const steps = [{ kind: "campaign", nodeId: senderId }, { kind: "append" }] as const;
+  const election = electionOf(question, senderId);
+  const plan: Plan = {
+    ...election,
+    steps: [...election.steps, { kind: "append" }],
+    appendRange: { prevLogIndex, entryCount },
+  };
   const entries = `[${sent.slice(prevLogIndex).join(", ")}]`;
   return {
     logs: logs.with(senderId - 1, own),
-    premise: `Node ${senderId} has won term ${term}, and has appended a no-op. Suppose that each follower receives this request from it.`,
+    premise: isNew
+      ? `Node ${senderId} has won term ${term}, and has appended a no-op. Suppose that each follower receives this request from it.`
+      : `Node ${senderId} leads term ${term}, and each follower receives this request from it. A follower is in a later term only if its log shows that.`,
     instruction:
       "Select one outcome for each follower. “Only accepts” means that it replies with success, but its log does not change.",
     sender: { nodeId: senderId, role: "leader", term },
@@ -315,7 +375,7 @@ function appendEntries(question: Question): Solution {
       "entries (terms)": entries,
     },
     parts: receivers.map((nodeId) => {
-      const [outcome, reason] = appendOutcomeOf(logs[nodeId - 1]!, sent, prevLogIndex);
+      const [outcome, reason] = appendOutcomeOf(logs[nodeId - 1]!, sent, prevLogIndex, term);
       return {
         nodeId,
         choices: Object.keys(APPEND_OUTCOMES).map((text) => ({
@@ -326,7 +386,7 @@ function appendEntries(question: Question): Solution {
         accepted: [outcome],
         verdict: `Node ${nodeId} ${APPEND_OUTCOMES[outcome]}.`,
         reason,
-        plan: { logs, down, steps, appendRange: { prevLogIndex, entryCount } },
+        ...(isNew && { plan }),
       };
     }),
   };
@@ -342,12 +402,22 @@ const SOLVERS: Record<QuestionKind, (question: Question) => Solution> = {
   "append-entries": appendEntries,
 };
 
+function noteOf(question: Question): string {
+  const { kind, logs, leaderTerm } = question;
+  if (leaderTerm !== undefined)
+    return "This answer follows from Figure 2 of the Raft paper. The simulated cluster cannot demonstrate it, because its leader would first win a new term and append a no-op.";
+  if (isPair(question)) return "In the run, node 3 stands for the rest of the cluster.";
+  if (kind.startsWith("possible-") || laterTermCountOf(logs) === 0) return "";
+  return `These logs need a leader after term ${latestTermOf(logs)} that spread older entries without its own, as in Figure 8 (c) of the Raft paper. The simulated cluster cannot demonstrate that, because its leaders append a no-op, so each run starts from the given logs.`;
+}
+
 /** Throws an error for the user if the question makes no sense, or its answer is not certain. */
 export function solveQuestion(question: Question): SolvedQuestion {
   if (question.logs.length === 1 && question.kind !== "possible-alone")
     fail("at least two logs", "there is one");
-  if (!question.kind.startsWith("possible-")) checkLogs(question.logs);
+  if (!question.kind.startsWith("possible-")) checkLogs(clusterOf(question));
   const solution = SOLVERS[question.kind](question);
   if (solution.parts.length === 0) fail("a node or an entry to ask about", "there is none");
-  return { ...question, ...solution };
+  const scope = isPair(question) ? "These are two nodes of a larger cluster. " : "";
+  return { ...question, ...solution, premise: scope + solution.premise, note: noteOf(question) };
 }
