@@ -1,4 +1,5 @@
 /** Tests challenges and exercises on the static site. */
+import { readFileSync } from "node:fs";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { findAxeViolations } from "./accessibility.ts";
@@ -163,4 +164,17 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await page.getByText("1 of 2 correct").waitFor();
   await page.goto(handedIn.slice(0, -20));
   await page.getByText("This link is damaged").waitFor();
+
+  await page.getByRole("link", { name: "Grade" }).click();
+  const rows = [
+    `Ann\t${handedIn.slice(0, -20)}`,
+    `Bo\t${handedIn}`,
+    `Cy\t${handedIn.split("&")[0]}`,
+  ];
+  await page.getByLabel("Hand-in links").fill(rows.join("\n"));
+  await page.getByRole("row", { name: "Bo 1 of 2 Not correct Correct" }).waitFor();
+  const [file] = await Promise.all([page.waitForEvent("download"), button("Download CSV").click()]);
+  expect(readFileSync(await file.path(), "utf8")).toMatch(
+    /\nAnn,,,.*damaged.*\nBo,1,2,0,1,\d{6},,\nCy,,,.*Expected a link with answers/,
+  );
 });

@@ -36,6 +36,7 @@ const PARAMETER_FIELDS: Readonly<Record<string, readonly [label: string, placeho
   from: ["Sender", "1"],
   prev: ["prevLogIndex", "last index"],
   count: ["Number of entries", "all"],
+  term: ["Term that the sender leads", "a new one, with a no-op"],
 };
 
 /** The form's fields have the names of a link's parameters. */
@@ -121,6 +122,7 @@ function Preview({ question }: { readonly question: SolvedQuestion }) {
         wrong={[]}
         onChange={null}
       />
+      {question.note ? <p className="note">{question.note}</p> : null}
       <ul className="explanations">
         {parts.map((part) => (
           <Explanation key={JSON.stringify(part)} part={part} />
@@ -132,6 +134,8 @@ function Preview({ question }: { readonly question: SolvedQuestion }) {
 
 /** Appends the problems of a link to a question, an exercise or another set. */
 async function withLinked({ title, queries }: ProblemSet, link: string): Promise<ProblemSet> {
+  if (link.split("?set=").length > 2)
+    fail("one link", "there are several. To grade hand-in links, choose “Grade”");
   const parameters = new URLSearchParams(link.trim().split("?")[1]);
   if (parameters.has("set")) {
     const other = await openSet(parameters);

@@ -9,6 +9,7 @@ import { Button, TextButton } from "../ui/button.tsx";
 import { ErrorBoundary } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { Composer } from "./composer.tsx";
+import { GradePage } from "./grade-page.tsx";
 import { QuestionCard } from "./question.tsx";
 import { SetPage } from "./set-page.tsx";
 import { openSet, solveQuery } from "./sets.ts";
@@ -50,6 +51,7 @@ async function openContent(): Promise<ReactNode> {
   const url = new URL(location.href);
   const parameters = url.searchParams;
   if (parameters.has("compose")) return <Composer />;
+  if (parameters.has("grade")) return <GradePage />;
   if (parameters.has("set")) return <SetPage set={await openSet(parameters)} />;
   if (parameters.has("question")) {
     const next = (
@@ -81,6 +83,7 @@ export default function QuestionsPage() {
         </h1>
         <a href="?practice">Practice</a>
         <a href="?compose">Write questions</a>
+        <a href="?grade">Grade</a>
         <ThemeToggle />
       </header>
       <main>

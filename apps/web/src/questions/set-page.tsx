@@ -10,8 +10,8 @@ import { focusPage, QuestionCard } from "./question.tsx";
 import {
   codeOf,
   encodeSubmission,
+  gradeAnswers,
   IMPOSSIBLE,
-  isCorrect,
   recordAnswer,
   saveSubmission,
   setPageLink,
@@ -35,10 +35,7 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
   const { simulation } = useServices();
   const { name, answers } = submission;
   const grade = useCallback(
-    () =>
-      Promise.all(
-        answers.map(async (answer, at) => answer && isCorrect(items[at]!, answer, simulation!)),
-      ),
+    () => gradeAnswers(items, answers, simulation!),
     [answers, items, simulation],
   );
   const { value: grades, problem } = useResult(grade);

@@ -164,17 +164,24 @@ export async function recordAnswer(at: number, answer: Answer): Promise<Submissi
   return submission;
 }
 
-export async function isCorrect(
-  item: SetItem,
-  answer: Answer,
-  simulation: Simulation,
-): Promise<boolean> {
+async function isCorrect(item: SetItem, answer: Answer, simulation: Simulation): Promise<boolean> {
   if ("parts" in item) return wrongPartsOf(item, answer).length === 0;
   const { exercise, start } = item;
   const [text = ""] = answer;
   if (text === IMPOSSIBLE) return feasibilityOf(exercise.goal, start).kind === "impossible";
   const end = await decodeSolution(text, start);
   return (await simulation.referee("checkGoal", end, exercise.goal, start.atUs)) !== null;
+}
+
+/** Returns whether each answer is correct, or null for a problem without an answer. */
+export function gradeAnswers(
+  items: readonly SetItem[],
+  answers: Submission["answers"],
+  simulation: Simulation,
+): Promise<readonly (boolean | null)[]> {
+  return Promise.all(
+    answers.map(async (answer, at) => answer && isCorrect(items[at]!, answer, simulation)),
+  );
 }
 
 /** Returns the set that a lecturer is composing in this browser. */

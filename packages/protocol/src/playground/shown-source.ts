@@ -11,7 +11,7 @@ export type UiDataSource = "lesson" | "simulation" | "life" | "recording" | "out
 export function isQuestionsUrl(parameters: URLSearchParams): boolean {
   const has = (name: string): boolean => parameters.has(name);
   return (
-    ["question", "practice", "set", "compose"].some(has) &&
+    ["question", "practice", "set", "compose", "grade"].some(has) &&
     !["lesson", "challenge", "exercise"].some(has)
   );
 }

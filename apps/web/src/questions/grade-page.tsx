@@ -1,0 +1,136 @@
+/** The page on which a lecturer grades the hand-in links of a whole class. */
+import { useEffect, useMemo, useState } from "react";
+import { Field } from "../challenges/fields.tsx";
+import { downloadFile } from "../share/save.ts";
+import { useServices } from "../state/hooks.ts";
+import { Button } from "../ui/button.tsx";
+import {
+  formatGradesCsv,
+  gradeHandIn,
+  problemPositionsOf,
+  readHandIns,
+  type GradedHandIn,
+} from "./hand-ins.ts";
+import { linkTo } from "./sets.ts";
+
+function Mark({ grade }: { readonly grade: boolean | null }) {
+  const [label, symbol] =
+    grade === null ? ["Not answered", "–"] : grade ? ["Correct", "✓"] : ["Not correct", "✕"];
+  return (
+    <span role="img" aria-label={label} title={label}>
+      {symbol}
+    </span>
+  );
+}
+
+function GradeTable({ rows }: { readonly rows: readonly GradedHandIn[] }) {
+  const positions = problemPositionsOf(rows);
+  return (
+    <div className="grades" role="group" aria-label="Grades" tabIndex={0}>
+      <table>
+        <thead>
+          <tr>
+            {["Name", "Score", ...positions.map((at) => at + 1), "Set code"].map((title) => (
+              <th key={title} scope="col">
+                {title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ name, linkName, query, grades, setCode, error }, row) => (
+            // oxlint-disable-next-line react/no-array-index-key -- a link can be pasted twice
+            <tr key={row}>
+              <th scope="row">
+                {name || `Row ${row + 1}`}
+                {name.includes(linkName) ? null : (
+                  <p className="explanation">Name in link: {linkName}</p>
+                )}
+              </th>
+              {error === "" ? (
+                <>
+                  <td>
+                    <a href={linkTo(query)} target="_blank" rel="noreferrer">
+                      {grades.filter(Boolean).length} of {grades.length}
+                    </a>
+                  </td>
+                  {positions.map((at) => (
+                    <td key={at}>
+                      {grades[at] === undefined ? null : <Mark grade={grades[at]} />}
+                    </td>
+                  ))}
+                  <td>{setCode}</td>
+                </>
+              ) : (
+                <td colSpan={positions.length + 2}>{error}</td>
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function summaryOf(rows: readonly GradedHandIn[]): string {
+  const graded = rows.filter(({ error }) => error === "");
+  const { size } = new Set(graded.map(({ setCode }) => setCode));
+  const warning = size > 1 ? ` They answer ${size} different sets, so compare the set codes.` : "";
+  return `${graded.length} of ${rows.length} graded.${warning}`;
+}
+
+export function GradePage() {
+  const { simulation } = useServices();
+  const [text, setText] = useState("");
+  const [rows, setRows] = useState<readonly GradedHandIn[]>([]);
+  const handIns = useMemo(() => readHandIns(text), [text]);
+  useEffect(() => {
+    let isCurrent = true;
+    void (async () => {
+      const graded: GradedHandIn[] = [];
+      for (const handIn of handIns) {
+        graded.push(await gradeHandIn(handIn, simulation!));
+        if (!isCurrent) return;
+        setRows([...graded]);
+      }
+    })();
+    return () => {
+      isCurrent = false;
+    };
+  }, [handIns, simulation]);
+  const isDone = rows.length > 0 && rows.length === handIns.length;
+  const progress = handIns.length === 0 ? "" : `Grading ${rows.length + 1} of ${handIns.length}…`;
+  return (
+    <section className="grade-page" aria-label="Grade a class">
+      <h2>Grade a class</h2>
+      <div className="card">
+        <Field
+          label="Hand-in links"
+          note="Paste one link on each line, with an optional name, or rows from a spreadsheet. They are graded in this browser."
+        >
+          <textarea
+            className="field"
+            rows={6}
+            spellCheck={false}
+            value={text}
+            onChange={({ target }) => {
+              setText(target.value);
+              setRows([]);
+            }}
+          />
+        </Field>
+      </div>
+      <div className="action-row">
+        <Button
+          className="primary"
+          aria-disabled={!isDone}
+          onClick={() => isDone && downloadFile([formatGradesCsv(rows)], "text/csv", "grades.csv")}
+        >
+          Download CSV
+        </Button>
+        <p role="status">{isDone ? summaryOf(rows) : progress}</p>
+      </div>
+      {isDone ? <GradeTable rows={rows} /> : null}
+    </section>
+  );
+}
