@@ -14,6 +14,11 @@ export function isUnexplained({ outcome, findings, skipped }: Run): boolean {
   return outcome === "failed" && findings.length + skipped.length === 0;
 }
 
+/** Returns the label of a failed test without a finding. Its `ending` has the details. */
+export function endingLabelOf({ isLeaderWaiting = false }: Run): string {
+  return isLeaderWaiting ? "leader correctly waits" : "not explained";
+}
+
 export type Verdict = "violation" | "inconclusive" | "no violation";
 
 /** Returns the verdict on a set of runs. They pass only if all of their events were checked. */

@@ -119,6 +119,17 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(code).toBe(2);
   });
 
+  test("a snapshot index that counts from 0 needs no option", () => {
+    const src = copyLab();
+    const file = join(src, "raft/raft.go");
+    edit(file, /\b(?:j|rf\.journal)\.cut\b(?! =)/g, "($& + 1)");
+    edit(file, "cut = index", "cut = index - 1");
+    edit(file, "rf.safe, rf.fed =", "if rf.journal.cutEpoch == 0 { rf.journal.cut = -1 }; $&");
+    const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Correct"]);
+    expect(out).toContain("TestCorrect passed no violation was found");
+    expect(code).toBe(0);
+  });
+
   test("see marks the mapping of an ambiguously named boolean field as uncertain, and reports no violation from it", () => {
     const src = copyLab();
     edit(join(src, "raft/raft.go"), "Yes", "Flag");

@@ -43,7 +43,8 @@ function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run)
     return `Inconclusive${where}. No node printed a state event, so nothing was checked.`;
   }
   if (run !== undefined && isUnexplained(run)) {
-    return `No Raft invariant was violated${where}, and the failure is not explained. ${run.ending}`;
+    const failure = run.isLeaderWaiting === true ? "" : ", and the failure is not explained";
+    return `No Raft invariant was violated${where}${failure}. ${run.ending}`;
   }
   return `No Raft invariant was violated${where}${isReading ? " so far" : ""}.`;
 }

@@ -2,7 +2,7 @@
  * Lists all runs in the output. Each run's own test result is shown separately from the checker's
  * findings.
  */
-import { isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
+import { endingLabelOf, isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
 import { useState } from "react";
 import { invariantName } from "@raftarium/narration";
 import { TextButton } from "../ui/button.tsx";
@@ -37,7 +37,7 @@ function RunLine({ run }: { readonly run: Run }) {
         {finding === null && run.skipped.length > 0 ? (
           <span className="run-finding">inconclusive</span>
         ) : null}
-        {isUnexplained(run) ? <span className="run-finding">not explained</span> : null}
+        {isUnexplained(run) ? <span className="run-finding">{endingLabelOf(run)}</span> : null}
         {finding === null ? null : (
           <span className={finding.kind === "promise" ? "run-finding broken" : "run-finding"}>
             {invariantName(finding.name)}, {formatRunTime(at)}

@@ -229,3 +229,37 @@ test("without the tracer, a long silence before the test's timeout is a deadlock
   expect(namesIn(text, "panic: test timed out after 10m0s")).toEqual(["deadlock"]);
   expect(namesIn(text, "panic: test timed out after 4s")).toEqual([]);
 });
+
+test("a doubt does not hide the stall of a failed test, and no other run gets one", () => {
+  const text = `${print(STALLS["missing commit"])}{"raft":"doubt","node":1,"reason":"a lost vote"}\n`;
+  expect(runOf(text)).toMatchObject({
+    findings: [
+      { name: "missing commit", cause: expect.stringContaining("inconclusive: a lost vote") },
+    ],
+    skipped: [{ reason: "a lost vote" }],
+  });
+  expect(namesIn(text, "--- PASS: TestOne (4s)")).toEqual([]);
+  expect(namesIn(text, "")).toEqual([]);
+});
+
+test.each([
+  { lengths: [1, 1], commit: 0, isWaiting: true },
+  { lengths: [1, 1], commit: 1, isWaiting: false },
+  { lengths: [1, 0], commit: 0, isWaiting: false },
+])(
+  "a new leader waits under section 5.4.2 only for an uncommitted entry on a majority: %j",
+  ({ lengths, commit, isWaiting }) => {
+    const reelect = led(lengths, (cluster) => {
+      cluster.state(0, { commit });
+      if (commit > 0) cluster.print("applied", 0, { index: 1, command: "x" });
+      cluster.elect(0, 2, [1, 2]);
+    });
+    const run = runOf(
+      print((cluster, round) =>
+        round === 1 ? reelect(cluster, round) : append(cluster, 1, lengths[1] === 1, { Term: 2 }),
+      ),
+    );
+    expect(run).toMatchObject({ findings: [], isLeaderWaiting: isWaiting });
+    expect(run.ending.includes("Keep that term check")).toBe(isWaiting);
+  },
+);

@@ -3,10 +3,11 @@
  * last period, and returns the first link that broke.
  */
 import type { NodeFormatter } from "../explain/format.ts";
+import type { Run } from "../run.ts";
 import { failedElections, tenures } from "./elections.ts";
 import { deposedLeaders } from "./heartbeats.ts";
 import { Period } from "./period.ts";
-import type { ProgressRecorder } from "./recorder.ts";
+import type { ProgressRecorder, StateRecord } from "./recorder.ts";
 import { missingApplies, stalledReplication } from "./replication.ts";
 import { heldLocks, ignoredTerms, silentNodes } from "./responses.ts";
 import { formatDuration, type Stall } from "./stall.ts";
@@ -16,7 +17,11 @@ export interface RunEnd {
   readonly lastUs: number;
   /** How long the run had certainly been silent when its test timed out, or 0. */
   readonly silentUs: number;
+  /** True if a commit index may be one higher than it was read. */
+  readonly mayUnderstateCommit: boolean;
 }
+
+export type Ending = Pick<Run, "ending" | "isLeaderWaiting">;
 
 /** The nodes that stop within this time of the last one are stopped by the test's cleanup. */
 const CLEANUP_US = 500_000;
@@ -49,12 +54,25 @@ function* brokenLinks(period: Period): Generator<Stall> {
   yield* silentNodes(period, "was sent");
 }
 
+/** Describes a leader whose log is on a majority but ends in an earlier term, or returns "". */
+function describeWait(period: Period, leader: StateRecord, runEnd: RunEnd): string {
+  const { end: last, term, commitIndex } = leader;
+  if (!period.recorder.printsCommit || last === null || last.term === 0 || last.term >= term)
+    return "";
+  const holders = period.connected.filter(
+    ({ end }) => end?.term === last.term && end.index >= last.index,
+  );
+  const mayBeCommitted = last.index <= commitIndex + Number(runEnd.mayUnderstateCommit);
+  if (mayBeCommitted || holders.length < period.quorum) return "";
+  return ` A majority has entry ${last.index} of term ${last.term}, but the leader correctly waits for an entry of its own term before it commits (section 5.4.2). Keep that term check. If the test sends no further command, find out why the leader changed.`;
+}
+
 /** Returns the stall, or else a description of how the run ended. */
 export function analyzeProgress(
   recorder: ProgressRecorder,
   naming: NodeFormatter,
   end: RunEnd,
-): Stall | string {
+): Stall | Ending {
   const quorum = Math.floor(end.nodeCount / 2) + 1;
   const stops = [...recorder.nodes.values()].map(({ stopUs }) => Math.min(stopUs, end.lastUs));
   const toUs = Math.min(end.lastUs, ...stops.filter((us) => us > Math.max(...stops) - CLEANUP_US));
@@ -73,7 +91,9 @@ export function analyzeProgress(
   for (const stall of brokenLinks(period)) {
     if (recorder.hasTime || !NEEDS_TIME.test(stall.name)) return stall;
   }
-  const leader = connected.find(({ role }) => role === "leader");
+  const leader = connected
+    .toSorted((a, b) => b.term - a.term)
+    .find(({ role }) => role === "leader");
   const led =
     leader === undefined
       ? "had no leader"
@@ -85,5 +105,6 @@ export function analyzeProgress(
   const load = period.isSteady(fromUs, toUs)
     ? ""
     : ` The host delayed the test for ${formatDuration(toUs - fromUs - period.promptUs(fromUs, toUs))} of the last ${formatDuration(toUs - fromUs)}, so run it again with less load.`;
-  return `At the end, ${state}.${load}`;
+  const wait = leader === undefined ? "" : describeWait(period, leader, end);
+  return { ending: `At the end, ${state}.${wait}${load}`, isLeaderWaiting: wait !== "" };
 }

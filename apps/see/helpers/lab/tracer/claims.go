@@ -24,7 +24,7 @@ func (n *raftariumNode) reported(term int, isLeader bool) {
 
 func (n *raftariumNode) checkVote(term, candidate int) string {
 	if raftariumHasVote && !n.votes[[2]int{term, candidate}] {
-		return fmt.Sprintf("node %d granted node %d its vote in term %d, which the vote never showed", n.id, candidate, term)
+		return fmt.Sprintf("node %d granted node %d its vote in term %d, but did not record that vote", n.id, candidate, term)
 	}
 	return ""
 }

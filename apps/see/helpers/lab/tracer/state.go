@@ -115,7 +115,7 @@ func (n *raftariumNode) locate(now raftariumState, all []raftariumEntry) (int, [
 	base, hasPlaceholder := 1, len(all) > 0 && all[0].term <= 0
 	if raftariumHasFirst {
 		base, hasPlaceholder = now.offset, hasPlaceholder || now.offset == 0
-	} else if now.offset > 1 {
+	} else if n.hasSnapshot(now.offset) {
 		layout := n.snapshotLayout(now, all)
 		base, hasPlaceholder = now.offset+layout[0], hasPlaceholder || layout[1] == 1
 	} else if hasPlaceholder {
@@ -128,6 +128,19 @@ func (n *raftariumNode) locate(now raftariumState, all []raftariumEntry) (int, [
 		all = all[1:]
 	}
 	return base + 1, all
+}
+
+// hasSnapshot reports whether the offset has left its initial value. That may be 0 or 1, unless the
+// offset counts from 0 and was seen to start at -1.
+func (n *raftariumNode) hasSnapshot(offset int) bool {
+	if offset < 0 || offset > 1 {
+		return offset > 1
+	}
+	if n.state.offset < 0 && n.snapshotIndexes[offset+1] {
+		raftariumMeasured.Store("zeroBased", true)
+	}
+	_, isZeroBased := raftariumMeasured.Load("zeroBased")
+	return isZeroBased
 }
 
 // snapshotLayout returns the index of log[0] minus the offset, and 1 if log[0] is a placeholder.
@@ -143,7 +156,8 @@ func (n *raftariumNode) snapshotLayout(now raftariumState, all []raftariumEntry)
 	if n.snapshotIndexes[base] || isRewritten {
 		layout[1] = 1
 	}
-	if !n.isPrinted || layout[0] < -1 || layout[0] > 1 || !(layout[1] == 1 || n.snapshotIndexes[base-1]) {
+	// The first real entry is at most 1 after the offset, or 2 if the offset counts from 0.
+	if !n.isPrinted || layout[0] < -1 || layout[0]+layout[1] > 2 || !(layout[1] == 1 || n.snapshotIndexes[base-1]) {
 		n.doubt("mapping", fmt.Sprintf("the offset became %d, but the log was not trimmed to a snapshot there", now.offset))
 		return layout
 	}
