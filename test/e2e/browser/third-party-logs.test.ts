@@ -9,7 +9,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { buildSite, type Site } from "./static-site.ts";
-import { launchBrowser, openPage } from "./recorded-page.ts";
+import { ACTION_TIMEOUT_MS, launchBrowser, openPage, waitForAnimations } from "./recorded-page.ts";
 
 const EXAMPLE = join(import.meta.dirname, "../../../examples/your-own-raft/typescript/run.ts");
 const DESKTOP = { width: 1440, height: 900 };
@@ -86,5 +86,26 @@ test("a third-party log can be pasted or chosen as a file, and unrelated text is
   await (await fileChooser).setFiles(path);
   await page.getByText(/^No Raft invariant was violated/).waitFor();
   expect(consoleErrors).toEqual([]);
+  await page.context().close();
+});
+
+test("the time diagram is drawn again if its canvas is resized while nothing moves", async () => {
+  const { page } = await openPage(browser, site.url, DESKTOP);
+  await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
+  await drop(page, runExample("--bug", "votes-blindly"));
+  const canvas = `document.querySelector(".time-field canvas")`;
+  const isPainted = `${canvas}?.getContext("2d").getImageData(0, 0, 2000, 500).data.some(Boolean)`;
+  await page.waitForFunction(isPainted);
+  // A jump of the clock makes the animation loop idle in its next frame.
+  await page.evaluate(
+    `{ const now = performance.now.bind(performance); performance.now = () => now() + 5000; }`,
+  );
+  await waitForAnimations(page);
+  await page.evaluate(`${canvas}.style.width = "600px"`);
+  await expect
+    .poll(() => page.evaluate(`${canvas}.width === 600 && ${isPainted}`), {
+      timeout: ACTION_TIMEOUT_MS,
+    })
+    .toBe(true);
   await page.context().close();
 });

@@ -3,6 +3,8 @@ import type { Finding } from "@raftarium/any-raft";
 import { expect, test } from "vitest";
 import { findingTimeSpanUs, groupFindings } from "./findings.ts";
 
+const RUN = { firstUs: 0, nodes: [1, 2, 3].map((nodeId) => ({ nodeId, name: String(nodeId) })) };
+
 function finding(name: Finding["name"], atUs: number, more: Partial<Finding> = {}): Finding {
   const explanation = { sentence: [], promise: "", section: null, cause: "", lessonId: null };
   return {
@@ -31,7 +33,17 @@ test("findings with the same name and source lines are grouped in order of appea
 
 test("a finding's time span covers its first step, even if that is much older than its last step", () => {
   const steps = [1_000_000, 4_999_000].map((atUs) => ({ atUs, nodeId: 1, words: [] }));
-  expect(findingTimeSpanUs(finding("election safety", 5_000_000, { steps }))).toBeGreaterThan(
-    4_000_000,
-  );
+  expect(
+    findingTimeSpanUs(
+      finding("election safety", 5_000_000, { steps }),
+      RUN,
+      [4_000_000, 4_000_001],
+    ),
+  ).toBeGreaterThan(4_000_000);
+});
+
+test("the time span of a finding without messages covers the last round of requests, or else the run", () => {
+  const applied = finding("state-machine safety", 500_000);
+  expect(findingTimeSpanUs(applied, RUN, [1000, 400_000, 410_000, 600_000])).toBeCloseTo(140_000);
+  expect(findingTimeSpanUs(applied, RUN, [])).toBeCloseTo(700_000);
 });

@@ -1,5 +1,5 @@
 /** Arranges the findings of a run for display. */
-import type { Finding } from "@raftarium/any-raft";
+import type { Finding, Run } from "@raftarium/any-raft";
 
 export interface FindingGroup {
   readonly first: Finding;
@@ -23,8 +23,19 @@ const SPAN_US_MIN = 2000;
 /** Widens the time span, to leave a margin after the finding and before its first step. */
 const SPAN_FACTOR = 1.4;
 
-/** Returns the time span in which the time diagram shows all steps that led to a finding. */
-export function findingTimeSpanUs({ steps, atUs }: Finding): number {
-  const firstUs = Math.min(atUs, ...steps.map((step) => step.atUs));
+/**
+ * Returns the time span in which the time diagram shows all steps that led to a finding. If no step
+ * is a message, it also shows the last round of requests, or else the run from its start.
+ */
+export function findingTimeSpanUs(
+  { steps, atUs }: Finding,
+  run: Pick<Run, "nodes" | "firstUs">,
+  requestTimesUs: readonly number[],
+): number {
+  const peerCount = Math.max(1, run.nodes.length - 1);
+  const contextUs = steps.some(({ messageId }) => messageId !== undefined)
+    ? atUs
+    : (requestTimesUs.filter((us) => us < atUs).at(-peerCount) ?? run.firstUs);
+  const firstUs = Math.min(contextUs, ...steps.map((step) => step.atUs));
   return Math.max(SPAN_US_MIN, SPAN_FACTOR * (atUs - firstUs));
 }

@@ -53,17 +53,12 @@ export function hasViolation(run: Run): boolean {
   return mainFinding(run)?.kind === "promise";
 }
 
-/**
- * Returns the most relevant run. In order of preference, that is a run with a violation, a run with
- * any finding, a failed test, an inconclusive run, or the first run.
- */
-function mostRelevantRun(runs: readonly Run[]): Run | undefined {
+/** Returns the first run with a violation, or else with any finding, or else with a failed test. */
+function worstRun(runs: readonly Run[]): Run | undefined {
   return (
     runs.find(hasViolation) ??
     runs.find(({ findings }) => findings.length > 0) ??
-    runs.find(({ outcome }) => outcome === "failed") ??
-    runs.find(({ skipped }) => skipped.length > 0) ??
-    runs[0]
+    runs.find(({ outcome }) => outcome === "failed")
   );
 }
 
@@ -144,6 +139,7 @@ export class OutputController {
     const isStreaming = this.#output.addresses.length > 0;
     const yieldIfDue = createYielder();
     let publishedMs = 0;
+    let trailing: ReturnType<typeof setTimeout> | undefined;
     const publish = (isReading: boolean): void => {
       publishedMs = performance.now();
       this.state.change({ runs: reader.runs(), isReading });
@@ -151,13 +147,16 @@ export class OutputController {
         this.#openFirst(isStreaming && publishedMs - startedMs > STREAM_AFTER_MS);
     };
     await readOutput(this.#output, reader, this.#lifetime.signal, async () => {
+      clearTimeout(trailing);
+      // The program may fall silent after this chunk, which may be the one that reports a failure.
       if (performance.now() - publishedMs > PUBLISH_MS) publish(true);
+      else trailing = setTimeout(publish, PUBLISH_MS, true);
       await yieldIfDue();
-    });
+    }).finally(() => clearTimeout(trailing));
     publish(false);
   }
 
-  /** Selects a run automatically, preferring the first with a violation. */
+  /** Selects a run automatically, and moves on when a worse one has ended. */
   #openFirst(isLate: boolean): void {
     const { runs, isReading, runId } = this.state.get();
     const isDone = (run: Run): boolean => run.isOver || !isReading;
@@ -170,11 +169,13 @@ export class OutputController {
     // The URL names a run that has not been read completely yet, so wait for it.
     if (this.#initial.runId !== null && isReading) return;
     const shown = runs[(runId ?? 0) - 1];
-    const first = mostRelevantRun(runs);
-    if (first === undefined || (shown !== undefined && hasViolation(shown))) return;
-    if (hasViolation(first) && isDone(first)) this.#open(first.id, null);
-    else if (shown === undefined && !isReading) this.#open(first.id, null);
-    else if (shown === undefined && isLate) this.#open(runs.length, null);
+    if (shown !== undefined && hasViolation(shown)) return;
+    const worst = worstRun(runs.filter(isDone));
+    if (worst !== undefined) {
+      if (worst !== shown) this.#open(worst.id, null);
+    } else if (shown === undefined && !isReading) {
+      this.#open(runs.find(({ skipped }) => skipped.length > 0)?.id ?? 1, null);
+    } else if (shown === undefined && isLate) this.#open(runs.length, null);
   }
 
   #open(runId: number, atSeconds: number | null): void {

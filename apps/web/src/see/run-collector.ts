@@ -26,6 +26,8 @@ export interface RunDetails {
   readonly isTruncated: boolean;
   /** The messages that the findings refer to, indexed by `messageKey`. */
   readonly messages: ReadonlyMap<string, ReferencedMessage>;
+  /** The times at which requests other than heartbeats were sent, oldest first. */
+  readonly requestTimesUs: readonly number[];
 }
 
 const PRINTED_MAX = 200_000;
@@ -35,11 +37,14 @@ export class RunCollector {
   readonly trace = new RunTrace();
   readonly #printed: PrintedLine[] = [];
   readonly #messages = new Map<string, ReferencedMessage>();
+  readonly #requestTimesUs: number[] = [];
   #printedCount = 0;
 
   addObservation(observation: Observation): void {
     this.trace.addObservation(observation);
     const { body } = observation;
+    if (body.kind === "message-sent" && !body.message.reply && body.message.kind !== "heartbeat")
+      this.#requestTimesUs.push(observation.timeUs);
     const isMessage = body.kind === "message-sent" || body.kind === "message-received";
     if (!isMessage || this.#messages.size >= MESSAGES_MAX) return;
     const { id, target, message } = body;
@@ -62,6 +67,7 @@ export class RunCollector {
       printed: [...this.#printed],
       isTruncated: this.#printedCount > this.#printed.length,
       messages: new Map(ids.flatMap((id) => this.#entry(id))),
+      requestTimesUs: [...this.#requestTimesUs],
     };
   }
 

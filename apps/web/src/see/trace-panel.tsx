@@ -198,9 +198,13 @@ const DEFAULT_SPAN_US = 300_000;
 /**
  * Passes the letters that label the finding's messages to the cluster drawing and the time diagram.
  */
-function useLetters(finding: Finding | null, hasClients: boolean): void {
+function useLetters(finding: Finding | null, opened: RunDetails | null): void {
+  const hasClients = opened?.hasClients === true;
+  const spanUs =
+    finding === null || opened === null
+      ? DEFAULT_SPAN_US
+      : findingTimeSpanUs(finding, opened.run, opened.requestTimesUs);
   useEffect(() => {
-    const spanUs = finding === null ? DEFAULT_SPAN_US : findingTimeSpanUs(finding);
     const labels = finding?.steps.flatMap(({ messageId, label }) =>
       messageId === undefined || label === undefined
         ? []
@@ -214,7 +218,7 @@ function useLetters(finding: Finding | null, hasClients: boolean): void {
       hasClients,
     });
     return () => messageAnnotationsStore.set(null);
-  }, [finding, hasClients]);
+  }, [finding, hasClients, spanUs]);
 }
 
 export function TracePanel() {
@@ -222,7 +226,7 @@ export function TracePanel() {
   const finding = opened === null ? null : mainFinding(opened.run);
   const [chosen, setChosen] = useState<ViewName | null>(null);
   const [wantsPrinted, setWantsPrinted] = useState(true);
-  useLetters(finding, opened?.hasClients === true);
+  useLetters(finding, opened);
   if (opened === null) return <p className="empty">Being read…</p>;
   const showsPrinted = wantsPrinted && opened.printed.length > 0;
   // Without a chain of events, the explanation is shown above the whole trace instead.

@@ -32,7 +32,7 @@ function useTimeView(
 ) {
   const chosenKey = useSelector(uiStore, (state) => state.markedMessage?.key ?? null);
   const currentAnnotations = useStore(messageAnnotationsStore);
-  const { timeline } = useServices();
+  const { timeline, loop } = useServices();
   const palette = usePalette();
   const view = useRef<TimeView | null>(null);
   const [nodeIds, setNodeIds] = useState<readonly number[]>([]);
@@ -49,10 +49,10 @@ function useTimeView(
   const spanUs = currentAnnotations?.spanUs ?? null;
   useEffect(() => {
     if (field.current === null) return undefined;
-    const created = createTimeView(field.current, timeline, spanUs);
+    const created = createTimeView(field.current, timeline, spanUs, loop.invalidate);
     view.current = created;
     return () => created.stop();
-  }, [field, timeline, spanUs]);
+  }, [field, timeline, spanUs, loop]);
   useFrame((frame) => {
     const moves = view.current?.draw(frame, options, palette) ?? false;
     const lanes = view.current?.diagram()?.lanes ?? [];

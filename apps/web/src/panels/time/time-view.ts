@@ -95,8 +95,14 @@ type Parts = [
  * Creates the time diagram's renderer.
  * @param field the element that receives gestures and whose children are the `Parts`.
  * @param spanUs the initial time span, or null to derive it from the message latency.
+ * @param invalidate requests a frame.
  */
-export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: number | null) {
+export function createTimeView(
+  field: HTMLElement,
+  timeline: Timeline,
+  spanUs: number | null,
+  invalidate: () => void,
+) {
   const [chapters, canvas, axis, playhead] = [...field.children] as Parts;
   const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
@@ -118,6 +124,8 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     pen.fit(pixelRatio, 0);
     if (size.width > 0) viewport.setWidth(size.width);
     lastInputs = [];
+    // Resizing clears the canvas, and the animation loop may be idle by now.
+    invalidate();
   }
   const observer = new ResizeObserver(fit);
   observer.observe(canvas);
@@ -182,7 +190,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const hasClients = options.annotations?.hasClients !== false;
       const input = { segments, bands, window, nowUs: untilUs, size, nodeIds };
       paint(
-        { ...input, ...options, hasClients, pinned: options.annotations?.labels },
+        { ...input, ...options, hasClients, pinned: options.annotations?.letters },
         options,
         palette,
       );
