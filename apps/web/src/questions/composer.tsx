@@ -36,7 +36,7 @@ const PARAMETER_FIELDS: Readonly<Record<string, readonly [label: string, placeho
   from: ["Sender", "1"],
   prev: ["prevLogIndex", "last index"],
   count: ["Number of entries", "all"],
-  term: ["Term that the sender leads", "a new one, with a no-op"],
+  term: ["Term that the sender leads", "a new one"],
 };
 
 /** The form's fields have the names of a link's parameters. */

@@ -79,9 +79,8 @@ function summaryOf(rows: readonly GradedHandIn[]): string {
   return `${graded.length} of ${rows.length} graded.${warning}`;
 }
 
-export function GradePage() {
+function Grades({ text }: { readonly text: string }) {
   const { simulation } = useServices();
-  const [text, setText] = useState("");
   const [rows, setRows] = useState<readonly GradedHandIn[]>([]);
   const handIns = useMemo(() => readHandIns(text), [text]);
   useEffect(() => {
@@ -101,6 +100,25 @@ export function GradePage() {
   const isDone = rows.length > 0 && rows.length === handIns.length;
   const progress = handIns.length === 0 ? "" : `Grading ${rows.length + 1} of ${handIns.length}…`;
   return (
+    <>
+      <div className="action-row">
+        <Button
+          className="primary"
+          aria-disabled={!isDone}
+          onClick={() => isDone && downloadFile([formatGradesCsv(rows)], "text/csv", "grades.csv")}
+        >
+          Download CSV
+        </Button>
+        <p role="status">{isDone ? summaryOf(rows) : progress}</p>
+      </div>
+      {isDone ? <GradeTable rows={rows} /> : null}
+    </>
+  );
+}
+
+export function GradePage() {
+  const [text, setText] = useState("");
+  return (
     <section className="grade-page" aria-label="Grade a class">
       <h2>Grade a class</h2>
       <div className="card">
@@ -113,24 +131,11 @@ export function GradePage() {
             rows={6}
             spellCheck={false}
             value={text}
-            onChange={({ target }) => {
-              setText(target.value);
-              setRows([]);
-            }}
+            onChange={({ target }) => setText(target.value)}
           />
         </Field>
       </div>
-      <div className="action-row">
-        <Button
-          className="primary"
-          aria-disabled={!isDone}
-          onClick={() => isDone && downloadFile([formatGradesCsv(rows)], "text/csv", "grades.csv")}
-        >
-          Download CSV
-        </Button>
-        <p role="status">{isDone ? summaryOf(rows) : progress}</p>
-      </div>
-      {isDone ? <GradeTable rows={rows} /> : null}
+      <Grades key={text} text={text} />
     </section>
   );
 }

@@ -10,7 +10,7 @@ test.each([
   [`Ann Lee: <${link}>`, "Ann Lee"],
   [`Lee, Ann ${link}.`, "Lee, Ann"],
   [`${link}\tAnn\t\t`, "Ann"],
-  [`Name\tLink\r\n\t\r\nLee\tAnn\t${link}`, "Lee, Ann"],
+  [`Week 3\nName\tLink\r\n\t\r\nLee\tAnn\t${link}`, "Lee, Ann"],
   [`"Lee; ""Ann""","${link}"`, 'Lee; "Ann"'],
   [`Lee, Ann;${link}`, "Lee, Ann"],
   [`"Ann\nLee"\t"${link}\n"`, "Ann Lee"],

@@ -23,7 +23,7 @@ export interface GradedHandIn extends HandIn {
 
 const LINK = /<?(?:https?:\/\/|(?<![^\s"<,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
 const QUOTED_CELL = /(?<=^|[\t,;])"(?:[^"\t]|"")*"(?=[\t,;]|$)/gm;
-const HEADER = /^(?=.*\b(?:name|student)\b).*\b(?:link|url)\b/i;
+const HEADER = /^(?=.*\b(?:name|student)\b).*\b(?:link|url)\b|^(?:link|url)$/i;
 
 /** Joins the cells of a row that are not links. */
 function nameOf(line: string): string {
@@ -62,7 +62,9 @@ export function readHandIns(text: string): readonly HandIn[] {
     if (queries.length > 0) return queries.map((query) => ({ name, query }));
     return name === "" && links.length === 0 ? [] : [{ name, query: "" }];
   });
-  return rows[0]?.query === "" && HEADER.test(rows[0].name) ? rows.slice(1) : rows;
+  // A header may follow a title, but not a link.
+  const at = rows.findIndex(({ name, query }) => query !== "" || HEADER.test(name));
+  return rows[at]?.query === "" ? rows.slice(at + 1) : rows;
 }
 
 export async function gradeHandIn(
