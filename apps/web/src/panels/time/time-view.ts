@@ -2,7 +2,7 @@
  * Draws the time diagram on its canvas each frame, and positions the DOM overlays. This module does
  * not depend on React.
  */
-import type { Palette, Size } from "@raftarium/scene";
+import type { Palette, Pen, Size } from "@raftarium/scene";
 import {
   diagramOf,
   drawHighlightedArrow,
@@ -80,6 +80,22 @@ function nodeIdsOf({ segments }: VisibleData, { view }: TimelineFrame): readonly
   return [...ids].toSorted((a, b) => a - b);
 }
 
+/** Draws the chosen message, and the messages that an explanation refers to. */
+function drawMarkedArrows(
+  pen: Pen,
+  diagram: Diagram,
+  options: DiagramOptions,
+  palette: Palette,
+): void {
+  const chosen = diagram.arrows.find(({ flight }) => flight.key === options.chosenKey);
+  if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
+  for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
+    const letter = options.annotations?.letters.get(arrow.flight.key);
+    const label = options.annotations?.labels.get(arrow.flight.key) ?? "";
+    if (letter !== undefined) drawLetteredArrow(pen, arrow, `${letter} ${label}`.trim(), palette);
+  }
+}
+
 /**
  * The children of the diagram element, in DOM order. Each child of `chapters` gives its time in
  * `data-us`.
@@ -138,13 +154,7 @@ export function createTimeView(
     diagram = diagramOf(input);
     context.clearRect(0, 0, size.width, size.height);
     drawDiagram(pen, diagram, palette);
-    const chosen = diagram.arrows.find(({ flight }) => flight.key === options.chosenKey);
-    if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
-    for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
-      const letter = options.annotations?.letters.get(arrow.flight.key);
-      const label = options.annotations?.labels.get(arrow.flight.key) ?? "";
-      if (letter !== undefined) drawLetteredArrow(pen, arrow, `${letter} ${label}`.trim(), palette);
-    }
+    drawMarkedArrows(pen, diagram, options, palette);
   }
 
   return {
