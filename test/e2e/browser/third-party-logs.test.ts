@@ -89,23 +89,23 @@ test("a third-party log can be pasted or chosen as a file, and unrelated text is
   await page.context().close();
 });
 
-test("the time diagram is drawn again if its canvas is resized while nothing moves", async () => {
+test("the time diagram is drawn if its canvas gets a size after the animation loop has gone idle", async () => {
   const { page } = await openPage(browser, site.url, DESKTOP);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   await drop(page, runExample("--bug", "votes-blindly"));
   const canvas = `document.querySelector(".time-field canvas")`;
   const isPainted = `${canvas}?.getContext("2d").getImageData(0, 0, 2000, 500).data.some(Boolean)`;
-  await page.waitForFunction(isPainted);
+  const until = (condition: string) =>
+    expect.poll(() => page.evaluate(condition), { timeout: ACTION_TIMEOUT_MS }).toBe(true);
+  await until(isPainted);
+  await page.evaluate(`${canvas}.style.width = "0"`);
+  await until(`${canvas}.width === 0`);
   // A jump of the clock makes the animation loop idle in its next frame.
   await page.evaluate(
     `{ const now = performance.now.bind(performance); performance.now = () => now() + 5000; }`,
   );
   await waitForAnimations(page);
   await page.evaluate(`${canvas}.style.width = "600px"`);
-  await expect
-    .poll(() => page.evaluate(`${canvas}.width === 600 && ${isPainted}`), {
-      timeout: ACTION_TIMEOUT_MS,
-    })
-    .toBe(true);
+  await until(`${canvas}.width === 600 && ${isPainted}`);
   await page.context().close();
 });

@@ -37,7 +37,8 @@ function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run)
   const where = run === undefined || run.name === "" ? "" : ` in ${run.name}`;
   const [skipped] = run?.skipped ?? [];
   if (skipped !== undefined) {
-    return `Inconclusive${where}. Line ${skipped.firstLine}: ${skipped.reason}. ${skipped.advice}`;
+    const wait = run?.outcome === "failed" && run.isLeaderWaiting === true ? ` ${run.ending}` : "";
+    return `Inconclusive${where}.${wait} Line ${skipped.firstLine}: ${skipped.reason}. ${skipped.advice}`;
   }
   if (run?.isChecked === false && !isReading) {
     return `Inconclusive${where}. No node printed a state event, so nothing was checked.`;
