@@ -2,7 +2,7 @@
  * Draws the time diagram on its canvas each frame, and positions the DOM overlays. This module does
  * not depend on React.
  */
-import type { Palette, Size } from "@raftarium/scene";
+import type { Palette, Pen, Size } from "@raftarium/scene";
 import {
   diagramOf,
   drawHighlightedArrow,
@@ -80,6 +80,22 @@ function nodeIdsOf({ segments }: VisibleData, { view }: TimelineFrame): readonly
   return [...ids].toSorted((a, b) => a - b);
 }
 
+/** Draws the chosen message, and the messages that an explanation refers to. */
+function drawMarkedArrows(
+  pen: Pen,
+  diagram: Diagram,
+  options: DiagramOptions,
+  palette: Palette,
+): void {
+  const chosen = diagram.arrows.find(({ flight }) => flight.key === options.chosenKey);
+  if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
+  for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
+    const letter = options.annotations?.letters.get(arrow.flight.key);
+    const label = options.annotations?.labels.get(arrow.flight.key) ?? "";
+    if (letter !== undefined) drawLetteredArrow(pen, arrow, `${letter} ${label}`.trim(), palette);
+  }
+}
+
 /**
  * The children of the diagram element, in DOM order. Each child of `chapters` gives its time in
  * `data-us`.
@@ -95,8 +111,14 @@ type Parts = [
  * Creates the time diagram's renderer.
  * @param field the element that receives gestures and whose children are the `Parts`.
  * @param spanUs the initial time span, or null to derive it from the message latency.
+ * @param invalidate requests a frame.
  */
-export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: number | null) {
+export function createTimeView(
+  field: HTMLElement,
+  timeline: Timeline,
+  spanUs: number | null,
+  invalidate: () => void,
+) {
   const [chapters, canvas, axis, playhead] = [...field.children] as Parts;
   const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
@@ -118,6 +140,8 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     pen.fit(pixelRatio, 0);
     if (size.width > 0) viewport.setWidth(size.width);
     lastInputs = [];
+    // Resizing clears the canvas, and the animation loop may be idle by now.
+    invalidate();
   }
   const observer = new ResizeObserver(fit);
   observer.observe(canvas);
@@ -130,13 +154,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     diagram = diagramOf(input);
     context.clearRect(0, 0, size.width, size.height);
     drawDiagram(pen, diagram, palette);
-    const chosen = diagram.arrows.find(({ flight }) => flight.key === options.chosenKey);
-    if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
-    for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
-      const letter = options.annotations?.letters.get(arrow.flight.key);
-      const label = options.annotations?.labels.get(arrow.flight.key) ?? "";
-      if (letter !== undefined) drawLetteredArrow(pen, arrow, `${letter} ${label}`.trim(), palette);
-    }
+    drawMarkedArrows(pen, diagram, options, palette);
   }
 
   return {
@@ -182,7 +200,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const hasClients = options.annotations?.hasClients !== false;
       const input = { segments, bands, window, nowUs: untilUs, size, nodeIds };
       paint(
-        { ...input, ...options, hasClients, pinned: options.annotations?.labels },
+        { ...input, ...options, hasClients, pinned: options.annotations?.letters },
         options,
         palette,
       );
