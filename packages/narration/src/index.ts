@@ -8,8 +8,8 @@ export { messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
 export { formatPendingEvent, messageStepName } from "./due-text.ts";
 export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
+export { isFromWebUi } from "@raftarium/observer";
 export {
-  isFromWebUi,
   isLeaseMaintenance,
   clientName,
   contenderName,

@@ -2,7 +2,7 @@
  * Groups client connections into programs by user agent and host. One program may have a connection
  * to each node.
  */
-import { clientById } from "@raftarium/observer";
+import { isFromWebUi, clientById } from "@raftarium/observer";
 import type {
   ClientState,
   ClientView,
@@ -137,11 +137,6 @@ interface Draft extends ProgramName {
 
 function hostOf({ address }: ClientView): string {
   return address.slice(0, address.lastIndexOf(":"));
-}
-
-/** Returns true if the web UI sent the request, which it marks with a prefix in the request id. */
-export function isFromWebUi({ requestId }: Pick<RequestView, "requestId">): boolean {
-  return requestId.startsWith("page-");
 }
 
 /** Returns true if the request only maintains a lease or writes that lease's lock key. */

@@ -177,7 +177,8 @@ export class Fold {
       const notified = { ...facts, nodeId, atUs: observation.timeUs };
       this.#view.notified = [...(this.#view.notified ?? []), notified].slice(-NOTIFIED_IN_VIEW_MAX);
     }
-    if (body.kind === "commit-advanced") this.#requests.settle(draft);
+    if (body.kind === "commit-advanced") this.#requests.settle(draft, body.quorum);
+    if (body.kind === "node-view") this.#requests.settle(draft);
     if (body.kind === "health-changed" && !hasProcess(body)) {
       this.#flights.receiverEnded(nodeId, observation.timeUs);
     }

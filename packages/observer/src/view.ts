@@ -5,7 +5,7 @@
  * All objects here are immutable, so callers can keep a view. Unchanged parts are shared between
  * snapshots, so `===` detects changes.
  */
-import type { Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
+import type { CommitQuorum, Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { ClientFinding, ClientState, OutputLine } from "./client-observation.ts";
 import type { ClientOutage } from "./clients/outages.ts";
 import type { EntryView, NodeView } from "./node-view.ts";
@@ -178,6 +178,20 @@ export interface StaleRead {
   readonly committed: string | null;
 }
 
+/** A log entry that a leader appended for a request. */
+export interface ProposalView {
+  readonly leaderId: NodeId;
+  readonly index: LogIndex;
+  readonly term: Term;
+  /** Set once this entry, or another one, is committed at `index`. */
+  readonly fate?: "committed" | "overwritten";
+  readonly settledAtUs?: number;
+  /** The leader that committed the entry, and its quorum. Omitted if they were not reported. */
+  readonly commit?: CommitQuorum & { readonly leaderId: NodeId; readonly term: Term };
+  /** True if an entry of a later term is committed before `index`, so this one cannot commit. */
+  readonly isSuperseded?: true;
+}
+
 /** A client's request, as the nodes report it. */
 export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   /** The node that received the request from the client. */
@@ -196,13 +210,14 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly stale?: StaleRead;
   /** True if the process that received the request exited without responding. */
   readonly abandoned?: true;
-  /**
-   * For a write with an unknown outcome, whether its entry was later committed (`done`) or replaced
-   * (`overruled`).
-   */
+  /** The log entries of all attempts. Read them with `proposalsOf`. */
+  readonly proposals?: readonly ProposalView[];
+  /** The fate of the last entry, in the keyframes of recordings up to version 0.4.0. */
   readonly settled?: "done" | "overruled";
   /** The client's earlier attempts at the same request, oldest first. */
   readonly earlier?: readonly RequestAttemptView[];
+  /** The start of the first attempt. Omitted if there was only one. */
+  readonly firstStartedAtUs?: number;
 }
 
 export type RequestAttemptView = Pick<RequestView, "nodeId" | "forwardedTo" | "outcome" | "detail">;
@@ -232,7 +247,7 @@ export interface ClusterView {
   readonly timing?: RaftTiming;
   /** The background load. Omitted if no load has been reported. */
   readonly load?: LoadView;
-  /** The newest `REQUESTS_IN_VIEW_MAX` requests, oldest first. */
+  /** At most `REQUESTS_IN_VIEW_MAX` recent requests, oldest first. */
   readonly requests: ReadonlyMap<string, RequestView>;
   /** The leases. Omitted if no node has reported any. */
   readonly leases?: LeasesView;

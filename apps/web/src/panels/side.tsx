@@ -12,6 +12,7 @@ import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
+import { useRequestsReset } from "./client/use-requests.ts";
 import { LazyPendingEventsPanel } from "./due/due-panel.tsx";
 import { FeedPanel } from "./feed/feed-panel.tsx";
 import { Inspector } from "./inspector/inspector.tsx";
@@ -41,6 +42,7 @@ function ClientForm() {
 export function SidePanels() {
   const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } =
     useStore(openPanelsStore);
+  useRequestsReset();
   const isCovered = networkOpen || findingsOpen;
   const { shown } = useStore(lessonNavigation);
   const challenge = useStore(challengeNavigation);

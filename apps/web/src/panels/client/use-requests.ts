@@ -1,10 +1,11 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
-import { useEffect, useRef, useState } from "react";
+import { useEffect } from "react";
 import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
-import { useCommands, useServices } from "../../state/hooks.ts";
+import { useCommands, useServices, useStore } from "../../state/hooks.ts";
+import { pageRequests } from "../../state/page-requests.ts";
 import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
 
 const REMEMBERED_MAX = 6;
@@ -13,6 +14,29 @@ const REMEMBERED_MAX = 6;
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
 
 type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value" | "fence">;
+
+const abortControllers = new Map<string, AbortController>();
+
+function setRequests(update: (before: readonly TrackedRequest[]) => readonly TrackedRequest[]) {
+  pageRequests.set(update(pageRequests.get()));
+}
+
+/** Forgets the page's requests when the run is replaced, because they never happened in the new one. */
+export function useRequestsReset(): void {
+  const { source, simulation } = useServices();
+  useEffect(() => {
+    let seenCount = simulation?.state.get().restartCount;
+    const unsubscribe = simulation?.state.subscribe(() => {
+      const { restartCount } = simulation.state.get();
+      if (restartCount !== seenCount) pageRequests.set([]);
+      seenCount = restartCount;
+    });
+    return () => {
+      unsubscribe?.();
+      pageRequests.set([]);
+    };
+  }, [source, simulation]);
+}
 
 /**
  * Returns this tab's requests, newest first, and functions to send and cancel them.
@@ -34,23 +58,13 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
       ? { sentAtUs: nowUs, branchId: currentBranchId }
       : { sentAtUs: seekUs, branchId: branches.length + 1 };
   };
-  const [requests, setRequests] = useState<readonly TrackedRequest[]>([]);
-  // The requests of a run that has been replaced never happened in the new one.
-  useEffect(() => {
-    let seenCount = simulation?.state.get().restartCount;
-    return simulation?.state.subscribe(() => {
-      const { restartCount } = simulation.state.get();
-      if (restartCount !== seenCount) setRequests([]);
-      seenCount = restartCount;
-    });
-  }, [simulation]);
-  const abortControllers = useRef(new Map<string, AbortController>());
+  const requests = useStore(pageRequests);
 
   const send = async (input: RequestInput) => {
     const { operation, key, value, nodeId, serializable, once, fence } = input;
     const requestId = nextRequestId();
     const stop = new AbortController();
-    abortControllers.current.set(requestId, stop);
+    abortControllers.set(requestId, stop);
     const fields = {
       operation,
       key,
@@ -75,19 +89,23 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     const request = { ...REQUEST_DEFAULTS, ...fields, once };
     const response = await (sendCustom?.(request, signal) ?? commands.sendRequest(request, signal));
     timeout.end();
-    abortControllers.current.delete(requestId);
+    abortControllers.delete(requestId);
     const message = stop.signal.aborted
       ? "you stopped waiting"
       : timeout.signal.aborted
         ? "no answer came in time"
         : response.message;
-    const completed = { ...tracked, response: { ...response, message } };
+    const completed = {
+      ...tracked,
+      respondedAtUs: timeline.recording().lastUs(),
+      response: { ...response, message },
+    };
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
   return {
     requests,
     send,
-    stop: (requestId: string) => abortControllers.current.get(requestId)?.abort(),
+    stop: (requestId: string) => abortControllers.get(requestId)?.abort(),
     /** Moves a request to the top of the list. */
     moveToTop: (tracked: TrackedRequest) =>
       setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]),
