@@ -9,7 +9,7 @@ const DESKTOPS = [{ width: 1920, height: 1080 }, { width: 1440, height: 900 }, S
 const PHONE = { width: 390, height: 667 };
 
 /** Everything in the cluster drawing that must not overlap. */
-const MARKS = `.node-button, .node .word, .node .term, .node-reason, .wall-label, .legend,
+const MARKS = `.node-button, .node .word, .node .term, .node-reason, .wall-label, .stage-corner,
   .stage-notes, .clients-title, .client-name, .client-state`;
 const BARS = `.wordmark, .sentence, .controls > .button, .toolbar > *, .stage, .side, .log-area,
   .tape-area, .status-bar`;

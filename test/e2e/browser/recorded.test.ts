@@ -92,9 +92,9 @@ describe("layout", () => {
             findOverlaps(await boxesOf(page, ".top button, .toolbar .button, .wordmark")),
           ).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node-button"))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".node .word, .legend"))).toEqual([]);
+          expect(findOverlaps(await boxesOf(page, ".node .word, .stage-corner"))).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node .term, .node-button"))).toEqual([]);
-          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .term, .legend`);
+          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .term, .stage-corner`);
           expect(clients.some(({ name }) => /clients/i.test(name))).toBe(true);
           expect(findOverlaps(clients)).toEqual([]);
           const scrolls = await page.evaluate(
@@ -219,16 +219,18 @@ test("a glossary term shows its definition and source on hover, on focus and on 
   await withScenario(healthy, { ...DESKTOP, hasTouch: true }, async (page) => {
     const term = (name: string) => page.locator("dfn").getByText(name, { exact: true }).first();
     const tooltip = (text: RegExp) => page.getByRole("tooltip").filter({ hasText: text });
-    await term("Quorum").hover();
-    await tooltip(/majority.*§5\.2/).hover();
+    await page.getByRole("button", { name: "Symbols" }).click();
+    await term("InstallSnapshot").hover();
+    await tooltip(/discarded.*§7/).hover();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
     await page.mouse.move(0, 0);
-    await tooltip(/majority/).waitFor({ state: "detached" });
+    await tooltip(/discarded/).waitFor({ state: "detached" });
     await term("AppendEntries").focus();
     await page.keyboard.press("Tab");
     await tooltip(/^RequestVote.*§5\.2/).waitFor();
     await page.keyboard.press("Escape");
     await tooltip(/^RequestVote/).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Symbols" }).tap();
     await term("PreVote").tap();
     await tooltip(/^PreVote.*thesis, §9\.6/).waitFor();
     await page.locator(".wordmark").tap();

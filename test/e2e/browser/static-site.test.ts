@@ -247,10 +247,8 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     const heading = lesson.getByRole("heading", { level: 2 });
     const nextLessonLink = lesson.getByRole("link", { name: "Next lesson" });
     // A first-time visitor is offered the first lesson.
-    const first = page.locator(".first-visit").getByRole("link");
-    const title = await first.innerText();
-    await first.click();
-    await heading.getByText(title).waitFor();
+    await page.getByRole("link", { name: "New to Raft?" }).click();
+    await heading.getByText("Why consensus").waitFor();
     await lesson.getByText("Lesson 1 of").waitFor();
     await lesson.getByRole("list", { name: "Checklist" }).waitFor();
     const controls = page.locator("button, a[href], input, textarea, select, summary");

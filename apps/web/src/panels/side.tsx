@@ -4,8 +4,6 @@
  */
 import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
-import { FirstVisitBanner } from "../lessons/first-visit.tsx";
-import { PhoneLegend } from "../stage/legend.tsx";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useDirectedView } from "../state/direction.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
@@ -57,14 +55,7 @@ export function SidePanels() {
   const rules = rulesOpen ? <RulesPanel /> : null;
   return (
     <>
-      {view === null ? <PhoneLegend /> : null}
-      {shown !== "nothing" ? (
-        <Lessons />
-      ) : challenge.shown === "nothing" ? (
-        <FirstVisitBanner />
-      ) : (
-        <Challenges />
-      )}
+      {shown !== "nothing" ? <Lessons /> : challenge.shown === "nothing" ? null : <Challenges />}
       {view === null ? cover : null}
       {client}
       {view === null ? (

@@ -1,9 +1,16 @@
 /** The popover that lists the checked invariants, or their violations. */
 import { INVARIANTS } from "@raftarium/checker";
-import { customMachineOf, type ViolationView } from "@raftarium/observer";
+import {
+  customMachineOf,
+  leaderOf,
+  mostUpToDateNode,
+  type ClusterView,
+  type ViolationView,
+} from "@raftarium/observer";
 import { invariantName, capitalized } from "@raftarium/narration";
 import { formatClock } from "../ui/format.ts";
 import { Button } from "../ui/button.tsx";
+import { GlossaryText } from "../ui/glossary-text.tsx";
 import { seekTo } from "../state/seek.ts";
 import { useServices, useTimeline } from "../state/hooks.ts";
 
@@ -43,8 +50,21 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
   );
 }
 
+const majorityOf = ({ length }: readonly number[]) => `${Math.floor(length / 2) + 1} of ${length}`;
+
+/** Formats the quorum, such as "Quorum: 3 of 5". Joint consensus needs two majorities. */
+function formatQuorum(view: ClusterView): string {
+  const configuration = (leaderOf(view) ?? mostUpToDateNode(view))?.configuration;
+  if (configuration === undefined || configuration.voters.length === 0) return "";
+  const { voters, votersOutgoing, learners } = configuration;
+  const joint = votersOutgoing.length === 0 ? "" : `${majorityOf(votersOutgoing)} and `;
+  const others = learners.length === 1 ? ", 1 learner" : `, ${learners.length} learners`;
+  return `Quorum: ${joint}${majorityOf(voters)}${learners.length === 0 ? "" : others}`;
+}
+
 export default function InvariantList() {
   const violations = useTimeline(({ view }) => view.violations);
+  const quorum = useTimeline(({ view }) => formatQuorum(view));
   const isReal = useServices().simulation === null;
   // The playground records a history only for the key-value store.
   const isKv = useTimeline(({ view }) => customMachineOf(view) === undefined);
@@ -66,6 +86,9 @@ export default function InvariantList() {
       <h2>All safety checks pass</h2>
       <p className="muted">
         The properties in Figure 3 of the Raft paper are checked at every event.
+      </p>
+      <p className="muted">
+        <GlossaryText>{quorum}</GlossaryText>
       </p>
       <ul>
         {RAFT_SAFETY_PROPERTIES.map(([invariant, name, section]) => (

@@ -1,14 +1,16 @@
 /**
- * The status bar, which names the data source (real processes, a recording or a simulation), the
- * quorum and the result of the safety checks.
+ * The status bar, which names the data source (real processes, a recording or a simulation) and the
+ * result of the safety checks. It also offers the first lesson and "Connect your program".
  */
-import { leaderOf, mostUpToDateNode, type ClusterView } from "@raftarium/observer";
 import { commonLinkFault } from "@raftarium/scene";
+import { isLessonFinished } from "../lessons/completion.ts";
+import { LessonLink } from "../lessons/lesson-link.tsx";
+import { openPanelsStore } from "../panels/sheets.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { parseSeededRun } from "../sources/seeded-run.ts";
 import type { CopyOrigin, Simulation } from "../sources/simulation.ts";
 import { Button } from "../ui/button.tsx";
-import { GlossaryText } from "../ui/glossary-text.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { InvariantStatus } from "./invariant-status.tsx";
 import { LiveSourceLabel } from "./live-source-label.tsx";
@@ -56,35 +58,52 @@ function SourceLabel() {
   );
 }
 
-const majorityOf = ({ length }: readonly number[]) => `${Math.floor(length / 2) + 1} of ${length}`;
+const FIRST_LESSON = "why-consensus";
 
-/** Formats the quorum, such as "Quorum: 3 of 5". Joint consensus needs two majorities. */
-function formatQuorum(view: ClusterView): string {
-  const configuration = (leaderOf(view) ?? mostUpToDateNode(view))?.configuration;
-  if (configuration === undefined || configuration.voters.length === 0) return "";
-  const { voters, votersOutgoing, learners } = configuration;
-  const joint = votersOutgoing.length === 0 ? "" : `${majorityOf(votersOutgoing)} and `;
-  const others = learners.length === 1 ? ", 1 learner" : `, ${learners.length} learners`;
-  return `Quorum: ${joint}${majorityOf(voters)}${learners.length === 0 ? "" : others}`;
+/** Offers the first lesson until the user has finished it. */
+function FirstLessonOffer() {
+  const { name } = useStore(lessonNavigation);
+  if (name !== null || isLessonFinished(FIRST_LESSON)) return null;
+  return (
+    <LessonLink name={FIRST_LESSON} className="status-button first-lesson">
+      New to Raft?<span className="visually-hidden"> Lesson 1: Why consensus</span>
+    </LessonLink>
+  );
+}
+
+function ConnectButton() {
+  const { connectOpen, networkOpen, findingsOpen } = useStore(openPanelsStore);
+  const isShown = connectOpen && !networkOpen && !findingsOpen;
+  return (
+    <button
+      type="button"
+      id="connect-button"
+      className="status-button"
+      aria-expanded={isShown}
+      onClick={() =>
+        openPanelsStore.change({ connectOpen: !isShown, networkOpen: false, findingsOpen: false })
+      }
+    >
+      Connect your program
+    </button>
+  );
 }
 
 export function StatusBar() {
-  const quorum = useTimeline(({ view }) => formatQuorum(view));
   // The cluster drawing omits the label of a fault that all links have.
   const linkFault = useTimeline(({ view }) => commonLinkFault(view));
   const { timeline } = useServices();
   const hasFindings = useTimeline(() => timeline.recording().view().findings !== undefined);
   return (
     <footer className="status-bar">
+      <p>
+        <FirstLessonOffer />
+        <ConnectButton />
+      </p>
       <span>
         <SourceLabel />
       </span>
       {linkFault === "" ? null : <strong>All links: {linkFault}</strong>}
-      {quorum === "" ? null : (
-        <span>
-          <GlossaryText>{quorum}</GlossaryText>
-        </span>
-      )}
       {hasFindings ? <FindingsStatus /> : null}
       <InvariantStatus />
     </footer>

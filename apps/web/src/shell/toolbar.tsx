@@ -73,14 +73,14 @@ function FaultsAndSettings() {
 export function Toolbar() {
   return (
     <section className="toolbar" aria-label="Cluster controls">
+      <FaultButtons />
+      <AddNode />
+      <FaultsAndSettings />
       <div className="together" role="group" aria-label="Time">
         <Freeze />
         <StepButton />
         <SpeedSelect />
       </div>
-      <FaultButtons />
-      <AddNode />
-      <FaultsAndSettings />
     </section>
   );
 }

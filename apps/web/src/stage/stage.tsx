@@ -194,7 +194,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
         <canvas ref={canvas} aria-hidden="true" />
         <BlockedNodeNotes marks={marks} />
         {directed === undefined ? (
-          <Legend layout={marks.layout} groups={voters} />
+          <Legend layout={marks.layout} groups={voters} popup={popup} />
         ) : (
           directed.overlay(marks.layout)
         )}

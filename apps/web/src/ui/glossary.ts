@@ -32,6 +32,14 @@ export const GLOSSARY: readonly GlossaryEntry[] = [
     source: "Raft thesis, §9.6",
   },
   {
+    term: "InstallSnapshot",
+    pattern: "InstallSnapshot",
+    meaning:
+      "The RPC with which a leader sends its snapshot to a follower that needs entries that the " +
+      "leader has already discarded.",
+    source: "Raft paper, §7",
+  },
+  {
     term: "Election timer",
     pattern: "election time(?:r|out)",
     meaning:

@@ -5,7 +5,6 @@ import { createMachineSender, validateMachineInput } from "../../commands/machin
 import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { Button } from "../../ui/button.tsx";
 import { admitRequest } from "./client-model.ts";
-import { ClientHeader } from "./client-header.tsx";
 import { RequestResults } from "./client-result.tsx";
 import { RequestOptions } from "./request-options.tsx";
 import { useRequests, type RequestSettings } from "./use-requests.ts";
@@ -58,7 +57,6 @@ export default function MachinePanel() {
       aria-label="Client"
       onSubmit={(event) => event.preventDefault()}
     >
-      <ClientHeader />
       {ROWS.map(({ kind, label, button }) => (
         <div className="machine-row" key={kind}>
           <label>

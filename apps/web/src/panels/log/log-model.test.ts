@@ -26,6 +26,18 @@ describe("log table", () => {
     expect(table.rows.map((row) => row.status)).toEqual(["leader", "follower"]);
   });
 
+  test("a log row counts the committed entries that it lacks, including those that conflict", () => {
+    const committed = [...entries(1, 2), ...entries(3, 4).map((each) => ({ ...each, term: 9 }))];
+    const view = clusterOf([
+      { role: "leader", entries: committed, commitIndex: 3 },
+      { entries: committed.slice(0, 3), commitIndex: 2 },
+      { entries: entries(1, 1), commitIndex: 1 },
+      { entries: entries(1, 5), commitIndex: 2 },
+    ]);
+    const remarks = logTableOf(view).rows.map(({ remark }) => remark);
+    expect(remarks).toEqual(["not committed", "", "2 entries behind", "1 entry behind"]);
+  });
+
   test("a log row shows the replication state only while probing or sending a snapshot", () => {
     const view = clusterOf([
       {

@@ -25,7 +25,7 @@ import {
   CELL_TOOLTIP_ID,
   type VisibleRange,
 } from "./log-row.tsx";
-import { cellWidthFor, hasLegend, logSizesFor, type LogSizes } from "./log-sizes.ts";
+import { cellWidthFor, logSizesFor, type LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useEarlierEntries } from "./use-earlier-entries.ts";
 import { NAME_COLUMN_WIDTH, scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
@@ -116,37 +116,6 @@ function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) 
       aria-hidden="true"
       style={{ "--left": left, height } as CSSProperties}
     />
-  );
-}
-
-/**
- * Renders the legend. It explains a new cluster's two initial entries, or otherwise the commit
- * states, and always the markers.
- */
-function Legend({ table: { rows, lastIndex } }: { readonly table: LogTable }) {
-  const isProbing = rows.some(({ sending }) => sending === "probe");
-  const [first, second] = rows[0]?.node.entries ?? [];
-  const isNew = lastIndex === 2 && first?.kind === "no-op" && second?.kind === "configuration";
-  return (
-    <p className="log-legend">
-      {isNew ? (
-        <>
-          <span>no-op: a new leader's empty entry</span>{" "}
-          <span>{second.description}: the list of members</span>
-        </>
-      ) : (
-        <>
-          <span>solid: committed</span> <span>dashed: uncommitted</span>
-        </>
-      )}{" "}
-      <span>
-        <i className="match" role="img" aria-label="dot" /> last confirmed entry (matchIndex)
-      </span>{" "}
-      <span>
-        <i className="next" role="img" aria-label="caret" /> next to send (nextIndex)
-      </span>{" "}
-      {isProbing ? <span>probe: finds where the logs agree</span> : null}
-    </p>
   );
 }
 
@@ -293,6 +262,12 @@ export function LogGrid() {
             commitIndex={table.commitIndex ?? 0}
             cellWidth={cellWidth}
           />
+          <CommitLine
+            table={table}
+            visibleRange={visibleRange}
+            sizes={sizes}
+            cellWidth={cellWidth}
+          />
           {table.rows.map((row, at) => (
             <LogTableRow
               key={row.node.nodeId}
@@ -305,15 +280,8 @@ export function LogGrid() {
               cellWidth={cellWidth}
             />
           ))}
-          <CommitLine
-            table={table}
-            visibleRange={visibleRange}
-            sizes={sizes}
-            cellWidth={cellWidth}
-          />
         </div>
       </div>
-      {hasLegend(rowCount, availableHeight, sizes) ? <Legend table={table} /> : null}
       {following ? null : (
         <Button className="newest" onClick={goNewest}>
           Newest

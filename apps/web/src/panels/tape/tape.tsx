@@ -2,7 +2,6 @@
  * The timeline bar ("tape" in the code), a scrubber that summarizes the recording and seeks within
  * it.
  */
-import { customMachineOf } from "@raftarium/observer";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { uiStore } from "../../state/ui.ts";
 import { Button } from "../../ui/button.tsx";
@@ -83,7 +82,7 @@ function seekTargetForKey(key: string, shift: boolean, { shownUs, scale }: Tape)
  * place, because a pause icon there would be mistaken for Freeze.
  */
 function PlayButton({ live, playing, startUs, toggle }: Tape) {
-  if (live) return <span className="play panel-title">History</span>;
+  if (live) return <span className="play muted">History</span>;
   return (
     <Button
       className="play"
@@ -103,7 +102,7 @@ function LiveButton({ live, timeline }: Tape) {
   // A simulated copy of a live cluster is not labeled "Live", to avoid confusing the two.
   const now = useServices().simulation?.origin == null ? "live" : "now";
   const lost = useTimeline((state) => state.connection.state === "lost");
-  if (live) return <span className="live panel-title">{lost ? "offline" : now}</span>;
+  if (live) return <span className="live muted">{lost ? "offline" : now}</span>;
   return (
     <Button className="primary live" onClick={() => timeline.goLive()}>
       Back to {now}
@@ -127,7 +126,6 @@ export function TimelineBar() {
   );
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
   const isFrozen = useTimeline(({ view, live }) => live && view.frozen);
-  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const selectedId = useSelector(uiStore, (state) => state.selectedClientId);
   const outages = recording.view().outages?.filter(({ clientId }) => clientId === selectedId) ?? [];
 
@@ -148,11 +146,7 @@ export function TimelineBar() {
   return (
     <div className="tape">
       <SheetBar />
-      {!isThirdPartyCluster() && (
-        <p className="tape-hint">
-          {isCustom ? "Propose a command" : "Put a key"} or crash the leader, then replay it here.
-        </p>
-      )}
+      {!isThirdPartyCluster() && <p className="tape-hint">History: nothing to replay yet</p>}
       <div className="tape-line">
         <PlayButton {...tape} />
         <time className="tape-clock">{isFrozen ? "frozen" : formatClock(shownUs - startUs)}</time>
