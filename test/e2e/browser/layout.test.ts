@@ -92,6 +92,9 @@ test("among nine partitioned nodes, a shared status is shown once, and no menu c
   await button("Freeze").click();
   await expect.poll(() => page.getByText(/^this side reaches 4 of 9/).count()).toBe(1);
   await expectCleanLayout("campaigning");
+  await page.locator(".node-button").first().click();
+  await page.getByRole("menuitem", { name: "Inspect" }).click();
+  await button("Close the inspector").waitFor();
   for (const [at, node] of (await page.locator(".node-button").all()).entries()) {
     await node.click();
     await page.getByRole("region", { name: new RegExp(`^Node ${at + 1}\\b`) }).waitFor();

@@ -68,10 +68,10 @@ export async function displayedLeaderId(): Promise<string> {
   return /\d+/.exec((await leader.getAttribute("aria-label")) ?? "")?.[0] ?? "";
 }
 
-/** Opens a node's menu and clicks `item`. */
-export async function clickNodeMenuItem(id: string, item: string): Promise<void> {
+/** Opens a node's menu and clicks the items in turn. */
+export async function clickNodeMenuItem(id: string, ...items: readonly string[]): Promise<void> {
   await nodeButton(id).click();
-  await page.getByRole("menuitem", { name: item, exact: true }).click();
+  for (const name of items) await page.getByRole("menuitem", { name, exact: true }).click();
 }
 
 export const clientForm = (): Locator => page.getByRole("form", { name: "Client" });

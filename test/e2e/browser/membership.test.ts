@@ -28,7 +28,7 @@ test("a one-node cluster grows to four nodes and elects a new leader when its le
   }
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"]);
   const first = await displayedLeaderId();
-  await clickNodeMenuItem(first, "Remove from the cluster");
+  await clickNodeMenuItem(first, "More actions", "Remove from the cluster");
   await nodeButton(first).waitFor({ state: "detached" });
   await displayedLeaderId();
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"].filter((id) => id !== first));
@@ -38,7 +38,7 @@ test("a node whose disk is wiped rejoins with a new id", async () => {
   const before = await displayedNodeIds();
   const leader = await displayedLeaderId();
   const victim = before.find((id) => id !== leader) ?? "";
-  await clickNodeMenuItem(victim, "Wipe its disk");
+  await clickNodeMenuItem(victim, "More actions", "Wipe its disk");
   await nodeButton(victim).waitFor({ state: "detached" });
   await nodeButton("5", "follower, term \\d+, running").waitFor();
   expect(await displayedNodeIds()).toEqual([...before.filter((id) => id !== victim), "5"]);
@@ -48,10 +48,10 @@ test("the menu disables removal of the last voter and gives the reason", async (
   for (let remaining = 3; remaining > 1; remaining -= 1) {
     const leader = await displayedLeaderId();
     const victim = (await displayedNodeIds()).find((id) => id !== leader) ?? "";
-    await clickNodeMenuItem(victim, "Remove from the cluster");
+    await clickNodeMenuItem(victim, "More actions", "Remove from the cluster");
     await nodeButton(victim).waitFor({ state: "detached" });
   }
-  await nodeButton(await displayedLeaderId()).click();
+  await clickNodeMenuItem(await displayedLeaderId(), "More actions");
   const item = page.getByRole("menuitem", { name: "Remove from the cluster" });
   await expect.poll(() => item.getAttribute("aria-disabled")).toBe("true");
   expect(await item.getAttribute("aria-description")).toBe("no other node votes");

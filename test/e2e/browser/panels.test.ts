@@ -123,6 +123,9 @@ describe("panels on a simulated cluster", () => {
     const victim = leaderId === "1" ? "2" : "1";
     await clickNodeMenuItem(victim, "Crash");
     const inspector = page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*crashed`) });
+    await nodeButton(victim, "crashed").waitFor();
+    expect(await page.locator(".inspector-dock").count(), "open before Inspect").toBe(0);
+    await clickNodeMenuItem(victim, "Inspect");
     await inspector.getByText(/killed \d+ s ago, signal 9/).waitFor();
     await expect.poll(eventFeedText).toContain(`Node ${victim} was killed (SIGKILL)`);
     await chooseNode(victim);
@@ -177,7 +180,7 @@ describe("panels on a simulated cluster", () => {
   });
 
   test("the leader's own menu disables 'Transfer leadership here' and gives the reason", async () => {
-    await nodeButton(await displayedLeaderId()).click();
+    await clickNodeMenuItem(await displayedLeaderId(), "More actions");
     const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
     expect(await item.getAttribute("aria-disabled")).toBe("true");
     expect(await item.getAttribute("aria-description")).toBe("it leads");
@@ -206,8 +209,7 @@ describe("panels on a simulated cluster", () => {
     await clientForm()
       .getByText(/^Earlier/)
       .click();
-    await nodeButton(await displayedLeaderId()).click();
-    await page.keyboard.press("Escape");
+    await clickNodeMenuItem(await displayedLeaderId(), "Inspect");
     await page.getByText("Details", { exact: true }).click();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
   });

@@ -31,7 +31,7 @@ async function runCli(...args: string[]) {
 
 test("stopping the leader transfers leadership, and the web UI reports a graceful shutdown", async () => {
   const leader = await playground.leader();
-  await clickNodeMenuItem(leader.id, "Stop");
+  await clickNodeMenuItem(leader.id, "More actions", "Stop");
   const next = await playground.successor();
   await page.getByText("shut down cleanly").first().waitFor();
   await nodeButton(next.id, "leader").waitFor();
@@ -68,8 +68,7 @@ test("an exactly-once write is retried across a leader crash and applied only on
 
 test("the followers table shows replicate for a healthy follower and probe for a crashed one", async () => {
   const leader = await playground.leader();
-  await nodeButton(leader.id).click();
-  await page.keyboard.press("Escape");
+  await clickNodeMenuItem(leader.id, "Inspect");
   // The "Details" section stays open for the following tests.
   await page.getByText("Details", { exact: true }).click();
   const followers = page.getByRole("table", { name: "Followers" });
@@ -125,13 +124,13 @@ test("the node menu demotes a voter through joint consensus and promotes it agai
   const leader = await playground.leader();
   const other = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
   await playground.call("SetSpeed", { speed: 0.02 });
-  await clickNodeMenuItem(other, "Demote to learner");
+  await clickNodeMenuItem(other, "More actions", "Demote to learner");
   await expect
     .poll(() => statusLine().innerText())
     .toMatch(/Joint consensus: a majority of 1, 2, 3 and one of \d, \d\./);
   await playground.call("SetSpeed", { speed: 1 });
   await nodeButton(other, "learner, term \\d+, running").waitFor();
-  await clickNodeMenuItem(other, "Promote to voter");
+  await clickNodeMenuItem(other, "More actions", "Promote to voter");
   await nodeButton(other, "follower, term \\d+, running").waitFor();
   await expect
     .poll(() => page.locator(".facts .wide").innerText())

@@ -246,20 +246,23 @@ describe("keyboard control", () => {
       await page.keyboard.press("c");
       await page.keyboard.press("Enter");
       const items = page.getByRole("menuitem");
-      for (const name of ["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]) {
-        await page.getByRole("menuitem", { name, exact: true }).waitFor();
-      }
-      await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
+      await items.first().waitFor();
       const focused = () => page.evaluate("document.activeElement.getAttribute('aria-label')");
-      expect(await focused()).toBe("Crash");
+      expect(await focused()).toBe("Inspect");
       await page.keyboard.press("ArrowDown");
-      expect(await focused()).toBe("Restart");
+      expect(await focused()).toBe("More actions");
       await page.keyboard.press("ArrowUp");
       await page.keyboard.press("ArrowUp");
       const names = await items.allTextContents();
       expect(await focused()).toBe(names.at(-1));
       await page.keyboard.press("Home");
-      expect(await focused()).toBe("Crash");
+      expect(await focused()).toBe("Inspect");
+      await page.keyboard.press("ArrowDown");
+      await page.keyboard.press("Enter");
+      await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
+      expect([...names, ...(await items.allTextContents())]).toEqual(
+        expect.arrayContaining(["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]),
+      );
       await page.keyboard.press("Escape");
       expect(await items.count()).toBe(0);
       expect(await focused()).toMatch(/^Node 1,/);
@@ -293,7 +296,7 @@ test("a lost data directory is reported in the cluster diagram, in the inspector
   await withScenario(lostDirectory, DESKTOP, async (page) => {
     const reason = "is excluded: its data directory was lost";
     await page.getByRole("button", { name: new RegExp(`^Node \\d, ${reason}, term`) }).click();
-    await page.keyboard.press("Escape");
+    await page.getByRole("menuitem", { name: "Inspect" }).click();
     await page.getByText(`It ${reason}.`).waitFor();
     await page.locator(".stage .node.gone", { hasText: "excluded: data lost" }).waitFor();
     await page.getByText(/^Node \d is excluded: its data directory was lost$/).waitFor();

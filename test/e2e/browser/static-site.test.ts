@@ -187,7 +187,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
       shown = await due.innerText();
     }
     const other = ["Node 1", "Node 2", "Node 3"].find((node) => node !== dead && node !== winner);
-    await clickNodeMenuItem(page, other ?? "", "Time out now");
+    await clickNodeMenuItem(page, other ?? "", "More actions", "Time out now");
     for (let remaining = await requests.count(); remaining > 0; remaining -= 1) {
       await requests.first().click();
       await due.getByRole("button", { name: "drop", exact: true }).click();

@@ -6,6 +6,7 @@ import type { UiControl } from "@raftarium/lessons";
 import { useLayoutEffect, useRef, type RefObject } from "react";
 import { openPanelsStore } from "../panels/sheets.ts";
 import { fillClientForm } from "../state/client-form.ts";
+import { directionStore } from "../state/direction.ts";
 
 /** How often to look for controls that have appeared or changed, such as the items of a menu. */
 const POLL_MS = 100;
@@ -90,6 +91,7 @@ export function useHighlight(
   // A layout effect, so that the checklist never shows a task while the form has the previous one.
   useLayoutEffect(() => {
     const current = JSON.parse(json) as UiControl | null;
+    directionStore.change({ menuItem: current?.kind === "menu" ? current.item : null });
     if (current?.kind === "setting") {
       hasOpenedPanel.current = true;
       openPanelsStore.change({ networkOpen: true });

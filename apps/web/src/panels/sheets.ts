@@ -69,11 +69,14 @@ export function showFindings(finding: ClientFinding | null): void {
   openPanelsStore.change({ findingsOpen: true, networkOpen: false, finding });
 }
 
-/** Selects a client, and closes the panels that would hide its inspector. */
-export function inspectClient(clientId: string): void {
-  uiStore.change({ selectedClientId: clientId, selectedNodeId: null });
+/** Selects a node or a client, and closes the panels that would hide its inspector. */
+function inspect(selectedNodeId: number | null, selectedClientId: string | null): void {
+  uiStore.change({ selectedNodeId, selectedClientId });
   openPanelsStore.change({ findingsOpen: false, networkOpen: false, connectOpen: false });
 }
+
+export const inspectNode = (nodeId: number): void => inspect(nodeId, null);
+export const inspectClient = (clientId: string): void => inspect(null, clientId);
 
 // Expose the state as attributes of the root element, so that CSS can change the grid without a
 // React render.

@@ -37,8 +37,8 @@ const LOGS = {
   dashed: "an uncommitted entry",
   "no-op": "the empty entry with which a leader begins its term",
   "5 voters": "a configuration entry, which lists the members",
-  dot: "matchIndex: the last entry that the leader knows the follower to have",
-  caret: "nextIndex: the entry that the leader sends next",
+  "dot, on hover": "matchIndex: the last entry that the leader knows the follower to have",
+  "caret, on hover": "nextIndex: the entry that the leader sends next",
   probe: "the leader searches for the index at which the logs agree",
 };
 
@@ -49,7 +49,7 @@ const PAUSES = {
 };
 
 const ACTIONS = {
-  "click a node": "opens its menu and its inspector",
+  "click a node": "opens its menu, where Inspect shows its state",
   "click its power button": "crashes or restarts the node",
   "click a client": "opens its faults and its inspector",
   "drag across links": "cuts them",

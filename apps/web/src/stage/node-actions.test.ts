@@ -1,10 +1,18 @@
 /** Tests for the actions in a node's menu. */
 import type { ClusterAction } from "@raftarium/faults";
 import { nodeById, type ClusterView, type LinkView } from "@raftarium/observer";
-import { clusterOf, configured, cut, health, link, links } from "@raftarium/observer/testing";
+import {
+  clusterOf,
+  configured,
+  cut,
+  health,
+  killed,
+  link,
+  links,
+} from "@raftarium/observer/testing";
 import { describe, expect, test } from "vitest";
 import { recordedCommands, type ClusterCommands } from "../commands/types.ts";
-import { nodeActionsOf } from "./node-actions.ts";
+import { mainActionNamesOf, nodeActionsOf } from "./node-actions.ts";
 
 const THREE = [{ role: "leader", leaderId: 1, term: 2 } as const, { term: 2 }, { term: 2 }];
 
@@ -38,6 +46,19 @@ test("isolating a node preserves the cuts between other nodes", async () => {
   await action(view(cut(1, 2), cut(2, 1)), 3, "Isolate", { act }).run();
   const links = [cut(3, 1), cut(1, 3), cut(3, 2), cut(2, 3)];
   expect(received).toEqual([{ kind: "links", links }]);
+});
+
+test("a menu first offers only the main actions that apply to the node's state", () => {
+  const shown = clusterOf(THREE, [
+    [2, health("paused")],
+    [3, killed],
+    [0, links(cut(2, 3))],
+  ]);
+  expect(shown.nodes.map((node) => mainActionNamesOf(shown, node))).toEqual([
+    ["Crash", "Pause", "Isolate"],
+    ["Crash", "Resume", "Isolate", "Reconnect"],
+    ["Restart", "Isolate", "Reconnect"],
+  ]);
 });
 
 describe("Reconnect", () => {
@@ -79,9 +100,9 @@ describe("Reconnect", () => {
 test("'Stop' requires a running node, and a leader transfers leadership first", () => {
   expect(action(view(), 1, "Stop")).toMatchObject({
     reason: null,
-    hint: "SIGTERM: it hands over first",
+    hint: "hands over, then shuts down",
   });
-  expect(action(view(), 2, "Stop")).toMatchObject({ reason: null, hint: "SIGTERM" });
+  expect(action(view(), 2, "Stop")).toMatchObject({ reason: null, hint: "shuts down cleanly" });
   const paused = clusterOf(2, [[1, health("paused")]]);
   expect(action(paused, 1, "Stop").reason).toBe("it is paused");
 });

@@ -2,7 +2,6 @@
 import { nodeLabel } from "@raftarium/narration";
 import { hasProcess, nodeById } from "@raftarium/observer";
 import { useRef, type CSSProperties } from "react";
-import { openPanelsStore } from "../panels/sheets.ts";
 import { isJsonEqual, useCommands, useTimeline } from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
@@ -47,8 +46,8 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
   const toggle = () =>
     reportResult(commands.act({ kind: state.isUp ? "crash" : "restart", nodeId }));
   const press = (element: HTMLElement) => {
-    uiStore.change({ selectedNodeId: nodeId, selectedClientId: null });
-    openPanelsStore.change({ findingsOpen: false });
+    // An inspector that is already open follows the clicks.
+    if (uiStore.get().selectedNodeId !== null) uiStore.change({ selectedNodeId: nodeId });
     if (uiStore.get().hammer) return toggle();
     const anchor = element.getBoundingClientRect();
     popup.show(

@@ -12,12 +12,15 @@ interface Direction {
   readonly stage: ReactNode;
   /** True while the user has asked for the whole playground instead of the view. */
   readonly hasAllControls: boolean;
+  /** The item of a node's menu that the lesson's next task needs, or null. */
+  readonly menuItem: string | null;
 }
 
 export const directionStore = createStore<Direction>({
   view: null,
   stage: null,
   hasAllControls: false,
+  menuItem: null,
 });
 
 /** Returns the view that the page follows, or null while it shows the whole playground. */

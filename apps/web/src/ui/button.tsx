@@ -12,12 +12,12 @@ export function TextButton({ className = "", ...rest }: ButtonProps) {
 }
 
 /** A panel's close button. It takes the keyboard focus when the panel opens. */
-export function CloseButton({ onClick }: Pick<ButtonProps, "onClick">) {
+export function CloseButton(props: Pick<ButtonProps, "onClick" | "aria-label">) {
   const button = useRef<HTMLButtonElement>(null);
   // Focusing scrolls the panel, so it must happen before a lesson scrolls to one of the controls.
   useLayoutEffect(() => button.current?.focus(), []);
   return (
-    <TextButton ref={button} onClick={onClick}>
+    <TextButton ref={button} {...props}>
       close
     </TextButton>
   );

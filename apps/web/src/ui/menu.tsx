@@ -85,7 +85,8 @@ export function Menu<Item extends MenuItem>(props: MenuProps<Item>) {
                   aria-description={item.reason ?? item.hint}
                   title={item.reason ?? undefined}
                   data-hint={group === "later" ? "" : (item.reason ?? item.hint)}
-                  onClick={() => onChoose(item)}
+                  // The second click of a double click could hit an item of the next page.
+                  onClick={({ detail }) => detail < 2 && onChoose(item)}
                 >
                   {item.name}
                 </button>

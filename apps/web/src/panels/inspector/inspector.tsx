@@ -20,8 +20,6 @@ export function Inspector() {
     );
   }
   if (nodeId === null || !exists) return null;
-  // The container has its final size while the inspector is still loading, so that the node's menu
-  // can be positioned clear of it.
   return (
     <div className="inspector-dock">
       <NodeInspector nodeId={nodeId} />
