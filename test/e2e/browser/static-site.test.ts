@@ -73,9 +73,9 @@ async function goBackTo(page: Page, text: string): Promise<void> {
   await lines.filter({ hasText: text }).first().getByTitle("Show this moment").click();
 }
 
-async function clickNodeMenuItem(page: Page, node: string, item: string): Promise<void> {
+async function clickNodeMenuItem(page: Page, node: string, ...items: string[]): Promise<void> {
   await page.getByRole("button", { name: new RegExp(`^${node},`) }).click();
-  await page.getByRole("menuitem", { name: item }).click();
+  for (const name of items) await page.getByRole("menuitem", { name }).click();
 }
 
 test("the static site loads under 300 kB of gzipped code, simulator included, before it shows a leader", async () => {
