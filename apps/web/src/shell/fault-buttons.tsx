@@ -1,25 +1,11 @@
 /** One-click buttons for the most common faults, and for healing them. */
-import { leaderOf, type ClusterView } from "@raftarium/observer";
+import { splitWithLeaderInMinority } from "../commands/partition.ts";
 import { combineResults } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { CrashLeaderButton } from "./crash-leader.tsx";
 import { reportResult } from "../ui/notices.tsx";
-
-/**
- * Splits the nodes into two groups with the leader in the minority, so that it cannot commit and
- * the majority elects a new leader.
- */
-export function splitWithLeaderInMinority(view: ClusterView): readonly (readonly number[])[] {
-  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
-  const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
-  // Group nodes that are drawn next to each other, so that one straight line separates the two
-  // groups.
-  const fromLeader = [...nodeIds.slice(first), ...nodeIds.slice(0, first)];
-  const half = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
-  return [fromLeader.slice(0, half), fromLeader.slice(half)];
-}
 
 function Partition() {
   const commands = useCommands();

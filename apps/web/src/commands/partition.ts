@@ -1,0 +1,27 @@
+/** Chooses the two sides for the Partition button. */
+import {
+  isParticipating,
+  leaderOf,
+  nodeById,
+  votersOf,
+  type ClusterView,
+} from "@raftarium/observer";
+
+/**
+ * Splits the nodes into two groups with the leader in the minority, so that it cannot commit. If
+ * enough voters are running, the other group gets a majority of them and elects a new leader.
+ */
+export function splitWithLeaderInMinority(view: ClusterView): readonly (readonly number[])[] {
+  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
+  const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
+  // Group nodes that are drawn next to each other, so that one straight line separates the two
+  // groups.
+  const fromLeader = [...nodeIds.slice(first), ...nodeIds.slice(0, first)];
+  const voters = votersOf(view);
+  const running = voters.filter((id) => isParticipating(nodeById(view, id)));
+  const canElect = (side: readonly number[]): boolean =>
+    2 * running.filter((id) => side.includes(id)).length > voters.length;
+  let size = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
+  while (size > 1 && !canElect(fromLeader.slice(size))) size -= 1;
+  return [fromLeader.slice(0, size), fromLeader.slice(size)];
+}
