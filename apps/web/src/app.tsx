@@ -17,6 +17,7 @@ import { uiStore } from "./state/ui.ts";
 import { Stage } from "./stage/stage.tsx";
 
 const Help = lazyComponent(() => import("./shell/help.tsx"));
+const RunningAutopilot = lazyComponent(() => import("./panels/network/running-autopilot.tsx"));
 const EnlargedLog = lazyComponent(() => import("./directed/enlarged-log.tsx"));
 
 export function App() {
@@ -25,6 +26,7 @@ export function App() {
   const isLogEnlarged = useSelector(openPanelsStore, (state) => state.isLogEnlarged);
   const needsThaw = useTimeline((state) => view !== null && state.view.frozen);
   const helpOpen = useSelector(uiStore, (state) => state.helpOpen);
+  const autopilotSeed = useSelector(uiStore, (state) => state.autopilotSeed);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   const isBrief = useBriefFirstScreen();
   return (
@@ -41,6 +43,7 @@ export function App() {
       </ErrorBoundary>
       <PageArea as="main" className="stage-area" label="The cluster">
         {stage ?? (isLogEnlarged ? <EnlargedLog /> : <Stage />)}
+        {autopilotSeed === null ? null : <RunningAutopilot seed={autopilotSeed} />}
       </PageArea>
       <PageArea as="aside" className="side" label="Client and details">
         <SidePanels />

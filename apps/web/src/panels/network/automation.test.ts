@@ -5,10 +5,10 @@ import {
   recordedCommands,
   type ClusterCommands,
 } from "../../commands/types.ts";
-import type { ClusterAction } from "@raftarium/faults";
+import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { clusterOf, killed } from "@raftarium/observer/testing";
-import { nextAutopilotAction } from "./autopilot.ts";
+import { autopilotPauseMs, nextAutopilotAction } from "./autopilot.ts";
 import { createActionRecorder, withRecording } from "../../commands/action-recorder.ts";
 import { replayRecordedActions } from "./replay.ts";
 
@@ -92,3 +92,11 @@ test("the autopilot treats a node with a full disk as faulty and repairs it", ()
     expect(nextAutopilotAction(view, () => sample)).toMatchObject({ kind: "disk", nodeId: 2 });
   }
 });
+
+test.each([1, 0.05, 0.001])(
+  "at speed %d, a fault of the autopilot outlasts every election timer",
+  (speed) => {
+    const clusterMs = autopilotPauseMs({ ...clusterOf(3), speed }) * speed;
+    expect(clusterMs).toBeGreaterThan(DEFAULT_TIMING.electionTimeoutMaxMs);
+  },
+);

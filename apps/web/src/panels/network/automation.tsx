@@ -1,37 +1,20 @@
 /** Controls for the autopilot and for saving, simulating and replaying recorded actions. */
 import type { TimedAction } from "@raftarium/faults";
-import { randomLcg } from "d3";
-import { useEffect, useEffectEvent, useRef, useState } from "react";
-import { Button, TextButton } from "../../ui/button.tsx";
+import { useRef, useState } from "react";
+import { ActionButton } from "../../ui/action-button.tsx";
+import { TextButton } from "../../ui/button.tsx";
 import { downloadFile } from "../../share/save.ts";
-import { showNotice, showError } from "../../state/ui.ts";
+import { showNotice, showError, uiStore } from "../../state/ui.ts";
 import { useCommands, useServices, useStore } from "../../state/hooks.ts";
-import { nextAutopilotAction, type Rng } from "./autopilot.ts";
 import { actionRecorder } from "../../commands/action-recorder.ts";
 import { SettingsGroup } from "./fields.tsx";
 import { replayRecordedActions } from "./replay.ts";
 
-/** The interval between autopilot actions, long enough to watch the effect of each. */
-const PAUSE_MS = 4000;
-
 function Autopilot() {
-  const commands = useCommands();
-  const { timeline } = useServices();
-  const [seed, setSeed] = useState("42");
-  const [isActive, setActive] = useState(false);
-  const onTick = useEffectEvent((rng: Rng) => {
-    const { view } = timeline.getState();
-    const action = view.frozen ? null : nextAutopilotAction(view, rng);
-    // Rejections are ignored, because the autopilot tries again on its next tick.
-    if (action !== null) void commands.act(action);
-  });
-  useEffect(() => {
-    if (!isActive) return undefined;
-    const rng = randomLcg(Number(seed));
-    onTick(rng);
-    const timer = setInterval(() => onTick(rng), PAUSE_MS);
-    return () => clearInterval(timer);
-  }, [isActive, seed]);
+  const { autopilotSeed } = useStore(uiStore);
+  const { unavailable } = useCommands();
+  const [seed, setSeed] = useState(String(autopilotSeed ?? 42));
+  const isActive = autopilotSeed !== null;
   return (
     <div className="control-row">
       <label className="control">
@@ -45,9 +28,12 @@ function Autopilot() {
           onChange={(event) => setSeed(event.target.value.replaceAll(/\D/g, "").slice(0, 9))}
         />
       </label>
-      <Button onClick={() => setActive(!isActive)}>
-        {isActive ? "Stop the autopilot" : "Autopilot"}
-      </Button>
+      <ActionButton
+        label={isActive ? "Stop the autopilot" : "Autopilot"}
+        title="The autopilot injects and repairs random faults, and always leaves a majority"
+        reason={isActive ? null : unavailable}
+        onClick={() => uiStore.change({ autopilotSeed: isActive ? null : Number(seed) })}
+      />
     </div>
   );
 }

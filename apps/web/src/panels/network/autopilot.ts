@@ -4,10 +4,18 @@
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
-import { hasDiskFault, resumeOrRestartAction } from "../../commands/reset-faults.ts";
+import { hasDiskFault, resumeOrRestartAction, timingOf } from "../../commands/reset-faults.ts";
 
 /** A random number generator that returns values in [0, 1). */
 export type Rng = () => number;
+
+/** The shortest wall-clock pause between two actions, which lets the user see the effect of each. */
+const PAUSE_MS_MIN = 4000;
+
+/** Returns the wall-clock pause after an action. It leaves time for a timeout and an election. */
+export function autopilotPauseMs(view: ClusterView): number {
+  return Math.max(PAUSE_MS_MIN, (1.25 * timingOf(view).electionTimeoutMaxMs) / view.speed);
+}
 
 function pick<T>(rng: Rng, items: readonly T[]): T | undefined {
   return items[Math.floor(rng() * items.length)];
