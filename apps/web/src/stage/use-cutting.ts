@@ -47,12 +47,16 @@ export function useDragToCutLinks(
         // through the link's popover.
         if (event.button !== 0 || event.pointerType === "touch") return;
         if (event.target instanceof HTMLButtonElement) return;
+        // The drag may end outside the stage. Capturing on the target keeps a link clickable.
+        (event.target as Element).setPointerCapture(event.pointerId);
         points.current = [pointOf(event)];
       },
       onPointerMove(event: PointerEvent) {
         const path = points.current;
         const last = path?.at(-1);
         if (path === null || last === undefined) return;
+        // The capture is lost if its element is removed, and then the release may go unnoticed.
+        if (event.buttons === 0) return end();
         const at = pointOf(event);
         if (Math.hypot(at.x - last.x, at.y - last.y) < 4) return;
         path.push(at);
