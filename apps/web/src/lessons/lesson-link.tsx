@@ -17,7 +17,7 @@ interface LessonLinkProps {
 }
 
 export function LessonLink({ name, className, isCurrent = false, children }: LessonLinkProps) {
-  const { open } = useServices();
+  const { open, timeline } = useServices();
   const onClick = (event: MouseEvent) => {
     const isModifiedClick = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
     if (isModifiedClick || window.parent !== window) return;
@@ -25,6 +25,8 @@ export function LessonLink({ name, className, isCurrent = false, children }: Les
     uiStore.change({ helpOpen: false });
     openLesson(name);
     const simulation = createSimulation(loadLessonRun(name));
+    // The previous cluster would otherwise stay on the stage until the simulator has loaded.
+    timeline.begin([], performance.now(), null);
     open(simulation, simulation);
   };
   return (

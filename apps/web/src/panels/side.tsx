@@ -25,7 +25,7 @@ const RulesPanel = lazyComponent(() => import("../rules/rules-panel.tsx"));
 const Challenges = lazyComponent(() => import("../challenges/challenges.tsx"));
 const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
 
-/** Loads the panel of the lesson or challenge that the URL names. Returns null if it names none. */
+/** Loads the panel of the lesson or challenge that the URL names. Returns null if none is needed. */
 export function preloadGuide(): Promise<unknown> | null {
   if (lessonNavigation.get().shown === "lesson") return Lessons.preload();
   return challengeNavigation.get().shown === "challenge" ? Challenges.preload() : null;

@@ -40,11 +40,16 @@ export function lazyComponent<Props extends object>(
       </ErrorFallback>
     );
   }
-  /** Loads the code before the first render. After a failure, that render tries again. */
-  const preload = (): Promise<unknown> =>
-    load().then(
-      ({ default: part }) => (loaded = part),
-      () => null,
-    );
+  /**
+   * Loads the code before the first render, or returns null if it is loaded. After a failure, that
+   * render tries again.
+   */
+  const preload = (): Promise<unknown> | null =>
+    loaded !== null
+      ? null
+      : load().then(
+          ({ default: part }) => (loaded = part),
+          () => null,
+        );
   return Object.assign(LazyComponent, { preload });
 }
