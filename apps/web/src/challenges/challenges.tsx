@@ -19,10 +19,16 @@ export default function Challenges() {
   const { simulation, controller, problem } = useStore(openedChallenge);
   const services = useServices();
   if (shown === "editor") return <ExerciseEditor />;
-  if (shown === "list" || problem !== "") return <ChallengeList problem={problem} />;
-  if (controller === null || simulation === null) return <Loading />;
+  if (problem !== "") return <ChallengeList problem={problem} />;
+  const list = shown === "list" ? <ChallengeList problem="" /> : null;
+  if (controller === null || simulation === null) return list ?? <Loading />;
   // The user may have opened a recording in place of the challenge's cluster.
-  return simulation !== services.simulation ? null : (
-    <ChallengePage controller={controller} simulation={simulation} />
+  if (simulation !== services.simulation) return list;
+  // The list hides the challenge's text but keeps its layout, so that no button moves.
+  return (
+    <>
+      {list}
+      <ChallengePage controller={controller} simulation={simulation} />
+    </>
   );
 }

@@ -5,7 +5,7 @@ import "../styles/lessons.css";
 import { useServices, useStore, type AppServices } from "../state/hooks.ts";
 import { LessonController } from "./controller.ts";
 import { LessonList } from "./list.tsx";
-import { LessonPage } from "./page.tsx";
+import { LessonPage, useStepView } from "./page.tsx";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 
 /**
@@ -28,15 +28,18 @@ function controllerFor(lesson: Lesson, services: AppServices): LessonController 
 function ActiveLesson({ lesson }: { readonly lesson: Lesson }) {
   const services = useServices();
   const controller = useMemo(() => controllerFor(lesson, services), [lesson, services]);
-  return <LessonPage lesson={lesson} controller={controller} />;
+  const { shown } = useStore(lessonNavigation);
+  // The list keeps the lesson's layout, because the cluster is still that of the lesson.
+  useStepView(controller);
+  return shown === "list" ? <LessonList /> : <LessonPage lesson={lesson} controller={controller} />;
 }
 
 export default function Lessons() {
-  const { shown, name } = useStore(lessonNavigation);
+  const { name } = useStore(lessonNavigation);
   const { unavailable } = useServices().source.commands;
   const lesson = LESSONS.find((each) => each.name === name);
   // Commands are unavailable if the user opened a recording after starting the lesson. Show the
   // lesson list in that case.
-  if (shown === "list" || lesson === undefined || unavailable !== null) return <LessonList />;
+  if (lesson === undefined || unavailable !== null) return <LessonList />;
   return <ActiveLesson lesson={lesson} />;
 }

@@ -4,6 +4,7 @@ import { useEffect, useRef } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { useStore } from "../state/hooks.ts";
+import { isLessonFinished } from "./completion.ts";
 import { LessonLink } from "./lesson-link.tsx";
 import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
 
@@ -26,7 +27,9 @@ export function LessonList() {
             <LessonLink name={lesson.name} isCurrent={lesson.name === name}>
               {lesson.title}
             </LessonLink>
-            <span className="minutes">{lesson.minutes} min</span>
+            <span className="minutes">
+              {isLessonFinished(lesson.name) ? <b>✓ Finished</b> : `${lesson.minutes} min`}
+            </span>
             <p>{lesson.idea}</p>
           </li>
         ))}

@@ -2,6 +2,7 @@
 import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
 import { challengeNavigation, toggleChallenges } from "../state/challenge-navigation.ts";
 import { directionStore } from "../state/direction.ts";
+import { IS_IN_IFRAME } from "../state/framed.ts";
 import { useStore } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { Headline } from "./headline.tsx";
@@ -50,6 +51,20 @@ function AllControls() {
   );
 }
 
+/** Leaves a lesson or a challenge, and its cluster, for the playground. */
+function Exit() {
+  const { view } = useStore(directionStore);
+  const { name } = useStore(lessonNavigation);
+  if (IS_IN_IFRAME || (view === null && name === null)) return null;
+  return (
+    <a className="button" href="." title="Returns to the playground">
+      <span>
+        Exit<span className="wide-only">{name === null ? " challenge" : " lesson"}</span>
+      </span>
+    </a>
+  );
+}
+
 export function TopBar() {
   return (
     <header className="top">
@@ -61,6 +76,7 @@ export function TopBar() {
         <ShareMenu />
         <MoreMenu />
         <AllControls />
+        <Exit />
       </div>
     </header>
   );

@@ -67,9 +67,11 @@ export function createPlayer(first: Playback) {
       pendingUs = shown.timeUs;
       resolvePending();
     },
-    seek(timeUs: number): void {
+    seek(timeUs: number, view?: ClusterView): void {
       playing = null;
-      show(timeUs);
+      if (view === undefined) return show(timeUs);
+      shown = { timeUs, view };
+      pendingUs = null;
     },
     /** Starts playback. By default it runs from the displayed moment at a constant rate. */
     play(pace?: PlaybackTimeMapping): void {

@@ -6,7 +6,7 @@
  * lags behind, by `BATCH_US`.
  */
 import { memoizeLast } from "@raftarium/bytes";
-import { alignWithLeader, type Observation } from "@raftarium/observer";
+import { alignWithLeader, type ClusterView, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
 import {
@@ -205,8 +205,13 @@ export function createTimeline() {
     getState: notifier.getState,
     /** Subscribes to state changes, which are reported at most about ten times per second. */
     subscribe: (listener: () => void) => notifier.subscribe(listener),
-    /** Displays a past moment, with playback paused. */
-    seek: notifying((timeUs: number) => player.seek(Math.min(timeUs, incoming.nowUs))),
+    /**
+     * Displays a past moment, with playback paused. A caller that kept the `view` gets exactly that
+     * one, although a rerun of a simulation gives new timestamps to the events of frozen time.
+     */
+    seek: notifying((timeUs: number, view?: ClusterView) =>
+      player.seek(Math.min(timeUs, incoming.nowUs), view),
+    ),
     /** Starts playback from the displayed past moment. */
     play: notifying((pace?: PlaybackTimeMapping) => player.play(pace)),
     pause: notifying(() => player.pause()),

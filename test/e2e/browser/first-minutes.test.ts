@@ -1,0 +1,78 @@
+/** Tests how a newcomer moves between the playground and the lessons, on a simulated cluster. */
+import { expect, test } from "vitest";
+import { nodeButton, page, useSimulatedPage } from "./live-page.ts";
+
+useSimulatedPage(5);
+
+const button = (name: string) => page.getByRole("button", { name, exact: true });
+const visit = (query: string) => page.goto(new URL(query, page.url()).href);
+
+test("the stores of five nodes fit a laptop's screen", async () => {
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await button("Put").click();
+  await page.getByRole("tab", { name: "Store" }).click();
+  const stores = page.getByRole("region", { name: "Stores of all nodes" });
+  expect(await stores.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
+});
+
+test("a drag that ends below the stage cuts the links that it crossed", async () => {
+  const [stage, top] = [
+    await page.locator(".stage").boundingBox(),
+    await nodeButton(1).boundingBox(),
+  ];
+  const x = top!.x + top!.width + 20;
+  await page.mouse.move(x, stage!.y + 2);
+  await page.mouse.down();
+  await page.mouse.move(x, stage!.y + stage!.height + 40, { steps: 4 });
+  await page.mouse.up();
+  await page.getByRole("button", { name: "Heal all", disabled: false }).waitFor();
+});
+
+test("the autopilot keeps injecting faults after its panel closes, until it is stopped", async () => {
+  await visit("?simulate=42");
+  await nodeButton("\\d", "leader").waitFor();
+  // The autopilot waits while time is frozen, so its first fault comes after the panel has closed.
+  for (const name of ["Freeze", "Faults and settings", "Autopilot", "close", "Unfreeze"])
+    await button(name).click();
+  await page.getByRole("button", { name: "Heal all", disabled: false }).waitFor();
+  await button("Autopilot is on · Stop").click();
+  await button("Autopilot is on · Stop").waitFor({ state: "detached" });
+});
+
+test("a later visit still offers the first lesson, which replaces the playground at once", async () => {
+  await visit("?simulate=42");
+  await nodeButton(1).waitFor();
+  const download = Promise.withResolvers<void>();
+  await page.route("**/*.js", (route) => download.promise.then(() => route.fallback()));
+  await page.getByRole("link", { name: "New to Raft?" }).click();
+  expect(await page.locator(".page").count()).toBe(0);
+  download.resolve();
+  await page.getByText("Lesson 1 of").waitFor();
+  expect(await page.getByRole("link", { name: "Exit lesson" }).getAttribute("href")).toBe(".");
+});
+
+test("Back shows the cluster of each earlier step, and the list marks the finished lesson", async () => {
+  const marks = () => page.locator(".scene .mark").allInnerTexts();
+  await visit("?lesson=a-write");
+  await button("Do it for me").waitFor();
+  await page.getByLabel("Speed").selectOption("1");
+  for (let step = 1; step <= 5; step += 1) {
+    if (step > 1) await button("Next").click();
+    await button("Do it for me").click();
+    await button("Try again").waitFor();
+  }
+  // The question has rewound the cluster, so the earlier steps are on another branch.
+  await button("Back").click();
+  await nodeButton(2, "crashed").waitFor();
+  await button("Back").click();
+  await expect.poll(marks).toContain("pear on 5 of 5 disks: committed");
+  await page.getByTitle("Send a write").click();
+  await expect.poll(marks).toContain("pear on 1 of 5 disks: not committed");
+  await nodeButton(2, "leader.*running").waitFor();
+
+  const position = await button("Lessons").boundingBox();
+  await button("Lessons").click();
+  const finished = page.getByRole("listitem").filter({ hasText: "✓ Finished" });
+  expect(await finished.innerText()).toContain("Log replication");
+  expect(await button("Lessons").boundingBox()).toEqual(position);
+});
