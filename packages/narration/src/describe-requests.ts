@@ -114,7 +114,7 @@ function describeResponse({
  * Returns true for a client program's request that only maintains a lease or lock. The feed
  * describes such requests as part of the lease's events. The web UI sends no such requests.
  */
-function isDescribedWithLease(request: Pick<RequestView, "intent" | "client">): boolean {
+export function isDescribedWithLease(request: Pick<RequestView, "intent" | "client">): boolean {
   return request.client !== undefined && isLeaseMaintenance(request);
 }
 

@@ -22,12 +22,15 @@ export function describeRole(change: Change): FeedEvent | null {
 
 /**
  * Formats a tick count in seconds. A leader has no timer, so the tick duration may be taken from
- * another node.
+ * another node. In slow motion, the cluster time is added, because the settings use that clock.
  */
-function formatTicks({ view, node }: Change, ticks: number): string {
+export function formatTicks({ view, node }: Change, ticks: number): string {
   const timed = [node, ...view.nodes].find((other) => (other?.timer?.tickUs ?? 0) > 0);
   const tickUs = timed?.timer?.tickUs ?? 0;
-  return tickUs > 0 ? formatDuration(ticks * tickUs) : `${ticks} ticks`;
+  if (tickUs === 0) return `${ticks} ticks`;
+  const elapsed = formatDuration(ticks * tickUs);
+  const clusterMs = Math.round((ticks * tickUs * view.speed) / 1000);
+  return view.speed === 1 ? elapsed : `${elapsed} (${clusterMs} ms of cluster time)`;
 }
 
 /** The role-change reasons whose text has the node itself as its implied subject. */

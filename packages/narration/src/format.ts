@@ -118,6 +118,11 @@ export function formatNodes(nodeIds: readonly NodeId[]): string {
   return `${nodeIds.length === 1 ? "node" : "nodes"} ${formatList(nodeIds)}`;
 }
 
+/** Formats nodes as the subject of a sentence, in ascending order, such as "Nodes 1 and 3". */
+export function formatSubject(nodeIds: readonly NodeId[]): string {
+  return capitalized(formatNodes(nodeIds.toSorted((a, b) => a - b)));
+}
+
 export function formatEntryCount(count: number): string {
   return count === 1 ? "1 entry" : `${count} entries`;
 }

@@ -1,6 +1,9 @@
 /** Turns observations and cluster views into English text for the web UI and for traces. */
 
 export { createFeed, type FeedLine } from "./feed.ts";
+export { Story } from "./story/story.ts";
+export type { ReplayPlan, StoryLine } from "./story/line.ts";
+export * from "./story/request-line.ts";
 export { describeObservation } from "./describe.ts";
 export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";

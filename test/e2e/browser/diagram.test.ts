@@ -1,6 +1,7 @@
 /** Tests navigation in the web UI's space-time diagram, using a recording. */
 import { expect, test } from "vitest";
 import { crashedAndPaused } from "../../support/fixtures/scenarios.ts";
+import { showAllEvents } from "./live-page.ts";
 import { findAxeViolations } from "./accessibility.ts";
 import { buildPage, launchBrowser, openRecording } from "./recorded-page.ts";
 
@@ -52,6 +53,7 @@ test("the space-time diagram navigates between events and messages by keyboard a
 
     // Selecting an entry in the event feed also seeks to that event.
     await slider.press("End");
+    await showAllEvents(page);
     const events = page.getByRole("list", { name: "What happened" });
     await events
       .getByRole("listitem")

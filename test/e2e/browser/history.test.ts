@@ -43,7 +43,7 @@ test("a reloaded page and a new visitor both see the complete history", async ()
   await playground.put("fruit", "pear");
   await page.getByRole("gridcell", { name: "fruit" }).first().waitFor();
   // Two seconds after the write, every node has applied it.
-  const pearWrittenSeconds = (await timeOf(page, "put fruit = pear")) + 2;
+  const pearWrittenSeconds = (await timeOf(page, "Committed fruit = pear")) + 2;
   // Leave a margin before the next event, because the timeline moves in one-second steps.
   await expect
     .poll(async () => seconds(await clockOf(page)))
@@ -67,7 +67,7 @@ test("a reloaded page and a new visitor both see the complete history", async ()
   for (const viewer of [page, newVisitor]) {
     await expect
       .poll(async () => (await feedOf(viewer)).join("\n"))
-      .toMatch(/put fruit = plum[^]*SIGKILL[^]*put fruit = pear/);
+      .toMatch(/Committed fruit = plum[^]*crashed as the leader[^]*Committed fruit = pear/);
   }
   // Poll, because the two pages may receive the latest event at slightly different times.
   await expect

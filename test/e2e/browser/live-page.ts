@@ -76,3 +76,9 @@ export async function clickNodeMenuItem(id: string, ...items: readonly string[])
 
 export const clientForm = (): Locator => page.getByRole("form", { name: "Client" });
 export const clientResult = (): Locator => page.getByRole("region", { name: "Result" });
+
+/** Replaces the story with the detailed events, unless they are shown already. */
+export async function showAllEvents(tab: Page): Promise<void> {
+  const link = tab.getByRole("button", { name: /^(All events|Summary)$/ });
+  if ((await link.textContent()) === "All events") await link.click();
+}

@@ -23,23 +23,23 @@ useLivePage(["--speed", "0.2"], { width: 1280, height: 720 });
 
 const LEADER = /^Node \d+, leader, term \d+, running$/;
 
-/** Sends one request, and returns the displayed result or error. */
+/** Sends one request, and returns the displayed result. */
 async function send(button: "Put" | "Get", title: string): Promise<string> {
   await clientForm().getByRole("button", { name: button }).click();
   await clientResult().getByText(title).waitFor();
-  await clientResult().getByRole("button", { name: "Stop waiting" }).waitFor({ state: "detached" });
+  await clientResult().getByText("revision").waitFor();
   return (await clientResult().textContent()) ?? "";
 }
 
 async function put(key: string, value: string): Promise<void> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
   await clientForm().getByLabel("Value", { exact: true }).fill(value);
-  expect(await send("Put", `put ${key} = ${value}`)).toMatch(/revision \d+/);
+  expect(await send("Put", `Committed ${key} = ${value}`)).toMatch(/revision \d+/);
 }
 
 async function get(key: string): Promise<string> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
-  return send("Get", `get ${key}`);
+  return send("Get", `Read ${key}`);
 }
 
 /** Elects another leader than `oldId`, and waits until the web UI shows it. */
@@ -72,6 +72,15 @@ test("a write survives a crash of the leader that accepted it", async () => {
   await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
 
+test("a refusal to act in the past ends with the return to the present", async () => {
+  await clientResult().getByTitle("Show this moment").click();
+  await clientForm().getByLabel("Value", { exact: true }).press("Enter");
+  await clientResult().getByText("This is the past").waitFor();
+  expect(await clientForm().locator("[aria-invalid=true]").count()).toBe(0);
+  await page.getByRole("button", { name: "Back to live" }).click();
+  await expect.poll(() => clientResult().textContent()).toMatch(/^✓ Read fruit = pear/);
+});
+
 test("an isolated leader is replaced and rejoins as a follower when the partition heals", async () => {
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Isolate");
@@ -84,7 +93,7 @@ test("an isolated leader is replaced and rejoins as a follower when the partitio
   await endpoint.selectOption(oldLeader);
   const { id } = await playground.leader();
   await put("fruit", "plum");
-  await clientResult().getByText(`node ${oldLeader} → leader ${id}`).waitFor();
+  await clientResult().getByText(`Node ${oldLeader} forwarded it to node ${id}`).waitFor();
   await endpoint.selectOption("");
 });
 

@@ -11,6 +11,7 @@ import {
   page,
   displayedLeaderId,
   clientResult,
+  showAllEvents,
   useSimulatedPage,
 } from "./live-page.ts";
 import { useRecordings, withScenario } from "./shared-recordings.ts";
@@ -18,7 +19,8 @@ import { useRecordings, withScenario } from "./shared-recordings.ts";
 describe("panels on a simulated cluster", () => {
   useSimulatedPage(5);
 
-  const eventFeedText = () => page.getByRole("region", { name: "What happened" }).textContent();
+  const story = () => page.getByRole("region", { name: "What happened" });
+  const eventFeedText = () => story().textContent();
 
   async function sendRequest(
     button: "Put" | "Get" | "Delete",
@@ -35,15 +37,17 @@ describe("panels on a simulated cluster", () => {
     expect.poll(() => clientResult().textContent()).toMatch(pattern);
 
   test("the client panel shows the results of a put, a get and a delete", async () => {
+    await expectResult(/^Press Put/);
     await sendRequest("Put", "fruit", "pear");
-    await expectResult(/^put fruit = pear ?revision \d+, 5 of 5 on disk, node \d, \d/);
+    await expectResult(/^✓ Committed fruit = pear Node \d appended it.*A majority.*revision 2, \d/);
+    await page.getByText(/^Now click node \d, the leader/).waitFor();
     await sendRequest("Get", "fruit");
-    await expectResult(/^get fruit ?pear ?revision \d+, node \d/);
+    await expectResult(/^✓ Read fruit = pear Node \d responded.*revision 2/);
     await sendRequest("Delete", "fruit");
-    await expectResult(/^delete fruit ?deleted ?revision \d+/);
+    await expectResult(/^✓ Committed delete fruit Node.*revision 3/);
     await sendRequest("Get", "fruit");
-    await expectResult(/^get fruit ?no such key/);
-    await clientForm().getByText("Earlier (3)").waitFor();
+    await expectResult(/^✓ Read fruit: no such key/);
+    expect(await story().getByRole("listitem").count(), "four requests and one election").toBe(5);
   });
 
   test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
@@ -54,20 +58,23 @@ describe("panels on a simulated cluster", () => {
     await clientForm().getByRole("textbox", { name: "Value" }).fill("1");
     await page.keyboard.press("Enter");
     await expectResult(
-      new RegExp(`^put fig = 1 ?revision .*node ${follower} → leader ${leaderId}`),
+      new RegExp(`^✓ Committed fig = 1 Node ${follower} forwarded it to node ${leaderId}`),
     );
+    await showAllEvents(page);
     await expect
       .poll(eventFeedText)
       .toContain(
         `A client asked node ${follower} to put fig = 1; ` +
           `node ${follower} forwarded it to node ${leaderId}`,
       );
+    // The link back to the story has taken the focus.
+    await page.keyboard.press("Enter");
     await chooseNode("");
   });
 
   test("the client panel explains an empty key or an oversized value before sending the request", async () => {
     await sendRequest("Get", "");
-    await expectResult(/^To get, name a key\.$/);
+    await expectResult(/^To get, name a key\./);
     const focused = await page.evaluate("document.activeElement.getAttribute('name')");
     expect(focused).toBe("key");
     await clientForm().getByRole("textbox", { name: "Key" }).fill("big");
@@ -93,7 +100,7 @@ describe("panels on a simulated cluster", () => {
     const rows = page.getByRole("row", { name: /^\/segment/ });
     for (const name of ["a", "b"]) {
       await sendRequest("Put", keyOf(name), yaml + name);
-      await expectResult(new RegExp(`n${name} ?revision`));
+      await expectResult(new RegExp(`n${name} Node.*revision`));
     }
     await expect.poll(() => rows.count()).toBe(2);
     expect(await copyFrom(rows.locator(".value > span", { hasText: /na$/ }))).toBe(`${yaml}a`);
@@ -109,7 +116,7 @@ describe("panels on a simulated cluster", () => {
   test("HTML in keys and values is rendered as text", async () => {
     const value = "<img src=x onerror=document.title='broken'>";
     await sendRequest("Put", "<b id=evil>", value);
-    await expectResult(/^put <b id=evil> = <img.*revision/);
+    await expectResult(/^✓ Committed <b id=evil> = <img.*revision/);
     await page.getByRole("tab", { name: "Store" }).click();
     await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
     await expect.poll(eventFeedText).toContain(value);
@@ -127,14 +134,14 @@ describe("panels on a simulated cluster", () => {
     expect(await page.locator(".inspector-dock").count(), "open before Inspect").toBe(0);
     await clickNodeMenuItem(victim, "Inspect");
     await inspector.getByText(/killed \d+ s ago, signal 9/).waitFor();
-    await expect.poll(eventFeedText).toContain(`Node ${victim} was killed (SIGKILL)`);
+    await expect.poll(eventFeedText).toContain(`Node ${victim} crashed`);
     await chooseNode(victim);
     await sendRequest("Put", "a", "1");
-    await expectResult(/failed: .*Nothing was changed/);
+    await expectResult(/^✗ Failed a = 1 .*Nothing was changed/);
     await chooseNode("");
     await inspector.getByRole("button", { name: "Restart" }).click();
     await page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*follower`) }).waitFor();
-    await expect.poll(eventFeedText).toContain(`Node ${victim} is up`);
+    await expect.poll(eventFeedText).toContain(`Node ${victim} restarted`);
   });
 
   test("the client panel reports that an uncommitted write was overwritten and did not take effect", async () => {
@@ -145,9 +152,9 @@ describe("panels on a simulated cluster", () => {
     await page.locator(".wall-label").waitFor();
     await chooseNode(leaderId);
     await sendRequest("Put", "lost", "write");
-    await expectResult(new RegExp(`waiting for node ${leaderId}`));
+    await expectResult(/^○ Waiting lost = write .*reaches 1 of 5.*Heal the partition/);
     await page.getByRole("button", { name: "Stop waiting" }).click();
-    await expectResult(/unknown: it may or may not have taken effect \(you stopped waiting\)/);
+    await expectResult(/^\? Unknown .*unknown to the client: you stopped waiting/);
     await page.getByRole("button", { name: "Unfreeze" }).click();
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
     await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();
@@ -157,10 +164,12 @@ describe("panels on a simulated cluster", () => {
     await clickNodeMenuItem(leaderId, "Restart");
     await nodeButton(leaderId, "running").waitFor();
     await page.getByRole("button", { name: "Heal all" }).click();
-    await expectResult(/it did not take effect, another entry was committed at index \d+/);
-    await expect
-      .poll(eventFeedText)
-      .toMatch(new RegExp(`Node ${leaderId} truncated index \\d+.*, never committed`));
+    await expectResult(/^✗ Overwritten .*committed another entry at index \d+/);
+    const catchUp = story()
+      .getByRole("listitem")
+      .filter({ hasText: `Node ${leaderId} caught up` });
+    await catchUp.getByRole("button", { name: "Details" }).click();
+    await catchUp.getByText("It discarded its own entries").waitFor();
     await chooseNode("");
   });
 
@@ -194,10 +203,10 @@ describe("panels on a simulated cluster", () => {
     await slider.press("Home");
     await expect.poll(shown).toMatch(/^00:\d\d\.\d, in the/);
     await backToLive.waitFor();
-    await expect.poll(eventFeedText).not.toContain("was killed");
+    await expect.poll(eventFeedText).not.toContain("crashed");
     await slider.press("End");
     await backToLive.waitFor({ state: "detached" });
-    await expect.poll(eventFeedText).toContain("was killed");
+    await expect.poll(eventFeedText).toContain("crashed");
     await page.getByRole("button", { name: "More", exact: true }).click();
     await page.getByRole("menuitem", { name: "Pause playback" }).click();
     await backToLive.click();

@@ -55,7 +55,7 @@ test("an exactly-once write is retried across a leader crash and applied only on
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);
   for (const { id } of others) await playground.call("PauseNode", { nodeId: id });
   await page.getByRole("button", { name: "Put", exact: true }).click();
-  await expect.poll(() => clientResult().innerText()).toMatch(/waiting/);
+  await expect.poll(() => clientResult().innerText()).toMatch(/Waiting/);
   await playground.call("CrashNode", { nodeId: leader.id });
   for (const { id } of others) await playground.call("ResumeNode", { nodeId: id });
   await playground.electLeader();

@@ -38,7 +38,8 @@ test("a failover can be replayed in slow motion, and Heal all restarts the crash
   const leaderId = await displayedLeaderId();
   await playground.call("CrashNode", { nodeId: leaderId });
   await playground.electLeader([leaderId]);
-  await button("Replay in slow motion").click();
+  const election = page.getByRole("listitem").filter({ hasText: "won term 2" });
+  await election.getByRole("button", { name: "Replay" }).click();
   await page.locator(".past-mark").waitFor();
   // The replay returns to the present by itself.
   await page.locator(".past-mark").waitFor({ state: "detached" });

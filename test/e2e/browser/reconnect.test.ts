@@ -55,9 +55,9 @@ test("the web UI reconnects to a new playground on the same port and discards th
   playground = await startStablePlayground([...ARGUMENTS, "--port", port]);
   await expect.poll(statusLine).toMatch(/^Node \d leads term \d+\. All 3 running/);
   const feed = page.getByRole("region", { name: "What happened" });
-  expect(await feed.textContent()).not.toContain("put fruit = pear");
+  expect(await feed.textContent()).not.toContain("Committed fruit = pear");
   await put();
   await expect.poll(result).toMatch(/revision \d+/);
-  await expect.poll(() => feed.textContent()).toContain("put fruit = pear");
+  await expect.poll(() => feed.textContent()).toContain("Committed fruit = pear");
   expect(errors).toEqual([]);
 });

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { showAllEvents } from "./live-page.ts";
 import { findAxeViolations } from "./accessibility.ts";
 import { followLesson } from "./lesson-page.ts";
 import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
@@ -69,6 +70,7 @@ async function leaderName(page: Page): Promise<string> {
 
 /** Seeks to the latest event feed entry that contains `text`. */
 async function goBackTo(page: Page, text: string): Promise<void> {
+  await showAllEvents(page);
   const lines = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
   await lines.filter({ hasText: text }).first().getByTitle("Show this moment").click();
 }
@@ -108,7 +110,7 @@ test("the simulated cluster serves a write, survives a leader crash and can star
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await expect
       .poll(() => page.getByRole("region", { name: "Result" }).innerText())
-      .toMatch(/fruit = pear\s*revision 2/);
+      .toMatch(/Committed fruit = pear[^]*revision 2/);
     await clickNodeMenuItem(page, first, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));

@@ -12,22 +12,34 @@ interface MomentLineProps {
   readonly children: ReactNode;
 }
 
-/** Renders an event that seeks the timeline to its timestamp when clicked. */
-export function SeekableEventLine({ atUs, className, tabIndex, children }: MomentLineProps) {
+/** Renders a timestamp that seeks the timeline to it when clicked. */
+export function MomentButton({
+  atUs,
+  tabIndex,
+}: {
+  readonly atUs: number;
+  readonly tabIndex?: -1 | undefined;
+}) {
   const { timeline } = useServices();
   return (
+    <time>
+      <button
+        type="button"
+        tabIndex={tabIndex}
+        title="Show this moment"
+        onClick={() => seekTo(timeline, atUs)}
+      >
+        {formatClock(atUs - timeline.recording().startUs())}
+      </button>
+    </time>
+  );
+}
+
+export function SeekableEventLine({ atUs, className, tabIndex, children }: MomentLineProps) {
+  return (
     <li className={`line ${className}`}>
-      <time>
-        {/* panels.css stretches this button over the whole line. */}
-        <button
-          type="button"
-          tabIndex={tabIndex}
-          title="Show this moment"
-          onClick={() => seekTo(timeline, atUs)}
-        >
-          {formatClock(atUs - timeline.recording().startUs())}
-        </button>
-      </time>
+      {/* panels.css stretches this button over the whole line. */}
+      <MomentButton atUs={atUs} tabIndex={tabIndex} />
       <p>{children}</p>
     </li>
   );

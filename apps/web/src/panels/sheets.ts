@@ -38,8 +38,8 @@ interface SheetState {
   readonly findingsOpen: boolean;
   /** The finding whose details are shown, or null for the newest one. */
   readonly finding: ClientFinding | null;
-  /** True if the request list replaces the event feed. */
-  readonly requestsOpen: boolean;
+  /** The list below the client form: the story, its detailed events, or all clients' requests. */
+  readonly list: "story" | "events" | "requests";
   /** True if the rules of Raft are shown above the event feed. */
   readonly rulesOpen: boolean;
   /** True while the first screen omits the controls that a newcomer does not need yet. */
@@ -55,7 +55,7 @@ export const openPanelsStore = createStore<SheetState>({
   tab: "log",
   findingsOpen: false,
   finding: null,
-  requestsOpen: false,
+  list: "story",
   rulesOpen: new URLSearchParams(location.search).has("rules"),
   isBrief: true,
 });

@@ -6,13 +6,16 @@ import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useDirectedView } from "../state/direction.ts";
+import { IS_IN_IFRAME, SMALL_FRAME_QUERY } from "../state/framed.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { useStore, useTimeline } from "../state/hooks.ts";
+import { useMediaQuery, useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
+import { FormResult } from "./client/client-result.tsx";
 import { useRequestsReset } from "./client/use-requests.ts";
 import { LazyPendingEventsPanel } from "./due/due-panel.tsx";
 import { FeedPanel } from "./feed/feed-panel.tsx";
+import { StoryPanel } from "./feed/story-panel.tsx";
 import { Inspector } from "./inspector/inspector.tsx";
 import { openPanelsStore } from "./sheets.ts";
 
@@ -32,23 +35,25 @@ export function preloadGuide(): Promise<unknown> | null {
 }
 
 /** Renders the client form that suits the cluster's state machine. */
-function ClientForm() {
+function ClientForm({ hasResult }: { readonly hasResult: boolean }) {
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
-  return isCustom ? <MachinePanel /> : <ClientPanel />;
+  const Form = isCustom ? MachinePanel : ClientPanel;
+  return <Form>{hasResult ? <FormResult /> : null}</Form>;
 }
 
 export function SidePanels() {
-  const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } =
-    useStore(openPanelsStore);
+  const { networkOpen, findingsOpen, connectOpen, list, rulesOpen } = useStore(openPanelsStore);
   useRequestsReset();
   const isCovered = networkOpen || findingsOpen;
   const { shown } = useStore(lessonNavigation);
   const challenge = useStore(challengeNavigation);
   const view = useDirectedView();
-  // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
+  const isSlide = useMediaQuery(SMALL_FRAME_QUERY) && IS_IN_IFRAME;
+  const showsStory = view === null && list === "story" && !rulesOpen && !isSlide;
+  // The client panel is hidden instead of unmounted, so that it keeps its input.
   const client = (
     <Activity mode={isCovered && view === null ? "hidden" : "visible"}>
-      <ClientForm />
+      <ClientForm hasResult={!showsStory} />
     </Activity>
   );
   const cover = networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null;
@@ -67,7 +72,7 @@ export function SidePanels() {
           ) : shown === "nothing" ? (
             <Inspector />
           ) : null}
-          {requestsOpen ? <RequestsPanel /> : <FeedPanel />}
+          {showsStory ? <StoryPanel /> : list === "requests" ? <RequestsPanel /> : <FeedPanel />}
         </>
       ) : (
         <div className="drawer scrolls">

@@ -4,7 +4,8 @@
 export const IS_IN_IFRAME = window.parent !== window;
 
 /** Matches frames that are too small for the full UI and get the reduced slide layout. */
-const small = matchMedia("(max-width: 860px), (max-height: 599px)");
+export const SMALL_FRAME_QUERY = "(max-width: 860px), (max-height: 599px)";
+const small = matchMedia(SMALL_FRAME_QUERY);
 
 export function isSlide(): boolean {
   return IS_IN_IFRAME && small.matches;

@@ -13,8 +13,6 @@ import type { ClientResponse } from "../commands/types.ts";
 import { createStore } from "./store.ts";
 
 export interface TrackedRequest extends Omit<ClientRequest, "once" | "timeoutMs"> {
-  /** The local monotonic time at which the request started, in milliseconds. */
-  readonly startedMs: number;
   /** The response, or null while the request is pending. */
   readonly response: ClientResponse | null;
   /** The time on the UI's timeline at which the request was sent. */
@@ -30,9 +28,18 @@ export interface TrackedRequest extends Omit<ClientRequest, "once" | "timeoutMs"
 /** This page's requests, newest first. */
 export const pageRequests = createStore<readonly TrackedRequest[]>([]);
 
+/** The longest time by which a response is expected to precede the nodes' report of it. */
+const REPORT_DELAY_US_MAX = 1_000_000;
+
 /** Returns the response that the page had at the view's time, or null if it was still waiting. */
 export function responseAt(tracked: TrackedRequest, view: ClusterView): ClientResponse | null {
-  return view.timeUs < (tracked.respondedAtUs ?? 0) ? null : tracked.response;
+  const { requestId, response, respondedAtUs = 0 } = tracked;
+  const request = view.requests.get(requestId);
+  const isUnreported =
+    response?.outcome === "ok" && request?.outcome === null && !request.abandoned;
+  const isReported = response?.outcome === "ok" && request?.outcome === "ok";
+  const knownAtUs = respondedAtUs + (isUnreported ? REPORT_DELAY_US_MAX : 0);
+  return isReported || view.timeUs >= knownAtUs ? response : null;
 }
 
 export interface FollowedWrite {
@@ -63,7 +70,9 @@ export function followedIn(view: ClusterView, requests = pageRequests.get()): Fo
   const lastSeen = sent.find(({ requestId }) => view.requests.has(requestId));
   const key = keyOf(lastSeen && view.requests.get(lastSeen.requestId)) ?? keyOf(request) ?? null;
   if (request === undefined) return { key, write: null };
-  const outcome = writeOutcomeOf(request, own && (responseAt(own, view)?.outcome ?? null));
+  const response = own && (responseAt(own, view)?.outcome ?? null);
+  // The nodes report a success themselves, and the page's may stem from another branch.
+  const outcome = writeOutcomeOf(request, response === "ok" ? undefined : response);
   return { key, write: { request, attempts: proposalsOf(request), outcome } };
 }
 

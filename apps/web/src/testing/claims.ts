@@ -9,6 +9,8 @@ import type { RaftStatus, GroundTruth } from "@raftarium/simulator/testing";
 export interface SentRequest {
   readonly text: string;
   readonly nodeId: number;
+  /** True if the client retries, so that its response may differ from that to one attempt. */
+  readonly isRetried: boolean;
   response?: { readonly outcome: string; readonly value: string | null };
 }
 
@@ -30,7 +32,7 @@ export interface TrueClusterState {
 type Check = (world: TrueClusterState, nodeId: number, found: readonly string[]) => boolean;
 export type SentenceChecks = readonly (readonly [RegExp, Check])[];
 
-const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
+export const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
 const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
   truth.statuses.get(nodeId)!;
 
@@ -38,7 +40,7 @@ const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
  * Returns a check that the ground truth contains a fact. In `template`, `$0` stands for the node id
  * and `$1` for the pattern's first group.
  */
-function fact(template: string): Check {
+export function fact(template: string): Check {
   return ({ truth }, nodeId, found) =>
     truth.facts.has(template.replaceAll(/\$(\d)/g, (_, at) => [nodeId, ...found][Number(at)] + ""));
 }
@@ -52,17 +54,26 @@ const ranPreVote: Check = ({ truth }, nodeId, [term]) =>
   // A sole voter becomes leader within one step, so it is never seen as a pre-candidate.
   truth.facts.has(`${nodeId} is leader in ${term}`);
 
-const wasSent = (outcome?: string): Check => {
-  return ({ requests }, _, [text]) =>
+const wasSent: Check = ({ requests }, _, [text]) =>
+  text!.includes("load") || requests.some((sent) => sent.text === text);
+
+/** A paused node rejects a request after its client has given up, so the logs decide. */
+const wasRejected: Check = ({ requests, truth }, _, [text]) => {
+  const [, value] = text!.split(" = ");
+  const entries = value === undefined ? [] : truth.entriesContaining(value);
+  const tookEffect = entries.some(({ index, term }) => truth.committedTerms.get(index) === term);
+  return (
     text!.includes("load") ||
     requests.some(
-      (sent) =>
-        sent.text === text && (outcome ?? sent.response?.outcome) === sent.response?.outcome,
-    );
+      ({ response, ...sent }) =>
+        sent.text === text &&
+        (sent.isRetried || (response !== undefined && response.outcome !== "ok" && !tookEffect)),
+    )
+  );
 };
 
 /** Accepts a sentence that only repeats an action of the user, or that has nothing to check. */
-const noClaim: Check = () => true;
+export const noClaim: Check = () => true;
 
 export const EVENT_CLAIMS: SentenceChecks = [
   [/^won term (\d+) with the votes? of (.*)$/, hasVotes],
@@ -120,7 +131,9 @@ export const EVENT_CLAIMS: SentenceChecks = [
     /^A client asked node (\d+) to (.*?)(?:; node \1 forwarded it to node \d+)*$/,
     ({ requests }, _, [nodeId, text]) =>
       text!.includes("load") ||
-      requests.some((sent) => sent.text === text && sent.nodeId === Number(nodeId)),
+      requests.some(
+        (sent) => sent.text === text && (sent.isRetried || sent.nodeId === Number(nodeId)),
+      ),
   ],
   [
     /^answered (get \w+) after [^:]*: (.*), stale: (.*) is committed$/,
@@ -134,9 +147,11 @@ export const EVENT_CLAIMS: SentenceChecks = [
           (response?.outcome !== "ok" || (response.value ?? "that there is no such key") === read),
       ),
   ],
-  [/^rejected (?!\d)(.*?):/, wasSent("failed")],
-  [/^does not know whether (.*) took effect/, wasSent()],
-  [/^(?:forwarded|proposed) (.*?) (?:to node|again)/, wasSent()],
+  [/open (?:a )?session/, ({ requests }) => requests.some(({ isRetried }) => isRetried)],
+  [/^rejected (?!\d)(.*?):/, wasRejected],
+  [/^does not know whether (.*) took effect/, wasSent],
+  [/^(?:forwarded|proposed) (.*?) (?:to node|again)/, wasSent],
+  [/^The same client asked node \d+ again to (.*?):/, wasSent],
   [/^was killed/, fact("$0 crash")],
   [/^was paused/, fact("$0 pause")],
   [/^was resumed/, fact("$0 resume")],

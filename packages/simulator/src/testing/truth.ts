@@ -2,8 +2,9 @@
  * Records what really happens in a simulated cluster, from its Raft cores instead of from their
  * observations. The accuracy test compares the web UI's text with this record.
  */
+import { decodedText } from "@raftarium/bytes";
 import { formatMembers } from "@raftarium/narration";
-import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
+import { createRaft, type Entry, type Raft, type RaftStatus } from "@raftarium/raft";
 
 /**
  * For one voter set, the number of voters that had an entry on disk and the total number of voters.
@@ -26,6 +27,10 @@ export class GroundTruth {
   readonly statuses = new Map<number, RaftStatus>();
   /** The term of each entry that a node has appended, by node and index. */
   readonly #terms = new Map<number, number[]>();
+  /** Every command that a node has appended, keyed by "<index> <term>". */
+  readonly #commands = new Map<string, { index: number; term: number; text: string }>();
+  /** The entries that have been on a disk, as "<node ID> <index> <term>". */
+  readonly #stored = new Set<string>();
 
   /** Creates a Raft core whose every step is recorded. */
   readonly createRaft: typeof createRaft = (options) => {
@@ -50,10 +55,25 @@ export class GroundTruth {
     return [...this.statuses.values()].filter(has).map(({ id }) => id);
   }
 
-  #appended(nodeId: number, entries: readonly { index: number; term: number }[]): void {
+  /** Returns the entries of any log whose command contains `text`, in the order of their creation. */
+  entriesContaining(text: string): readonly Pick<Entry, "index" | "term">[] {
+    return [...this.#commands.values()].filter((command) => command.text.includes(text));
+  }
+
+  /** Returns true if the node has ever had the entry on disk, in its log or in a snapshot. */
+  hasStored(nodeId: number, index: number, term: number): boolean {
+    if (this.#stored.has(`${nodeId} ${index} ${term}`)) return true;
+    return this.committedTerms.get(index) === term && this.disksWith(index).includes(nodeId);
+  }
+
+  #appended(nodeId: number, entries: readonly Entry[]): void {
     const terms = this.#terms.get(nodeId) ?? [];
     this.#terms.set(nodeId, terms);
-    for (const { index, term } of entries) {
+    for (const entry of entries) {
+      const { index, term } = entry;
+      if (entry.kind === "command" && !this.#commands.has(`${index} ${term}`)) {
+        this.#commands.set(`${index} ${term}`, { index, term, text: decodedText(entry.data) });
+      }
       const replaced = terms[index];
       if (replaced !== undefined && replaced !== term) {
         if (this.committedTerms.get(index) !== replaced) this.facts.add(`${nodeId} lost ${index}`);
@@ -68,6 +88,14 @@ export class GroundTruth {
     const before = this.statuses.get(id)!;
     this.statuses.set(id, now);
     this.durableIndexes.set(id, Math.max(this.durableIndexes.get(id) ?? 0, now.durableIndex));
+    for (let index = now.durableIndex; index > now.snapshotIndex; index -= 1) {
+      const key = `${id} ${index} ${this.#terms.get(id)?.[index]}`;
+      if (this.#stored.has(key)) break;
+      this.#stored.add(key);
+    }
+    if (before.role === "candidate" && role === "leader") {
+      this.facts.add(`${id} won ${term} with ${before.votesGranted.length + 1}`);
+    }
     const members = formatMembers(configuration);
     this.facts
       .add(`${id} is ${role} in ${term}`)

@@ -2,22 +2,19 @@
 import { describe, expect, test } from "vitest";
 import type { ObservationBody } from "@raftarium/observer";
 import type { ClientResponse } from "../../commands/types.ts";
+import { followedIn, responseAt, type TrackedRequest } from "../../state/page-requests.ts";
 import {
   REQUEST_BYTES_MAX,
   formatRequest,
-  formatLateOutcome,
-  wasPendingAt,
   wasSentBy,
-  formatEmptyResponse,
+  isKeyMissing,
   admitRequest,
   returnedBytesOf,
   formatResponseDetails,
   validateRequest,
-  formatStaleRead,
   requestTimeoutMs,
-  type TrackedRequest,
 } from "./client-model.ts";
-import { clusterOf, entries, type ObservationSpec } from "@raftarium/observer/testing";
+import { clusterOf } from "@raftarium/observer/testing";
 
 const tracked: TrackedRequest = {
   requestId: "r1",
@@ -26,7 +23,6 @@ const tracked: TrackedRequest = {
   value: "pear",
   nodeId: null,
   serializable: false,
-  startedMs: 0,
   response: null,
   sentAtUs: 5,
   branchId: 1,
@@ -47,12 +43,21 @@ const started: ObservationBody = {
   description: "fruit=pear",
   write: true,
 };
-const proposed = (index: number, term: number): ObservationBody => ({
-  kind: "request-proposed",
+const finished: ObservationBody = {
+  kind: "request-finished",
   requestId: "r1",
-  index,
-  term,
-});
+  outcome: "ok",
+  detail: "",
+  durationUs: 1,
+};
+const pendingView = clusterOf([{}], [[1, started]]);
+const finishedView = clusterOf(
+  [{}],
+  [
+    [1, started],
+    [1, finished],
+  ],
+);
 
 test("a request is hidden before the moment it was sent and in other simulation branches", () => {
   const empty = { view: clusterOf([{}]), seekUs: null, branchId: 1 };
@@ -60,31 +65,30 @@ test("a request is hidden before the moment it was sent and in other simulation 
   expect(wasSentBy(tracked, { ...empty, seekUs: 5 })).toBe(true);
   expect(wasSentBy(tracked, { ...empty, seekUs: 4 })).toBe(false);
   expect(wasSentBy(tracked, { ...empty, branchId: 2 })).toBe(false);
-  // The other branch diverged after the request was sent, so the request belongs to both branches.
-  const view = clusterOf([{}], [[1, started]]);
-  const past = { view, seekUs: 6, branchId: 2 };
-  expect(wasSentBy(tracked, past)).toBe(true);
-  expect(wasPendingAt({ ...tracked, response }, past)).toBe(true);
-  expect(wasPendingAt({ ...tracked, response }, { ...past, seekUs: null })).toBe(false);
 });
 
-test("a stale serializable read is reported with the value that was committed at the time", () => {
-  const stored = (appliedIndex: number, value: string): ObservationBody => {
-    return { kind: "applied", appliedIndex, rows: [{ key: "fruit", value }] };
-  };
-  const read = { description: "get fruit", write: false, serializable: true, key: "fruit" };
-  const finished = { outcome: "ok", detail: "", durationUs: 1 } as const;
-  const viewAfter = (...applied: readonly ObservationSpec[]) => {
-    const view = clusterOf(2, [
-      ...applied,
-      [2, { kind: "request-started", requestId: "r1", ...read }],
-      [2, { kind: "request-finished", requestId: "r1", ...finished }],
-      [1, stored(9, "fig")],
-    ]);
-    return formatStaleRead(view.requests.get("r1"));
-  };
-  expect(viewAfter([1, stored(7, "pear")], [2, stored(7, "pear")])).toBe("");
-  expect(viewAfter([1, stored(8, "plum")], [2, stored(7, "pear")])).toContain("plum is committed");
+test("a response counts in another branch only if the request ended in the same way there", () => {
+  const other = { seekUs: null, branchId: 2 };
+  expect(wasSentBy({ ...tracked, response }, { ...other, view: finishedView })).toBe(true);
+  expect(wasSentBy({ ...tracked, response }, { ...other, view: pendingView })).toBe(false);
+});
+
+test("a past view omits a response that arrived before the nodes' reports of it", () => {
+  const answered = { ...tracked, response, respondedAtUs: pendingView.timeUs };
+  expect(responseAt(answered, pendingView)).toBeNull();
+  expect(responseAt(answered, finishedView)).toBe(response);
+});
+
+test("the stage follows the page's last write with the outcome that the page knows", () => {
+  const gaveUp = {
+    ...tracked,
+    sentAtUs: 0,
+    response: { ...response, outcome: "unknown" },
+  } as const;
+  expect(followedIn(pendingView, [tracked]).write?.outcome).toBe("waiting");
+  expect(followedIn(pendingView, [gaveUp]).write?.outcome).toBe("unknown");
+  expect(followedIn(finishedView, []).write?.outcome).toBe("committed");
+  expect(followedIn(finishedView, [{ ...gaveUp, requestId: "r2" }, tracked]).write).toBeNull();
 });
 
 describe("request validation", () => {
@@ -143,16 +147,15 @@ test("requests, values and missing keys are formatted for the client panel", () 
   expect(formatRequest(tracked)).toBe("put fruit = pear");
   expect(formatRequest({ ...tracked, operation: "get" })).toBe("get fruit");
   const get: TrackedRequest = { ...tracked, operation: "get" };
-  expect(formatRequest({ ...get, serializable: true })).toBe("get fruit, serializable");
   expect(returnedBytesOf(get, { ...response, value: "pear" })).toEqual(
     new TextEncoder().encode("pear"),
   );
-  expect(formatEmptyResponse(get, { ...response, value: "pear" })).toBe("");
+  expect(isKeyMissing(get, { ...response, value: "pear" })).toBe(false);
   expect(returnedBytesOf(get, response)).toBe(null);
-  expect(formatEmptyResponse(get, response)).toBe("no such key");
+  expect(isKeyMissing(get, response)).toBe(true);
   const del: TrackedRequest = { ...tracked, operation: "delete" };
-  expect(formatEmptyResponse(del, response)).toBe("no such key");
-  expect(formatEmptyResponse(del, { ...response, count: 1 })).toBe("deleted");
+  expect(isKeyMissing(del, response)).toBe(true);
+  expect(isKeyMissing(del, { ...response, count: 1 })).toBe(false);
 });
 
 test("a long value is shortened to its label", () => {
@@ -161,68 +164,9 @@ test("a long value is shortened to its label", () => {
   expect(text).toMatch(/v…#[\da-f]{8}…v+$/);
 });
 
-test("response details list the revision, durable copies, request path, session and duration", () => {
-  const view = clusterOf(
-    [
-      { entries: entries(1, 3), commitIndex: 3 },
-      { entries: entries(1, 3), durableIndex: 2 },
-      { entries: entries(1, 3) },
-    ],
-    [
-      [2, started],
-      [2, { kind: "request-forwarded", requestId: "r1", leaderId: 3 }],
-      [3, proposed(3, 1)],
-    ],
+test("response details list the revision, session and duration", () => {
+  expect(formatResponseDetails(response)).toBe("revision 12, 0.41 s");
+  expect(formatResponseDetails({ ...response, once: { session: 7, attempts: 2 } })).toBe(
+    "revision 12, session 7, sent 2 times, 0.41 s",
   );
-  const request = view.requests.get("r1");
-  expect(formatResponseDetails(tracked, response, request, view)).toBe(
-    "revision 12, 2 of 3 on disk, node 2 → leader 3, 0.41 s",
-  );
-  expect(formatResponseDetails(tracked, { ...response, nodeId: null }, undefined, view)).toBe(
-    "revision 12, 0.41 s",
-  );
-  const sent = (attempts: number) => ({
-    ...response,
-    nodeId: null,
-    once: { session: 7, attempts },
-  });
-  expect(formatResponseDetails(tracked, sent(1), undefined, view)).toBe(
-    "revision 12, session 7, 0.41 s",
-  );
-  expect(formatResponseDetails(tracked, sent(3), undefined, view)).toBe(
-    "revision 12, session 7, sent 3 times, 0.41 s",
-  );
-});
-
-describe("write with an unknown outcome", () => {
-  const lateOutcome = (commitIndex: number, term: number) => {
-    const view = clusterOf(
-      [{ role: "leader", entries: entries(1, 5, term), commitIndex }],
-      [
-        [1, started],
-        [1, proposed(5, 1)],
-      ],
-    );
-    return formatLateOutcome(view.requests.get("r1"), view);
-  };
-
-  test("the client panel describes a write of unknown outcome as not committed yet while its entry is in a log but uncommitted", () => {
-    expect(lateOutcome(4, 1)).toBe("It is in a log at index 5, not committed yet.");
-  });
-
-  test("the client panel says that a write of unknown outcome took effect once its entry is committed", () => {
-    expect(lateOutcome(5, 1)).toBe("Seen since: it did take effect, index 5 is committed.");
-  });
-
-  test("the client panel says that a write of unknown outcome did not take effect if another entry commits at its index", () => {
-    expect(lateOutcome(5, 2)).toBe(
-      "Seen since: it did not take effect, another entry was committed at index 5.",
-    );
-  });
-
-  test("nothing is reported about a write with an unknown outcome that is in no log", () => {
-    const view = clusterOf([{}], [[1, started]]);
-    expect(formatLateOutcome(view.requests.get("r1"), view)).toBe("");
-    expect(formatLateOutcome(undefined, view)).toBe("");
-  });
 });

@@ -1,13 +1,11 @@
 /** The client panel for a custom state machine, a form that sends commands and queries. */
 import { customMachineOf } from "@raftarium/observer";
-import { useMemo, useState } from "react";
+import { useMemo, useState, type PropsWithChildren } from "react";
 import { createMachineSender, validateMachineInput } from "../../commands/machine-client.ts";
 import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { Button } from "../../ui/button.tsx";
-import { admitRequest } from "./client-model.ts";
-import { RequestResults } from "./client-result.tsx";
 import { RequestOptions } from "./request-options.tsx";
-import { useRequests, type RequestSettings } from "./use-requests.ts";
+import { refusalStore, useRequests } from "./use-requests.ts";
 import "./machine-panel.css";
 
 type Kind = "command" | "query";
@@ -17,38 +15,22 @@ const ROWS = [
   { kind: "query", label: "Query", button: "Query" },
 ] as const;
 
-const DEFAULT_CHOICE: RequestSettings = { nodeId: null, serializable: false, once: false };
-
-export default function MachinePanel() {
+export default function MachinePanel({ children }: PropsWithChildren) {
   const name = useTimeline(({ view }) => customMachineOf(view)?.name ?? "");
   const usesJson = useTimeline(({ view }) => customMachineOf(view)?.usesJson === true);
   const { unavailable } = useCommands();
   const sender = useMemo(() => createMachineSender({ usesJson }), [usesJson]);
-  const { requests, send, stop, moveToTop } = useRequests(sender);
-  const [choice, setChoice] = useState(DEFAULT_CHOICE);
+  const { settings, setSettings, invalidField, ...requests } = useRequests(sender);
   const [texts, setTexts] = useState({ command: "", query: "" });
-  const [problem, setProblem] = useState<{ readonly kind: Kind; readonly text: string } | null>(
-    null,
-  );
 
   const submit = (kind: Kind): void => {
     const key = usesJson ? texts[kind].trim() : texts[kind];
-    const input = {
-      operation: kind === "command" ? "put" : "get",
-      key,
-      value: "",
-      ...choice,
-    } as const;
-    const admission = admitRequest(input, requests);
-    const text =
-      unavailable ??
-      validateMachineInput(kind, key, { usesJson }) ??
-      (admission.kind === "refused" ? admission.message : null);
-    setProblem(text === null ? null : { kind, text });
-    if (text !== null) return;
-    if (admission.kind === "again") return moveToTop(admission.tracked);
-    if (admission.kind === "giveUp") stop(admission.tracked.requestId);
-    void send(input);
+    const operation = kind === "command" ? "put" : "get";
+    const message = validateMachineInput(kind, key, { usesJson });
+    requests.submit(
+      { operation, key, value: "" },
+      message === null ? null : { message, field: kind },
+    );
   };
   const format = usesJson ? "JSON" : "text, sent as UTF-8";
   return (
@@ -75,11 +57,11 @@ export default function MachinePanel() {
               autoComplete="off"
               spellCheck={false}
               autoCapitalize="none"
-              aria-invalid={problem?.kind === kind}
+              aria-invalid={kind === invalidField}
               aria-describedby="client-result"
               onChange={({ target }) => {
                 setTexts({ ...texts, [kind]: target.value });
-                setProblem(null);
+                refusalStore.set(null);
               }}
               onKeyDown={({ key, nativeEvent }) => {
                 if (key === "Enter" && !nativeEvent.isComposing) submit(kind);
@@ -95,8 +77,8 @@ export default function MachinePanel() {
           </Button>
         </div>
       ))}
-      <RequestOptions choice={choice} onChange={setChoice} />
-      <RequestResults requests={requests} problem={problem?.text ?? null} onStop={stop} />
+      <RequestOptions choice={settings} onChange={setSettings} />
+      {children}
     </form>
   );
 }

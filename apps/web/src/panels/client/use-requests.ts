@@ -1,14 +1,14 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
-import { useEffect } from "react";
+import { WEB_UI_REQUESTS_KEPT, nodeById } from "@raftarium/observer";
+import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
-import { useCommands, useServices, useStore } from "../../state/hooks.ts";
-import { pageRequests } from "../../state/page-requests.ts";
-import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
-
-const REMEMBERED_MAX = 6;
+import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
+import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
+import { createStore } from "../../state/store.ts";
+import { admitRequest, requestTimeoutMs } from "./client-model.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
@@ -16,6 +16,19 @@ export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "o
 type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value" | "fence">;
 
 const abortControllers = new Map<string, AbortController>();
+
+export function stopWaiting(requestId: string): void {
+  abortControllers.get(requestId)?.abort();
+}
+
+interface Refusal {
+  readonly message: string;
+  /** The name of the field whose content is invalid, if that is the reason. */
+  readonly field?: string;
+}
+
+/** The reason why the form did not send its last input, or null if it did. */
+export const refusalStore = createStore<Refusal | null>(null);
 
 function setRequests(update: (before: readonly TrackedRequest[]) => readonly TrackedRequest[]) {
   pageRequests.set(update(pageRequests.get()));
@@ -39,7 +52,7 @@ export function useRequestsReset(): void {
 }
 
 /**
- * Returns this tab's requests, newest first, and functions to send and cancel them.
+ * Returns the state of a client form, and the functions that send its requests.
  *
  * @param sendCustom sends the requests to a custom state machine instead of the key-value store.
  */
@@ -58,7 +71,19 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
       ? { sentAtUs: nowUs, branchId: currentBranchId }
       : { sentAtUs: seekUs, branchId: branches.length + 1 };
   };
-  const requests = useStore(pageRequests);
+  const [choice, setChoice] = useState<RequestSettings>({
+    nodeId: null,
+    serializable: false,
+    once: false,
+  });
+  const isEndpointGone = useTimeline(
+    (state) => choice.nodeId !== null && nodeById(state.view, choice.nodeId) === undefined,
+  );
+  const settings = isEndpointGone ? { ...choice, nodeId: null } : choice;
+  const { unavailable } = commands;
+  const pendingCount = useStore(pageRequests).filter(({ response }) => response === null).length;
+  // A refusal ends with its reason.
+  useEffect(() => () => refusalStore.set(null), [unavailable, pendingCount]);
 
   const send = async (input: RequestInput) => {
     const { operation, key, value, nodeId, serializable, once, fence } = input;
@@ -77,12 +102,13 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     const tracked: TrackedRequest = {
       ...fields,
       ...currentPosition(),
-      startedMs: performance.now(),
       response: null,
       ...(sendCustom && { isCustom: true }),
     };
     setRequests((before) =>
-      [tracked, ...before].filter((other, at) => at < REMEMBERED_MAX || other.response === null),
+      [tracked, ...before].filter(
+        (other, at) => at < WEB_UI_REQUESTS_KEPT || other.response === null,
+      ),
     );
     const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
     const signal = AbortSignal.any([stop.signal, timeout.signal]);
@@ -102,12 +128,30 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     };
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
+
+  /** Sends the form's input, unless it is `invalid` or the page cannot take another request. */
+  const submit = (
+    fields: Omit<RequestInput, keyof RequestSettings>,
+    invalid: Refusal | null,
+  ): void => {
+    if (unavailable !== null) return refusalStore.set({ message: unavailable });
+    if (invalid !== null) return refusalStore.set(invalid);
+    const input = { ...fields, ...settings };
+    const admission = admitRequest(input, pageRequests.get());
+    if (admission.kind === "refused") return refusalStore.set(admission);
+    refusalStore.set(null);
+    if (admission.kind === "again") {
+      const { tracked } = admission;
+      return setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]);
+    }
+    if (admission.kind === "giveUp") stopWaiting(admission.tracked.requestId);
+    void send(input);
+  };
   return {
-    requests,
+    settings,
+    setSettings: setChoice,
+    invalidField: useStore(refusalStore)?.field,
     send,
-    stop: (requestId: string) => abortControllers.get(requestId)?.abort(),
-    /** Moves a request to the top of the list. */
-    moveToTop: (tracked: TrackedRequest) =>
-      setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]),
+    submit,
   };
 }

@@ -1,8 +1,7 @@
 /** The panel that lists the requests of all clients, with their paths and outcomes. */
-import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { SeekableEventLine } from "../moment-line.tsx";
-import { openPanelsStore } from "../sheets.ts";
+import { ListSwitch } from "../feed/list-switch.tsx";
 import { requestLines } from "./request-lines.ts";
 import { useThrottledView } from "../../state/hooks.ts";
 
@@ -10,11 +9,7 @@ export default function RequestsPanel() {
   const { view } = useThrottledView();
   const lines = requestLines(view);
   const { omittedRequestCount: omitted } = view;
-  const back = (
-    <TextButton onClick={() => openPanelsStore.change({ requestsOpen: false })}>
-      What happened
-    </TextButton>
-  );
+  const back = <ListSwitch to="events">All events</ListSwitch>;
   return (
     <Panel name="requests" className="feed" title="Requests" headerExtra={back}>
       {lines.length === 0 ? (

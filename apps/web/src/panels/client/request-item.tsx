@@ -1,0 +1,109 @@
+/** The line of a request, with the response that this page got and the ways to end its wait. */
+import { labelOf } from "@raftarium/bytes";
+import type { RequestLine } from "@raftarium/narration";
+import { proposalsOf, type ClusterView } from "@raftarium/observer";
+import { memo } from "react";
+import { combineResults } from "../../commands/types.ts";
+import { useCommands } from "../../state/hooks.ts";
+import { responseAt, type TrackedRequest } from "../../state/page-requests.ts";
+import { Button, TextButton } from "../../ui/button.tsx";
+import { reportResult } from "../../ui/notices.tsx";
+import { RichText } from "../../ui/rich-text.tsx";
+import { StoryItem, type StoryDetail } from "../feed/story-item.tsx";
+import { BytesLabel } from "../store/bytes-label.tsx";
+import { formatResponseDetails, isKeyMissing, returnedBytesOf } from "./client-model.ts";
+import { remedyFor } from "./remedy.ts";
+import { stopWaiting } from "./use-requests.ts";
+
+const SYMBOLS: Readonly<Record<RequestLine["outcome"], string>> = {
+  committed: "✓",
+  read: "✓",
+  waiting: "○",
+  unknown: "?",
+  overwritten: "✗",
+  failed: "✗",
+};
+
+/** A result has more room than a table cell. */
+const RESULT_LENGTH_MAX = 160;
+
+const ReturnedValue = memo(function ReturnedValue({
+  tracked,
+}: {
+  readonly tracked: TrackedRequest;
+}) {
+  if (tracked.response === null) return null;
+  if (isKeyMissing(tracked, tracked.response)) return <i>: no such key</i>;
+  const bytes = returnedBytesOf(tracked, tracked.response);
+  if (bytes === null) return null;
+  return (
+    <code>
+      {tracked.isCustom === true ? " → " : " = "}
+      <span className="gain">
+        <BytesLabel name="Value" label={labelOf(bytes, RESULT_LENGTH_MAX)} load={() => bytes} />
+      </span>
+    </code>
+  );
+});
+
+interface RequestItemProps {
+  readonly line: RequestLine;
+  readonly view: ClusterView;
+  /** Undefined for another client's request. */
+  readonly tracked: TrackedRequest | undefined;
+  readonly detail: StoryDetail;
+}
+
+function RemedyButton({ line, view, tracked }: RequestItemProps) {
+  const commands = useCommands();
+  const request = view.requests.get(line.id);
+  // A node may still hold a request after its client has given up.
+  const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
+  const isWaiting = line.outcome === "waiting" || isHeld;
+  const isUndecided =
+    line.outcome === "unknown" &&
+    request !== undefined &&
+    proposalsOf(request).some(({ fate }) => fate === undefined);
+  if (commands.unavailable !== null || !(isWaiting || isUndecided)) return null;
+  const holderIds = isWaiting ? [request?.nodeId ?? tracked?.nodeId, request?.forwardedTo] : [];
+  const remedy = remedyFor(
+    view,
+    holderIds.filter((id) => typeof id === "number"),
+  );
+  if (remedy === null) {
+    return view.frozen ? (
+      <Button onClick={() => reportResult(commands.thaw())}>Let time run</Button>
+    ) : null;
+  }
+  const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
+  return <Button onClick={() => reportResult(repair())}>{remedy.label}</Button>;
+}
+
+export function RequestItem(props: RequestItemProps) {
+  const { line, view, tracked, detail } = props;
+  const response = tracked === undefined ? null : responseAt(tracked, view);
+  const isOk = tracked !== undefined && response?.outcome === "ok";
+  return (
+    <StoryItem
+      line={line}
+      detail={detail}
+      figures={isOk ? formatResponseDetails(response) : ""}
+      title={
+        <>
+          <span className="symbol" aria-hidden="true">
+            {SYMBOLS[line.outcome]}
+          </span>{" "}
+          <RichText spans={line.title} /> <code>{line.subject}</code>
+          {isOk ? <ReturnedValue tracked={tracked} /> : null}{" "}
+        </>
+      }
+    >
+      <p className="remedies">
+        {detail !== "title" ? <RemedyButton {...props} /> : null}
+        {tracked?.response === null ? (
+          <TextButton onClick={() => stopWaiting(line.id)}>Stop waiting</TextButton>
+        ) : null}
+      </p>
+    </StoryItem>
+  );
+}

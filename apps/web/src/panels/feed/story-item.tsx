@@ -1,0 +1,100 @@
+/** One line of 'What happened': its outcome, which expands to its steps and a replay. */
+import type { ReplayPlan, StoryLine } from "@raftarium/narration";
+import { useId, useState, type ReactNode } from "react";
+import { useServices } from "../../state/hooks.ts";
+import { viewAt } from "../../state/seek.ts";
+import type { Timeline } from "../../state/timeline.ts";
+import { TextButton } from "../../ui/button.tsx";
+import { GlossaryText } from "../../ui/glossary-text.tsx";
+import { RichText } from "../../ui/rich-text.tsx";
+import { MomentButton } from "../moment-line.tsx";
+import { replayPace } from "./replay-pace.ts";
+
+/** Plays a line's steps, and then returns to the moment that was displayed. */
+async function replay(timeline: Timeline, plan: ReplayPlan): Promise<void> {
+  const { seekUs, playing, connection } = timeline.getState();
+  const returnUs = playing && connection.state !== "recorded" ? null : seekUs;
+  const pace = replayPace(await viewAt(timeline, plan.momentsUs.at(-1)!), plan);
+  timeline.seek(pace(0)!);
+  timeline.play((elapsedUs) => {
+    const atUs = pace(elapsedUs);
+    const { firstUs, nowUs } = timeline.getState();
+    if (atUs !== null && atUs < nowUs) return Math.max(firstUs, atUs);
+    if (returnUs !== null) queueMicrotask(() => timeline.seek(returnUs));
+    return returnUs;
+  });
+}
+
+/** How much a line shows until the user expands or collapses it. */
+export type StoryDetail = "title" | "summary" | "steps";
+
+interface StoryItemProps {
+  readonly line: StoryLine;
+  readonly detail: StoryDetail;
+  /** Replaces the line's title. */
+  readonly title?: ReactNode;
+  /** Figures that follow the steps. */
+  readonly figures?: string;
+  /** Controls that stay visible when the steps are collapsed. */
+  readonly children?: ReactNode;
+}
+
+export function StoryItem({ line, detail, title, figures = "", children }: StoryItemProps) {
+  const { timeline } = useServices();
+  const titleId = useId();
+  const [choice, setChoice] = useState<boolean | null>(null);
+  const isOpen = choice ?? detail === "steps";
+  const { steps, summary, note, replay: plan } = line;
+  const isSummarized = !isOpen && detail === "summary";
+  const explanation = isSummarized ? (summary ?? note) : isOpen && note;
+  return (
+    <li className="story-line" data-topic={line.topic}>
+      <div className="outcome">
+        <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
+        {steps.length === 0 && plan === undefined && !note ? null : (
+          // panels.css stretches this button over the title.
+          <button
+            type="button"
+            className="expand"
+            aria-label="Details"
+            aria-describedby={titleId}
+            aria-expanded={isOpen}
+            onClick={() => setChoice(!isOpen)}
+          />
+        )}
+      </div>
+      {isOpen && steps.length > 0 ? (
+        // The steps are not list items, so that the region has one item for each thing that happened.
+        <div className="steps" aria-live="off">
+          {[...new Set(steps)].map((step) => (
+            <p key={step}>
+              <GlossaryText>{step}</GlossaryText>{" "}
+            </p>
+          ))}
+        </div>
+      ) : null}
+      {explanation ? (
+        <p className="why">
+          <GlossaryText>{explanation}</GlossaryText>{" "}
+        </p>
+      ) : null}
+      {children}
+      {(isOpen || isSummarized) && (plan !== undefined || figures !== "") ? (
+        <p className="afterword" aria-live="off">
+          {plan === undefined ? null : (
+            <TextButton
+              title="Replays these steps in slow motion"
+              onClick={() => void replay(timeline, plan)}
+            >
+              Replay
+            </TextButton>
+          )}{" "}
+          <span>
+            <GlossaryText>{figures}</GlossaryText>
+          </span>{" "}
+          <MomentButton atUs={line.atUs} />
+        </p>
+      ) : null}
+    </li>
+  );
+}

@@ -1,0 +1,104 @@
+/** 'What happened': the latest result, and then one line for each other thing, newest first. */
+import { reportedAccountOf, requestLineOf } from "@raftarium/narration";
+import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
+import { customMachineOf, isFromWebUi, leaderOf } from "@raftarium/observer";
+import { memo, useState } from "react";
+import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
+import { TextButton } from "../../ui/button.tsx";
+import { accountOf } from "../client/client-model.ts";
+import { Result, useSentRequests, type SentRequests } from "../client/client-result.tsx";
+import { RequestItem } from "../client/request-item.tsx";
+import { NoClusterData } from "../no-cluster-data.tsx";
+import { ListSwitch } from "./list-switch.tsx";
+import { StoryItem } from "./story-item.tsx";
+
+/** The number of lines that are shown until the user asks for earlier ones. */
+const INITIAL_LINES = 30;
+
+const MemoizedItem = memo(StoryItem);
+
+function requestLinesOf(story: Story, { view, sent }: SentRequests): readonly RequestLine[] {
+  const others = story
+    .listedRequests(view)
+    .filter(({ requestId }) => !sent.some((own) => own.requestId === requestId));
+  return [
+    ...sent.map((own) => accountOf(own, view)),
+    ...others.toReversed().map(reportedAccountOf),
+  ].map((account) => requestLineOf(view, account));
+}
+
+export function StoryPanel() {
+  const { story } = useServices().timeline.recording();
+  const shown = useSentRequests();
+  const { view, sent } = shown;
+  const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
+  const isLive = useTimeline((state) => state.live);
+  const canAct = useCommands().unavailable === null && isLive && view.nodes.length > 0;
+  const [showsAll, setShowsAll] = useState(false);
+  const requests = requestLinesOf(story, shown);
+  const lastWrite = requests.find(({ write }) => write);
+  // The user's last write stays on top, because the stage shows its outcome.
+  const isPinned = (line: StoryLine): boolean =>
+    line === lastWrite && isFromWebUi({ requestId: line.id });
+  const lines: readonly (StoryLine | RequestLine)[] = [...requests, ...story.linesAt(view)]
+    .filter(({ id }) => id !== sent[0]?.requestId)
+    .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || b.atUs - a.atUs);
+  const lastVictory = lines.find(({ summary }) => summary !== undefined);
+  const leader = leaderOf(view);
+  const invitesCrash =
+    canAct &&
+    !isLoadingHistory &&
+    lastWrite?.outcome === "committed" &&
+    !lines.some(({ topic }) => topic === "fault");
+  return (
+    <section className="panel story-panel" aria-labelledby="story-title">
+      <h2 className="visually-hidden" id="story-title">
+        What happened
+      </h2>
+      <div className="scrolls">
+        <Result {...shown} detail="steps">
+          {canAct && lastWrite === undefined ? (
+            <p className="invitation">
+              {customMachineOf(view) === undefined ? "Press Put" : "Propose a command"}, and watch
+              the leader replicate it.
+            </p>
+          ) : null}
+        </Result>
+        {invitesCrash && leader !== undefined ? (
+          <p className="invitation">
+            Now click node {leader.nodeId}, the leader, and crash it. Does the write survive?
+          </p>
+        ) : null}
+        {view.nodes.length === 0 ? <NoClusterData /> : null}
+        <ol aria-labelledby="story-title">
+          {lines
+            .slice(0, showsAll ? undefined : INITIAL_LINES)
+            .map((line) =>
+              "outcome" in line ? (
+                <RequestItem
+                  key={line.id}
+                  line={line}
+                  view={view}
+                  tracked={sent.find(({ requestId }) => requestId === line.id)}
+                  detail={line === lastWrite ? "steps" : "title"}
+                />
+              ) : (
+                <MemoizedItem
+                  key={line.id}
+                  line={line}
+                  detail={line === lastVictory || line.topic === "campaign" ? "summary" : "title"}
+                />
+              ),
+            )}
+        </ol>
+        {isLoadingHistory ? <p className="empty">Loading earlier events…</p> : null}
+        <p className="story-links">
+          <ListSwitch to="events">All events</ListSwitch>
+          {showsAll || lines.length <= INITIAL_LINES ? null : (
+            <TextButton onClick={() => setShowsAll(true)}>Earlier lines</TextButton>
+          )}
+        </p>
+      </div>
+    </section>
+  );
+}

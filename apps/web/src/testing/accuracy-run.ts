@@ -1,0 +1,256 @@
+/**
+ * Plays simulated clusters as the web UI does, with random faults, and checks its summary, event
+ * list, inspector and story against the true state.
+ */
+import type { ClientRequest, ClusterAction } from "@raftarium/faults";
+import {
+  clusterSummaryOf,
+  createFeed,
+  spansToText,
+  Story,
+  requestLineOf,
+  type RequestLine,
+  type StoryLine,
+  type FeedLine,
+} from "@raftarium/narration";
+import { alignWithLeader, createFold, type ClusterView } from "@raftarium/observer";
+import {
+  SessionDriver,
+  GroundTruth,
+  createRng,
+  type RaftStatus,
+} from "@raftarium/simulator/testing";
+import { REQUEST_DEFAULTS, type ClientResponse } from "../commands/types.ts";
+import { nodeSentences } from "../panels/inspector/node-sentences.ts";
+import { EVENT_CLAIMS, INSPECTOR_CLAIMS, SUMMARY_CLAIMS, checkSentence } from "./claims.ts";
+import type { SentenceChecks, SentRequest, TrueClusterState } from "./claims.ts";
+import { entriesOf, problemsOf } from "./story-claims.ts";
+
+const SPEEDS = [1, 0.5, 0.05];
+const STEP_COUNT = 60;
+/** The cluster time between two checks, in seconds. */
+const STEP_SECONDS = 0.06;
+/** The number of steps by which a busy node's report may lag. */
+const LAG_STEPS = 8;
+
+export class Run {
+  readonly problems = new Set<string>();
+  checkedCount = 0;
+  readonly #truth = new GroundTruth();
+  readonly #driver = new SessionDriver();
+  readonly #feed = createFeed();
+  readonly #story = new Story();
+  /** Provides the view before each observation, which the driver's fold has already passed. */
+  readonly #fold = createFold();
+  /** The text of each line of the story when it was last checked. */
+  readonly #checkedTexts = new Map<string, string>();
+  /** The writes of which the story has said that they do not take effect. */
+  readonly #denied = new Set<string>();
+  readonly #rng;
+  readonly #speed: number;
+  readonly #requests: (SentRequest & { request: ClientRequest; response?: ClientResponse })[] = [];
+  readonly #history: ReadonlyMap<number, RaftStatus>[] = [];
+  readonly #checkedLines = new WeakSet<FeedLine>();
+  /** The two sides of the current partition. A node that was added later is on both. */
+  #sides: readonly (readonly number[])[] = [];
+
+  constructor(seed: number, nodeCount: number, speed: number) {
+    this.#rng = createRng(seed);
+    this.#speed = speed;
+    const run = { seed, nodeCount, actions: [], sabotage: { createRaft: this.#truth.createRaft } };
+    this.#driver.begin(run, "leader", { speed, frozen: false });
+  }
+
+  act(action: ClusterAction): void {
+    if ("nodeId" in action) {
+      const { facts, statuses } = this.#truth;
+      const done = `${action.nodeId} ${action.kind}`;
+      facts.add(done).add(`${done} as ${statuses.get(action.nodeId ?? 0)?.role}`);
+    }
+    if (action.kind === "heal") this.#sides = [];
+    if (action.kind === "partition") this.#sides = action.groups;
+    this.#driver.send({ kind: "act", id: 0, action });
+  }
+
+  /** Sends requests during random faults, and then heals the cluster and checks the final story. */
+  play(): this {
+    for (let step = 0; step < STEP_COUNT; step += 1) {
+      if (step % 6 === 5) this.disturb();
+      if (step % 2 === 0) this.ask(step % 4 === 0 ? "put" : "get");
+      this.step();
+    }
+    this.act({ kind: "heal" });
+    this.act({ kind: "load", requestsPerSecond: 0 });
+    for (const nodeId of this.#driver.session.cluster!.nodeIds) {
+      for (const kind of ["restart", "resume"] as const) this.act({ kind, nodeId });
+    }
+    for (let step = 0; step < STEP_COUNT / 2; step += 1) this.step();
+    this.#checkCompleteness();
+    return this;
+  }
+
+  /** Injects or repairs a random fault, or changes the membership or the load. */
+  disturb(): void {
+    const { nodeIds, leaderId } = this.#driver.session.cluster!;
+    const anyId = nodeIds[this.#rng.integer(0, nodeIds.length - 1)]!;
+    const nodeId = this.#rng.integer(0, 1) === 0 ? (leaderId ?? anyId) : anyId;
+    const side = nodeIds.filter((id) => id === nodeId || this.#rng.integer(0, 3) === 0);
+    const others = nodeIds.filter((id) => !side.includes(id));
+    const choices: readonly (readonly ClusterAction[])[] = [
+      [{ kind: "crash", nodeId }],
+      [{ kind: "pause", nodeId }],
+      others.length === 0 ? [] : [{ kind: "heal" }, { kind: "partition", groups: [side, others] }],
+      nodeIds.flatMap((id) => [
+        { kind: "restart", nodeId: id },
+        { kind: "resume", nodeId: id },
+      ]),
+      [{ kind: "heal" }],
+      [{ kind: "add-node" }],
+      [{ kind: "load", requestsPerSecond: 100 * this.#rng.integer(0, 2) }],
+    ];
+    for (const action of choices[this.#rng.integer(0, choices.length - 1)]!) this.act(action);
+  }
+
+  ask(operation: "put" | "get"): void {
+    const { nodeIds } = this.#driver.session.cluster!;
+    const nodeId = nodeIds[this.#rng.integer(0, nodeIds.length - 1)]!;
+    const id = this.#requests.length + 1;
+    const serializable = operation === "get" && this.#rng.integer(0, 1) === 0;
+    const isRetried = operation === "put" && id % 3 === 0;
+    const fields = { operation, key: "k", value: `v${id}v`, nodeId, serializable, timeoutMs: 800 };
+    const request = {
+      ...REQUEST_DEFAULTS,
+      ...fields,
+      ...(isRetried && { once: true, nodeId: null, timeoutMs: 2000 }),
+      requestId: `page-${id}`,
+    };
+    this.#requests.push({
+      text: operation === "put" ? `put k = v${id}v` : "get k",
+      nodeId,
+      isRetried,
+      request,
+    });
+    this.#driver.send({ kind: "ask", id, request });
+  }
+
+  /** Lets time pass, and then checks everything that the web UI would display. */
+  step(): void {
+    for (const message of this.#driver.wait(STEP_SECONDS / this.#speed).received.splice(0)) {
+      for (const observation of message.kind === "observations" ? message.observations : []) {
+        this.#feed.take(observation);
+        this.#story.take(observation, () => this.#fold.glance());
+        this.#fold.apply(observation);
+      }
+      const sent = message.kind === "answer" ? this.#requests[message.id - 1] : undefined;
+      if (sent === undefined || message.kind !== "answer") continue;
+      sent.response = { ...(message.answer as unknown as ClientResponse), tookMs: 0 };
+    }
+    this.#history.push(new Map(this.#truth.statuses));
+    const world = this.#world();
+    const view = alignWithLeader(this.#driver.view);
+    const check = (claims: SentenceChecks, text: string, nodeId: number, where: string): void => {
+      const verdict = checkSentence(claims, text.replace(/\.$/, ""), world, nodeId);
+      this.#note(verdict === null, `${verdict} in the ${where} (node ${nodeId}): ${text}`);
+    };
+    for (const sentence of spansToText(clusterSummaryOf(view)).split(". ")) {
+      check(SUMMARY_CLAIMS, sentence, 0, "summary");
+    }
+    for (const node of view.nodes.filter(({ health }) => health === "running")) {
+      for (const spans of nodeSentences(view, node)) {
+        check(INSPECTOR_CLAIMS, spansToText(spans), node.nodeId, "inspector");
+      }
+    }
+    for (const line of this.#feed.lines().filter((each) => !this.#checkedLines.has(each))) {
+      this.#checkedLines.add(line);
+      const { nodeIds, words } = line;
+      // Skip the node names and the space with which a feed line about nodes begins.
+      const text = spansToText(nodeIds.length === 0 ? words : words.slice(2));
+      for (const id of nodeIds.length === 0 ? [0] : nodeIds)
+        check(EVENT_CLAIMS, text, id, "events");
+    }
+    this.#checkStory(view, world);
+  }
+
+  #note(isTrue: boolean, problem: string): void {
+    this.checkedCount += 1;
+    if (!isTrue) this.problems.add(problem);
+  }
+
+  #requestLines(view: ClusterView): readonly RequestLine[] {
+    return this.#requests.map(({ text, request: { requestId, operation, nodeId }, response }) => {
+      const { outcome = null, message = "" } = response ?? {};
+      const write = operation === "put";
+      return requestLineOf(view, { requestId, text, write, nodeId, sentAtUs: 0, outcome, message });
+    });
+  }
+
+  #checkStory(view: ClusterView, world: TrueClusterState): void {
+    const requests = this.#requestLines(view);
+    const lines: readonly StoryLine[] = [...requests, ...this.#story.linesAt(view)];
+    for (const line of lines) {
+      const text = JSON.stringify(line);
+      // A note is in the present tense, so it must stay true.
+      if (this.#checkedTexts.get(line.id) === text && !line.note) continue;
+      this.#checkedTexts.set(line.id, text);
+      for (const problem of problemsOf(world, line)) this.#note(false, problem);
+    }
+    for (const { id, outcome } of requests) {
+      if (outcome === "failed" || outcome === "overwritten") this.#denied.add(id);
+    }
+    for (const { request, response } of this.#requests) {
+      const { stale } = view.requests.get(request.requestId) ?? {};
+      if (stale === undefined || response?.outcome !== "ok") continue;
+      this.#note(stale.read === response.value, `false stale read of ${request.requestId}`);
+    }
+  }
+
+  /** Checks that the story has every victory and every committed write, and never denied one. */
+  #checkCompleteness(): void {
+    const [world, { view }] = [this.#world(), this.#driver];
+    for (const line of this.#requestLines(view)) {
+      if (entriesOf(world, line).committed.length === 0) continue;
+      const isTold = line.outcome === "committed" && !this.#denied.has(line.id);
+      this.#note(
+        isTold,
+        `${line.id} was committed, but is ${line.outcome} or was denied: ${line.note}`,
+      );
+    }
+    const titles = this.#story.linesAt(view).map(({ title }) => spansToText(title));
+    for (const known of this.#truth.facts) {
+      const expected = known.replace(/^(\d+) is leader in (\d+)$/, "Node $1 won term $2");
+      if (expected === known) continue;
+      this.#note(
+        titles.filter((title) => title === expected).length === 1,
+        `expected one line "${expected}"`,
+      );
+    }
+  }
+
+  #world(): TrueClusterState {
+    const cluster = this.#driver.session.cluster!;
+    const { nodeIds } = cluster;
+    // Only a running node responds to a read of its store.
+    const running = nodeIds.filter(
+      (id) => cluster.keys(id, { prefix: "none", after: null }) !== null,
+    );
+    const [left = [], right = []] = this.#sides;
+    const isCut = (a: number, b: number): boolean => left.includes(a) && right.includes(b);
+    return {
+      truth: this.#truth,
+      nodeIds,
+      running: running.map((id) => this.#truth.statuses.get(id)!),
+      requests: this.#requests,
+      recent: this.#history.at(-LAG_STEPS) ?? new Map(),
+      areConnected: (a, b) => !isCut(a, b) && !isCut(b, a),
+    };
+  }
+}
+
+/** Returns the seeds from 1, with cluster sizes from 1 to 9 and each speed. */
+export function accuracyCases(seedCount: number) {
+  return Array.from({ length: seedCount }, (_, at) => ({
+    seed: at + 1,
+    nodeCount: 1 + (at % 9),
+    speed: SPEEDS[(at + Math.floor(at / 9)) % SPEEDS.length]!,
+  }));
+}

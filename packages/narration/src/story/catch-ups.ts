@@ -1,0 +1,75 @@
+/** Gives a line to each node that applies the committed entries which it missed during a fault. */
+import { canDeliver, committedIndex, entryAt, nodeById } from "@raftarium/observer";
+import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
+import type { LogIndex, NodeId } from "@raftarium/raft";
+import { richText, strong } from "../spans.ts";
+import { sentences, type StoryLine } from "./line.ts";
+
+interface CatchUp {
+  /** The cluster's commit index when the fault ended. */
+  readonly targetIndex: LogIndex;
+  readonly fromUs: number;
+  truncatedIndex?: LogIndex;
+  snapshotIndex?: LogIndex;
+}
+
+export class CatchUpLines {
+  readonly #open = new Map<NodeId, CatchUp>();
+
+  take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
+    if (body.kind === "links-changed") {
+      const view = viewBefore();
+      for (const node of view.nodes) {
+        const wasCutOff = !canDeliver(view, furthestOf(view).nodeId, node.nodeId, "append");
+        if (wasCutOff) this.#openIfBehind(node, view, timeUs);
+      }
+    } else if (body.kind === "health-changed") {
+      const view = viewBefore();
+      const node = nodeById(view, nodeId);
+      const wasDown = node !== undefined && !["running", "starting"].includes(node.health);
+      if (wasDown) this.#openIfBehind(node, view, timeUs);
+    }
+    const catchUp = this.#open.get(nodeId);
+    if (catchUp === undefined) return null;
+    if (body.kind === "log-truncated") catchUp.truncatedIndex = body.fromIndex;
+    if (body.kind === "snapshot-transfer" && body.direction === "receiving" && body.done) {
+      catchUp.snapshotIndex = body.snapshotIndex;
+    }
+    if (appliedIndexIn(body) < catchUp.targetIndex) return null;
+    this.#open.delete(nodeId);
+    const { targetIndex, fromUs, truncatedIndex, snapshotIndex } = catchUp;
+    return {
+      id: `catch-up ${nodeId} ${fromUs}`,
+      topic: "catch-up",
+      atUs: timeUs,
+      title: richText`${strong(`Node ${nodeId} caught up`)} to entry ${targetIndex}`,
+      steps: sentences(
+        truncatedIndex !== undefined &&
+          `It discarded its own entries from index ${truncatedIndex} on`,
+        snapshotIndex !== undefined &&
+          `It received a snapshot through index ${snapshotIndex} (InstallSnapshot)`,
+        "It received and applied what was committed without it",
+      ),
+      replay: { momentsUs: [timeUs], waitFromUs: fromUs },
+    };
+  }
+
+  #openIfBehind(node: ClusterNode, view: ClusterView, fromUs: number): void {
+    const targetIndex = committedIndex(view);
+    const [own, committed] = [entryAt(node, targetIndex), entryAt(furthestOf(view), targetIndex)];
+    const conflicts = own !== undefined && committed !== undefined && own.term !== committed.term;
+    if (node.lastIndex < targetIndex || conflicts)
+      this.#open.set(node.nodeId, { targetIndex, fromUs });
+  }
+}
+
+function furthestOf({ nodes }: ClusterView): ClusterNode {
+  return nodes.reduce((best, node) => (node.commitIndex > best.commitIndex ? node : best));
+}
+
+/** Returns the applied index that an observation reports, or 0. */
+function appliedIndexIn(body: Observation["body"]): LogIndex {
+  if (body.kind === "applied") return body.appliedIndex;
+  if (body.kind === "restored") return body.snapshotIndex;
+  return body.kind === "node-view" ? body.view.appliedIndex : 0;
+}

@@ -1,0 +1,87 @@
+/** Gives each fault, repair and violation a line. Most take their words from the event feed. */
+import { HOST_FAULTS, nodeById } from "@raftarium/observer";
+import type {
+  ClusterNode,
+  ClusterView,
+  Health,
+  Observation,
+  ObservationKind,
+} from "@raftarium/observer";
+import { describeObservation } from "../describe.ts";
+import { richText, spansToText, strong } from "../spans.ts";
+import { sentences, type StoryLine } from "./line.ts";
+
+const KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
+  "health-changed",
+  "links-changed",
+  ...HOST_FAULTS.map(({ kind }) => `${kind}-changed` as const),
+  "timing-changed",
+  "excluded",
+  "replacement-changed",
+  "client-settings-changed",
+  "client-reset",
+  "client-finding",
+  "invariant-violated",
+]);
+
+/** Returns the verb for a change of health, or null if the change is part of starting. */
+function healthVerb(before: ClusterNode, health: Health): string | null {
+  if (before.healthAtUs === 0 || before.health === health) return null;
+  switch (health) {
+    case "crashed":
+      // The observer cannot tell why an attached node's process ended.
+      return before.clockErrorUs === undefined ? "crashed" : "exited";
+    case "stopped":
+      return "stopped";
+    case "paused":
+      return "was paused";
+    case "silent":
+      return "stopped responding";
+    case "starting":
+      return "restarted";
+    case "running":
+      if (before.health === "starting") return null;
+      if (before.health === "silent") return "responds again";
+      return before.health === "paused" ? "was resumed" : "restarted";
+  }
+}
+
+export class FaultLines {
+  #count = 0;
+  #lastKey = "";
+
+  take(observation: Observation, viewBefore: () => ClusterView): StoryLine | null {
+    const { nodeId, timeUs: atUs, body } = observation;
+    const lostQuorum = body.kind === "role-changed" && body.why?.kind === "heard-no-majority";
+    if (!KINDS.has(body.kind) && !lostQuorum) return null;
+    const view = viewBefore();
+    const event = describeObservation(observation, view);
+    if (event === null) return null;
+    // The two directions of a link may change one after the other, and then share a line.
+    if (body.kind !== "links-changed" || event.key !== this.#lastKey) this.#count += 1;
+    this.#lastKey = event.key;
+    const words = event.words({ many: false, count: 0 });
+    const line: StoryLine = {
+      id: `fault ${this.#count}`,
+      topic: event.tone === "broken" ? "violation" : "fault",
+      atUs,
+      title: event.nodeIds.length === 0 ? words : richText`${strong(`Node ${nodeId}`)} ${words}`,
+      steps: [],
+      replay: { momentsUs: [atUs] },
+    };
+    const steps = sentences(spansToText(line.title));
+    if (lostQuorum) {
+      return {
+        ...line,
+        steps,
+        title: richText`${strong(`Node ${nodeId} stepped down`)} without a majority`,
+      };
+    }
+    if (body.kind !== "health-changed") return line;
+    const node = nodeById(view, nodeId);
+    const verb = node === undefined ? null : healthVerb(node, body.health);
+    if (verb === null) return null;
+    const role = node?.role === "leader" && node.health === "running" ? " as the leader" : "";
+    return { ...line, steps, title: richText`${strong(`Node ${nodeId} ${verb}`)}${role}` };
+  }
+}

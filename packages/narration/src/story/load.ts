@@ -1,0 +1,52 @@
+/** Counts other clients' requests in one line while there are too many to list. */
+import { isFromWebUi, type Observation, type RequestView } from "@raftarium/observer";
+import { isDescribedWithLease } from "../describe-requests.ts";
+import { richText, strong } from "../spans.ts";
+import type { StoryLine } from "./line.ts";
+
+/** Requests are counted once this many have followed each other without a pause. */
+const COUNTED_MIN = 6;
+const PAUSE_US = 5_000_000;
+const BURSTS_MAX = 500;
+
+interface Burst {
+  readonly fromUs: number;
+  toUs: number;
+  count: number;
+  /** The time since which the burst has had its line, or Infinity while it is too small. */
+  countedSinceUs: number;
+}
+
+export class LoadLines {
+  readonly #bursts: Burst[] = [];
+  #isLoadOn = false;
+
+  take({ body, timeUs }: Observation): StoryLine | null {
+    if (body.kind === "load-changed") this.#isLoadOn = body.load.requestsPerSecond > 0;
+    if (body.kind === "requests-omitted") return this.#count(body.count, timeUs);
+    if (body.kind !== "request-started") return null;
+    return isFromWebUi(body) || isDescribedWithLease(body) ? null : this.#count(1, timeUs);
+  }
+
+  /** Returns true if a counting line included the request at time `atUs`. */
+  hasCounted({ startedAtUs }: RequestView, atUs: number): boolean {
+    const burst = this.#bursts.findLast(({ fromUs }) => fromUs <= startedAtUs);
+    return burst !== undefined && burst.countedSinceUs <= atUs;
+  }
+
+  #count(added: number, timeUs: number): StoryLine | null {
+    let burst = this.#bursts.at(-1);
+    // The playground's load keeps its line during an outage, in which its clients are blocked.
+    const isBlocked = this.#isLoadOn && (burst?.count ?? 0) >= COUNTED_MIN;
+    if (burst === undefined || (timeUs - burst.toUs > PAUSE_US && !isBlocked)) {
+      burst = { fromUs: timeUs, toUs: timeUs, count: 0, countedSinceUs: Infinity };
+      if (this.#bursts.push(burst) > BURSTS_MAX) this.#bursts.shift();
+    }
+    burst.count += added;
+    burst.toUs = timeUs;
+    if (burst.count < COUNTED_MIN) return null;
+    burst.countedSinceUs = Math.min(burst.countedSinceUs, timeUs);
+    const title = richText`${strong(`${burst.count} requests`)} from other clients`;
+    return { id: `load ${burst.fromUs}`, topic: "load", atUs: timeUs, title, steps: [] };
+  }
+}

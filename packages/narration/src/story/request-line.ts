@@ -1,0 +1,241 @@
+/** Tells what became of one request and why, from a view and from what its client knows. */
+import { sanitizeForDisplay } from "@raftarium/bytes";
+import {
+  diagnoseNode,
+  diagnoseRequest,
+  entryAt,
+  nodesStoringEntry,
+  proposalsOf,
+  writeOutcomeOf,
+  type ClusterView,
+  type ProposalView,
+  type RequestOutcome,
+  type RequestView,
+  type WriteOutcome,
+} from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
+import { requestText } from "../describe-requests.ts";
+import { formatDiagnosis } from "../format-diagnosis.ts";
+import {
+  capitalized,
+  formatNodes,
+  formatSubject,
+  formatVoterCounts,
+  stripEtcdPrefix,
+} from "../format.ts";
+import { displayedProgramName } from "../programs.ts";
+import { strong } from "../spans.ts";
+import { sentences, type Sentences, type StoryLine } from "./line.ts";
+
+/** A request as its client knows it. */
+export interface ClientAccount {
+  readonly requestId: string;
+  /** For example, "put fruit = pear". */
+  readonly text: string;
+  readonly write: boolean;
+  readonly sentAtUs: number;
+  /** The node that the client chose, or null for any. */
+  readonly nodeId: NodeId | null;
+  /** Null while the client waits, and omitted if only the nodes' reports are known. */
+  readonly outcome?: RequestOutcome | null;
+  /** Says why the request failed or has an unknown outcome. */
+  readonly message: string;
+}
+
+export interface RequestLine extends StoryLine {
+  readonly outcome: WriteOutcome | "read";
+  readonly write: boolean;
+  /** The text that follows the outcome, such as "fruit = pear". */
+  readonly subject: string;
+}
+
+/** Returns what the nodes' reports reveal about another client's request. */
+export function reportedAccountOf(request: RequestView): ClientAccount {
+  const { requestId, write, startedAtUs, nodeId, detail, abandoned } = request;
+  const message = abandoned === true ? `node ${nodeId} exited before it responded` : detail;
+  return { requestId, text: requestText(request), write, sentAtUs: startedAtUs, nodeId, message };
+}
+
+export function requestLineOf(view: ClusterView, account: ClientAccount): RequestLine {
+  const { requestId, text, write } = account;
+  const request = view.requests.get(requestId);
+  const reported = request?.outcome ?? (request?.abandoned === true ? "unknown" : null);
+  const response = account.outcome === undefined ? reported : account.outcome;
+  const outcome = write ? writeOutcomeOf(request, account.outcome) : readOutcomeOf(response);
+  const cause = sanitizeForDisplay(stripEtcdPrefix(account.message));
+  const sender =
+    account.outcome === undefined && request !== undefined && formatSender(view, request);
+  const explanation = explain(view, account, outcome);
+  const momentsUs = request === undefined ? [] : momentsOf(request);
+  const isUnknownToClient = write && response === "unknown";
+  return {
+    id: requestId,
+    topic: "request",
+    atUs: momentsUs.at(-1) ?? account.sentAtUs,
+    title: [strong(capitalized(outcome))],
+    outcome,
+    write,
+    subject: text.replace(outcome === "read" ? /^get / : /^put (?=.* = )/s, ""),
+    steps: sentences(sender, ...(request === undefined ? [] : stepsOf(view, request))),
+    note: sentences(
+      outcome === "failed" && capitalized(cause),
+      ...explanation,
+      isUnknownToClient &&
+        `The outcome is unknown to the client${cause === "" ? "" : `: ${cause}`}`,
+    ).join(" "),
+    ...(request && outcome !== "waiting" && { replay: { momentsUs } }),
+  };
+}
+
+function readOutcomeOf(response: RequestOutcome | null): RequestLine["outcome"] {
+  if (response === null) return "waiting";
+  return response === "ok" ? "read" : "failed";
+}
+
+function formatSender(view: ClusterView, { client, nodeId }: RequestView): string | null {
+  if (client === undefined) return null;
+  return sanitizeForDisplay(`${displayedProgramName(view, client).name} sent it to node ${nodeId}`);
+}
+
+function momentsOf(request: RequestView): readonly number[] {
+  const { firstStartedAtUs, startedAtUs, finishedAtUs } = request;
+  return [
+    firstStartedAtUs,
+    startedAtUs,
+    finishedAtUs,
+    ...proposalsOf(request).map((each) => each.settledAtUs),
+  ]
+    .filter((us) => typeof us === "number")
+    .toSorted((a, b) => a - b);
+}
+
+function stepsOf(view: ClusterView, request: RequestView): Sentences {
+  const { nodeId, forwardedTo, write, outcome, serializable } = request;
+  const forwarding = forwardedTo !== null && `Node ${nodeId} forwarded it to node ${forwardedTo}`;
+  if (!write) {
+    const source =
+      serializable === true ? " from its own copy, because the read is serializable" : "";
+    return [forwarding, outcome === "ok" && `Node ${nodeId} responded${source}`];
+  }
+  const proposals = proposalsOf(request);
+  const committed = proposals.find(({ fate }) => fate === "committed");
+  const attempts = proposals.map((proposal, at) => {
+    const { leaderId, index, term, fate } = proposal;
+    return [
+      `Node ${leaderId} appended it ${at === 0 ? "" : "again "}as entry ${index} in term ${term}`,
+      fate === "overwritten" && `A newer leader committed another entry at index ${index}`,
+      ...(proposal === committed ? commitSteps(view, proposal) : []),
+    ];
+  });
+  // Only the last forwarding is known. It precedes the last entry if it led to that entry.
+  const position = proposals.at(-1)?.leaderId === forwardedTo ? -1 : attempts.length;
+  return attempts.toSpliced(position, 0, [forwarding]).flat();
+}
+
+function commitSteps(view: ClusterView, { index, term, commit }: ProposalView): Sentences {
+  if (commit === undefined) return [`Entry ${index} was committed`];
+  const { leaderId, acknowledgedBy, voters, votersOutgoing } = commit;
+  const count = formatVoterCounts(acknowledgedBy, [voters, votersOutgoing]);
+  // In a challenge, a leader may commit without a majority.
+  const isMajority = [voters, votersOutgoing].every(
+    (set) =>
+      set.length === 0 || 2 * set.filter((id) => acknowledgedBy.includes(id)).length > set.length,
+  );
+  const later = nodesStoringEntry(view, index, term).filter((id) => !acknowledgedBy.includes(id));
+  return [
+    acknowledgedBy.length > 0 &&
+      `${isMajority ? "A majority" : `Only ${count}`} stored it: ${formatNodes(acknowledgedBy.toSorted((a, b) => a - b))}`,
+    `Node ${leaderId} committed it${commit.term === term ? "" : ` as the leader of term ${commit.term}`}`,
+    later.length > 0 && `${formatSubject(later)} stored it too`,
+  ];
+}
+
+function explain(
+  view: ClusterView,
+  account: ClientAccount,
+  outcome: RequestLine["outcome"],
+): Sentences {
+  const request = view.requests.get(account.requestId);
+  const proposals = request === undefined ? [] : proposalsOf(request);
+  const open = proposals.findLast(({ fate }) => fate === undefined);
+  const isHeld = request?.outcome === null && request.abandoned !== true;
+  const retry =
+    isHeld &&
+    open === undefined &&
+    proposals.length > 0 &&
+    `Node ${request.nodeId} still holds the request, and may retry it with the new leader`;
+  switch (outcome) {
+    case "committed":
+      return [
+        account.outcome === null &&
+          request?.outcome !== "ok" &&
+          "The client still waits for the response",
+      ];
+    case "read":
+      return [formatStaleRead(request)];
+    case "failed":
+      return [account.write && "Nothing was changed"];
+    case "overwritten":
+      return ["It was never committed, so it did not take effect"];
+    case "waiting":
+      return [open && formatCopies(view, open), retry, formatWait(view, account, open)];
+    case "unknown":
+      if (open?.isSuperseded === true) {
+        return [
+          `A newer leader's log does not have it, and nothing is committed at index ${open.index} yet`,
+        ];
+      }
+      if (open !== undefined) {
+        const isDecided = view.nodes.some(({ commitIndex }) => commitIndex >= open.index);
+        if (isDecided)
+          return [`No node has reported which entry was committed at index ${open.index}`];
+        return [
+          formatCopies(view, open),
+          "It is not committed, and a leader may still commit or overwrite it",
+        ];
+      }
+      return [
+        proposals.length === 0
+          ? "It was seen in no log, so it may or may not take effect"
+          : retry || "Another attempt may or may not take effect",
+      ];
+  }
+}
+
+/** Names the nodes that have an uncommitted entry on disk. Returns null if they are not all known. */
+function formatCopies(view: ClusterView, { index, term }: ProposalView): string | null {
+  const reaching = view.nodes.filter(({ durableIndex }) => durableIndex >= index);
+  if (reaching.some((node) => entryAt(node, index) === undefined)) return null;
+  const holders = nodesStoringEntry(view, index, term);
+  if (holders.length === 0) return null;
+  return `It is stored ${2 * holders.length > view.nodes.length ? "" : "only "}on ${formatNodes(holders)}`;
+}
+
+function formatWait(
+  view: ClusterView,
+  { requestId, nodeId }: ClientAccount,
+  open: ProposalView | undefined,
+): string {
+  const request = view.requests.get(requestId);
+  if (request === undefined) {
+    const diagnosis = nodeId === null ? null : diagnoseNode(view, nodeId);
+    return diagnosis === null ? "No node has reported it yet" : formatDiagnosis(diagnosis, null);
+  }
+  // Once its entry is overwritten, a request waits like one that was never proposed.
+  const diagnosis = diagnoseRequest(
+    view,
+    open === undefined ? { ...request, index: null } : request,
+  );
+  if (diagnosis === null) return "The client still waits for the response";
+  if (diagnosis.kind === "few-copies" && diagnosis.slow.length === 0) {
+    return `The leader waits until ${diagnosis.count.needed} of ${diagnosis.count.of} have acknowledged it`;
+  }
+  return formatDiagnosis(diagnosis, null);
+}
+
+function formatStaleRead(request: RequestView | undefined): string | null {
+  if (request?.stale === undefined) return null;
+  const { committed } = request.stale;
+  const now = committed === null ? "its deletion" : sanitizeForDisplay(committed);
+  return `The value is stale, as a serializable read may be: ${now} was committed`;
+}

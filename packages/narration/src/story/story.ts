@@ -1,0 +1,104 @@
+/**
+ * The story of a run: one line for each election, fault, catch-up and membership change, and one
+ * for each period of load. Lines are revised as observations arrive, and their revisions are kept,
+ * so that a past moment shows only what was known then. The lines of single requests are derived
+ * from the view instead (request-line.ts).
+ */
+import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
+import { EMPTY_TAPE, isFromWebUi } from "@raftarium/observer";
+import { isDescribedWithLease } from "../describe-requests.ts";
+import { strong } from "../spans.ts";
+import { CatchUpLines } from "./catch-ups.ts";
+import { ElectionLines, victoryTitle, withCampaignState } from "./elections.ts";
+import { FaultLines } from "./faults.ts";
+import type { StoryLine } from "./line.ts";
+import { LoadLines } from "./load.ts";
+import { MembershipLines } from "./membership.ts";
+
+const LINES_MAX = 500;
+const REVISIONS_MAX = 200;
+
+interface Revision {
+  readonly sinceUs: number;
+  readonly line: StoryLine;
+}
+
+export class Story {
+  readonly #revisions = new Map<string, Revision[]>();
+  readonly #load = new LoadLines();
+  readonly #sources = [
+    new FaultLines(),
+    new ElectionLines(),
+    new CatchUpLines(),
+    new MembershipLines(),
+    this.#load,
+  ];
+  #timeUs = 0;
+
+  /** @param before the leaders and crashes of an earlier period whose observations are not taken. */
+  constructor(before: TapeModel = EMPTY_TAPE) {
+    for (const line of linesOfTape(before)) this.#revise(line, line.atUs);
+  }
+
+  /** @param viewBefore returns the view before the observation. Few observations need it. */
+  take(observation: Observation, viewBefore: () => ClusterView): void {
+    this.#timeUs = Math.max(this.#timeUs, observation.timeUs);
+    if (observation.body.kind.startsWith("message-")) return;
+    for (const source of this.#sources) {
+      const line = source.take(observation, viewBefore);
+      if (line !== null) this.#revise(line, this.#timeUs);
+    }
+  }
+
+  /** Returns the lines as they were at the view's time, newest first. */
+  linesAt(view: ClusterView): readonly StoryLine[] {
+    return [...this.#revisions.values()]
+      .flatMap((all) => all.findLast(({ sinceUs }) => sinceUs <= view.timeUs)?.line ?? [])
+      .map((line) => (line.topic === "campaign" ? withCampaignState(line, view) : line))
+      .toReversed()
+      .toSorted((a, b) => b.atUs - a.atUs);
+  }
+
+  /** Returns the view's requests that get a line of their own. */
+  listedRequests(view: ClusterView): readonly RequestView[] {
+    return [...view.requests.values()].filter((request) => {
+      if (request.description === "" || isDescribedWithLease(request)) return false;
+      return isFromWebUi(request) || !this.#load.hasCounted(request, view.timeUs);
+    });
+  }
+
+  #revise(line: StoryLine, sinceUs: number): void {
+    let revisions = this.#revisions.get(line.id) ?? [];
+    // Only a count is revised this often. Its past values become coarser.
+    if (revisions.length >= REVISIONS_MAX) revisions = revisions.filter((_, at) => at % 2 === 0);
+    revisions.push({ sinceUs, line });
+    this.#revisions.set(line.id, revisions);
+    if (this.#revisions.size > LINES_MAX)
+      this.#revisions.delete(this.#revisions.keys().next().value!);
+  }
+}
+
+function linesOfTape({ bands, kills }: TapeModel): readonly StoryLine[] {
+  // A term has several bands if its leader was paused and resumed.
+  const victories = bands
+    .filter((band) => band === bands.find(({ term }) => term === band.term))
+    .map(({ fromUs: atUs, leaderId, term }): StoryLine => {
+      return {
+        id: `term ${term}`,
+        topic: "election",
+        atUs,
+        title: victoryTitle(leaderId, term),
+        steps: [],
+      };
+    });
+  const crashes = kills.map(({ atUs, nodeId }, at): StoryLine => {
+    return {
+      id: `crash ${at}`,
+      topic: "fault",
+      atUs,
+      title: [strong(`Node ${nodeId} crashed`)],
+      steps: [],
+    };
+  });
+  return [...victories, ...crashes].toSorted((a, b) => a.atUs - b.atUs);
+}
