@@ -10,8 +10,8 @@ export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans
 export { messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
 export { formatPendingEvent, messageStepName } from "./due-text.ts";
-export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
 export { isFromWebUi } from "@raftarium/observer";
+export { formatDiagnosis } from "./format-diagnosis.ts";
 export {
   isLeaseMaintenance,
   clientName,
@@ -25,3 +25,6 @@ export {
 } from "./programs.ts";
 export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
 export * from "./format.ts";
+export { electionMarkOf } from "./marks/election.ts";
+export type { Tally } from "./marks/mark.ts";
+export * from "./marks/outcomes.ts";

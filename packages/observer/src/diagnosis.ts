@@ -21,7 +21,8 @@ interface VotesRefused {
 
 interface QuorumUnreachable {
   readonly kind: "few-reached";
-  readonly purpose: "write" | "read" | "election";
+  /** Null for a leader with a deliberate bug, which may act without a majority. */
+  readonly purpose: "write" | "read" | "election" | null;
   readonly count: QuorumCount;
   /** In joint consensus, the voter set that lacks a majority. Null otherwise. */
   readonly half: readonly NodeId[] | null;

@@ -71,8 +71,8 @@ export interface ClusterNode extends NodeView, HostFaults {
    */
   readonly bug?: string;
   /**
-   * The node's most recent election. Cleared when the node learns of a leader, votes or campaigns
-   * again.
+   * The node's most recent election. Cleared when the node learns of another leader, steps down,
+   * votes or campaigns again.
    */
   readonly election?: ElectionView;
   readonly commitAtUs: number;

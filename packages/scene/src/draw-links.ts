@@ -1,14 +1,15 @@
 /** Draws links, their labels, and the dotted walls that mark partitions. */
 import type { Font, Pen } from "./pen.ts";
-import type { Palette } from "./palette.ts";
+import { termColor, type Palette } from "./palette.ts";
 import type { LinkMark, Point, WallMark } from "./types.ts";
 
 export function drawLink(pen: Pen, mark: LinkMark, palette: Palette): void {
   const isDotted = mark.dead || (mark.cutAb && mark.cutBa);
   const { link = palette.muted, lane = palette.hairline } = palette;
   pen.line("link-line", mark.from, mark.to, {
-    stroke: isDotted ? lane : link,
-    strokeWidth: 1.2,
+    ...(mark.activeTerm === null
+      ? { stroke: isDotted ? lane : link, strokeWidth: 1, opacity: 0.55 }
+      : { stroke: termColor(palette, mark.activeTerm), strokeWidth: 1.8 }),
     ...(isDotted ? { dash: [1, 5], round: true } : {}),
   });
   for (const { path, lossy } of mark.lanes) {

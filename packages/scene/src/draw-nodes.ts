@@ -1,15 +1,17 @@
 /** Draws nodes. A node's circle shows its id, its shape the role, and its color the term. */
 import { hasProcess, isCampaigning } from "@raftarium/observer";
+import { DOT_PITCH } from "./captions.ts";
 import type { Font, Style, Pen } from "./pen.ts";
 import { termColor, termInk, type Palette } from "./palette.ts";
 import { raysPath } from "./shapes.ts";
-import type { NodeMark, Point, StripCell, TimerMark, VoteDot } from "./types.ts";
+import type { CaptionLine, NodeMark, Point, TimerMark } from "./types.ts";
 
 const HIDDEN = 0;
 /** The smallest legible font size of a node's name. */
 const NAME_SIZE_MIN = 8;
-/** The duration of the flash when an entry is committed. */
-const FLASH_US = 450_000;
+const TERM_SIZE_MIN = 9;
+/** Heartbeats normally reset a timer before it has run down to this fraction. */
+const OVERDUE_FRACTION = 0.75;
 
 /**
  * Returns true if the node is drawn as a dotted outline, because it has no process or is excluded.
@@ -46,44 +48,15 @@ function drawDisc(pen: Pen, mark: NodeMark, color: string, palette: Palette): vo
   const track = { stroke: palette.hairline, strokeWidth: 2.5 };
   pen.circle("track", mark, timerRadius, { ...track, opacity: hollow || leads ? HIDDEN : 1 });
   const fillOpacity = hollow ? HIDDEN : leads ? 1 : 0.12;
-  pen.circle("disc", mark, radius, { fill: color, fillOpacity, opacity });
+  pen.circle("disc", mark, radius, {
+    fill: leads ? termInk(palette, mark.term) : color,
+    fillOpacity,
+    opacity,
+  });
   pen.circle("ring", mark, radius, { ...ringStyle(mark, color, palette), opacity });
   const raysOpacity = !leads ? HIDDEN : mark.health === "paused" ? 0.4 : 1;
   const rays = { stroke: color, strokeWidth: 2, round: true, opacity: raysOpacity };
   pen.path("rays", raysPath(radius), rays, { x: mark.x, y: mark.y });
-}
-
-function drawVote(pen: Pen, dot: VoteDot, radius: number, color: string, palette: Palette): void {
-  const rejected = dot.state === "rejected";
-  pen.circle(`vote ${dot.state}`, dot, radius, {
-    fill: dot.state === "granted" ? color : "transparent",
-    stroke: rejected ? palette.muted : color,
-    strokeWidth: Math.min(1.4, radius * 0.7),
-    ...(rejected ? { dash: [1.4, 1.6] } : {}),
-  });
-}
-
-/** Draws the indicator below the id: pause bars, a cross if the node is down, or the votes. */
-function drawSlot(pen: Pen, mark: NodeMark, color: string, palette: Palette): void {
-  const y = mark.y + mark.radius * 0.5;
-  if (mark.health === "paused") {
-    const [width, height] = [mark.radius * 0.1, mark.radius * 0.36];
-    const fill = mark.role === "leader" ? palette.text : color;
-    for (const side of [-1.6, 0.6]) {
-      pen.rect("bar", { x: mark.x + side * width, y: y - height / 2 }, width, height, { fill });
-    }
-  } else if (!hasProcess(mark)) {
-    const arm = mark.radius * 0.13;
-    const style = { stroke: palette.muted, strokeWidth: 1.6, round: true };
-    drawCross(pen, { x: mark.x, y }, arm, style);
-  } else {
-    // Many votes in a small node need smaller dots.
-    const radius = Math.min(
-      Math.max(2, mark.radius * 0.066),
-      (mark.radius * 0.55) / mark.votes.length,
-    );
-    for (const dot of mark.votes) drawVote(pen, dot, radius, color, palette);
-  }
 }
 
 export function drawCross(pen: Pen, at: Point, arm: number, style: Style): void {
@@ -98,67 +71,67 @@ function nameColor(mark: NodeMark, palette: Palette): string {
   return mark.role === "leader" && mark.health !== "paused" ? palette.ground : palette.text;
 }
 
-/** Draws the node's id in its circle. A third-party program's longer names are shrunk to fit. */
+/** Draws the node's id and term in its circle. A third-party program's longer names are shrunk. */
 function drawName(pen: Pen, mark: NodeMark, palette: Palette): void {
-  const { x, y, radius, health, name } = mark;
-  const slotted = mark.votes.length > 0 || health === "paused" || !hasProcess(mark);
-  const fitting = Math.max(NAME_SIZE_MIN, (2.9 * radius) / name.length);
-  const size = Math.min(radius * (slotted ? 0.7 : 0.9), fitting);
-  const at = { x, y: y + size * 0.36 - (slotted ? radius * 0.28 : 0) };
-  const font: Font = { family: "sans", size, weight: 600 };
-  pen.text("id", at, name, font, { fill: nameColor(mark, palette) });
+  const { x, y, radius, name, term } = mark;
+  const style = { fill: nameColor(mark, palette) };
+  const size = Math.min(radius * 0.82, Math.max(NAME_SIZE_MIN, (2.7 * radius) / name.length));
+  pen.text("id", { x, y: y + size * 0.1 }, name, { family: "sans", size, weight: 600 }, style);
+  const font: Font = { family: "sans", size: Math.max(TERM_SIZE_MIN, radius * 0.34), weight: 500 };
+  const fits = `term ${term}`.length * font.size < radius * 3.2;
+  pen.text(
+    "term",
+    { x, y: y + radius * 0.16 + font.size * 0.95 },
+    fits ? `term ${term}` : `t${term}`,
+    font,
+    style,
+  );
+}
+
+function drawCaptionLine(pen: Pen, mark: NodeMark, line: CaptionLine, palette: Palette): void {
+  const { part, text, size, width, x, y, tally, isWarning = false } = line;
+  const leads = mark.role === "leader" && !isDrawnAsOutline(mark);
+  const isStrong = part === "outcome" || (part === "word" && (leads || isWarning));
+  const fill = isStrong || (part === "value" && !isWarning) ? palette.text : palette.muted;
+  const pitch = size * DOT_PITCH;
+  let [anchor, left] = [mark.textAnchor, x - width / 2];
+  if (tally !== undefined) {
+    for (let at = 0; at < tally.of; at += 1) {
+      const style = { stroke: fill, fill: at < tally.has ? fill : palette.ground };
+      pen.circle(
+        "tally",
+        { x: left + (at + 0.5) * pitch, y: y - size * 0.35 },
+        pitch * 0.37,
+        style,
+      );
+    }
+    [anchor, left] = ["start", left + (tally.of + 0.5) * pitch];
+  }
+  const family = part === "value" ? "mono" : "sans";
+  const font: Font = { family, size, weight: isStrong ? 600 : 450, anchor, rim: palette.ground };
+  pen.text(part, { x: { start: left, middle: x, end: x + width / 2 }[anchor], y }, text, font, {
+    fill,
+  });
 }
 
 export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
-  const { textAnchor: anchor, term } = mark;
-  const color = termColor(palette, term);
-  const hollow = isDrawnAsOutline(mark);
-  drawDisc(pen, mark, color, palette);
+  drawDisc(pen, mark, termColor(palette, mark.term), palette);
   drawName(pen, mark, palette);
-  const font: Font = { family: "sans", size: 12, weight: 500, anchor, rim: palette.ground };
-  const wordFont = mark.role === "leader" && !hollow ? { ...font, weight: 600 } : font;
-  pen.text("word", mark.wordAt, mark.word, wordFont, {
-    fill: hollow ? palette.muted : palette.text,
-  });
-  const ink = hollow ? palette.muted : termInk(palette, term);
-  pen.text("term", mark.termAt, `term ${term}`, { ...font, size: 11 }, { fill: ink });
-  drawSlot(pen, mark, color, palette);
+  const status: CaptionLine = { ...mark.wordAt, part: "word", text: mark.word, size: 12, width: 0 };
+  for (const line of mark.caption ?? [status]) drawCaptionLine(pen, mark, line, palette);
 }
 
 /**
- * Draws an election timer as an arc.
+ * Draws an election timer as an arc. The arc thickens when heartbeats stop, so that the race to the
+ * next election stands out.
  * @param still true in reduced-motion mode, in which the arc shrinks in eighths.
  */
 export function drawTimer(pen: Pen, timer: TimerMark, palette: Palette, still: boolean): void {
   const left = still ? Math.ceil(timer.remaining * 8) / 8 : timer.remaining;
   pen.arc("timer", timer, timer.radius, left, {
     stroke: termColor(palette, timer.term),
-    strokeWidth: 2.5,
+    strokeWidth: 2.5 + 7 * Math.max(0, OVERDUE_FRACTION - left),
     round: true,
     opacity: timer.faint ? 0.4 : 1,
   });
-}
-
-const UNCOMMITTED_DASH = [2, 1.5];
-
-export function drawStripCell(
-  pen: Pen,
-  cell: StripCell,
-  palette: Palette,
-  timeUs: number,
-  still: boolean,
-): void {
-  const { x, y, width, height } = cell;
-  const color = termColor(palette, cell.term);
-  const opacity = cell.faint ? 0.4 : 1;
-  if (!cell.committed) {
-    const style = { stroke: color, dash: UNCOMMITTED_DASH, round: true, opacity };
-    pen.rect("entry", { x: x + 0.5, y: y + 0.5 }, width - 1, height - 1, style);
-    return;
-  }
-  pen.rect("entry", cell, width, height, { fill: color, opacity });
-  const flash = 1 - (timeUs - cell.committedAtUs) / FLASH_US;
-  if (flash <= 0 || flash > 1 || still) return;
-  const style = { fill: palette.text, opacity: flash };
-  pen.rect("flash", { x: x - 1, y: y - 1 }, width + 2, height + 2, style);
 }

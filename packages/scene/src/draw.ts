@@ -2,7 +2,7 @@
 import { linkKey } from "@raftarium/observer";
 import { drawLink, drawLinkLabels, drawWall } from "./draw-links.ts";
 import { drawMessage, drawPulse, drawReducedMotionMessage } from "./draw-messages.ts";
-import { drawNode, drawStripCell, drawTimer } from "./draw-nodes.ts";
+import { drawNode, drawTimer } from "./draw-nodes.ts";
 import type { Palette } from "./palette.ts";
 import type { Pen } from "./pen.ts";
 import type { Scene } from "./scene.ts";
@@ -19,7 +19,7 @@ export function drawStage(pen: Pen, stage: Stage, palette: Palette): void {
 }
 
 /**
- * Draws the animated layer: each node's recent log entries, timers, link flashes and messages.
+ * Draws the animated layer: timers, link flashes and messages.
  * @param still true in reduced-motion mode, in which messages are drawn as lines with their age.
  */
 export function drawMotion(
@@ -29,7 +29,6 @@ export function drawMotion(
   still = false,
 ): void {
   const { stage, motion, timeUs } = scene;
-  for (const cell of stage.strips) drawStripCell(pen, cell, palette, timeUs, still);
   for (const timer of motion.timers) drawTimer(pen, timer, palette, still);
   // In reduced-motion mode, do not flash a link direction that already shows a message's age.
   const taken = new Set(

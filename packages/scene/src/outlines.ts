@@ -3,6 +3,7 @@ import { formatNodes } from "@raftarium/narration";
 import { hasProcess, isExcluded, type ClusterView } from "@raftarium/observer";
 import { path } from "d3-path";
 import { textBox } from "./boxes.ts";
+import { lineBox } from "./captions.ts";
 import type { Palette } from "./palette.ts";
 import type { Pen } from "./pen.ts";
 import type { Layout, NodeId, NodeMark } from "./types.ts";
@@ -73,13 +74,20 @@ export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readon
   });
 }
 
-/** Erases the outlines behind a node's status and term. */
+/** Erases the outlines behind a node's label. */
 export function drawLabelBackdrop(pen: Pen, mark: NodeMark, { ground }: Palette): void {
   // A label beside its node lies outside every hull.
   if (mark.textAnchor !== "middle") return;
-  const { x, y, halfWidth, halfHeight } = textBox({ ...mark.wordAt, text: mark.word });
-  const corner = { x: x - halfWidth - 3, y: y - halfHeight };
-  pen.rect("backdrop", corner, 2 * halfWidth + 6, mark.termAt.y + 4 - corner.y, { fill: ground });
+  const boxes = mark.caption?.map(lineBox) ?? [textBox({ ...mark.wordAt, text: mark.word })];
+  for (const { x, y, halfWidth, halfHeight } of boxes) {
+    pen.rect(
+      "backdrop",
+      { x: x - halfWidth, y: y - halfHeight },
+      2 * halfWidth,
+      2 * halfHeight + 1,
+      { fill: ground },
+    );
+  }
 }
 
 export function drawOutline(pen: Pen, mark: OutlineMark, { text }: Palette): void {

@@ -4,9 +4,11 @@
  */
 import { path } from "d3-path";
 import {
+  canRoundTrip,
   hasProcess,
   isCampaigning,
   isExcluded,
+  isParticipating,
   linkKey,
   type ClusterNode,
   type ClusterView,
@@ -26,12 +28,8 @@ import type {
   Point,
   Size,
   Stage,
-  StripCell,
-  VoteDot,
+  Term,
 } from "./types.ts";
-
-/** The number of most recent log entries that are drawn beside a node. */
-const STRIP_CELLS = 9;
 
 /**
  * Returns how far the line of a delayed link is bent, in pixels. The bend grows logarithmically
@@ -42,60 +40,17 @@ function bendOf(delayMs: number, scale: number): number {
   return Math.min(56, 10 + Math.log10(1 + delayMs) * 12) * Math.max(scale, 0.6);
 }
 
-/**
- * Returns the vote dots inside a candidate, arranged below its id like a miniature of the
- * cluster.
- */
-function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly VoteDot[] {
-  const { positions, center, ringX, ringY, nodeRadius } = layout;
-  if (!isCampaigning(node) || ringY === 0) return [];
-  const voters = node.configuration.voters;
-  const radius = nodeRadius * 0.27;
-  return (voters.length > 0 ? voters : [...positions.keys()]).flatMap((voterId) => {
-    const at = positions.get(voterId);
-    if (at === undefined) return [];
-    const x = position.x + ((at.x - center.x) / ringX) * radius * 1.15;
-    const y = position.y + nodeRadius * 0.43 + ((at.y - center.y) / ringY) * radius * 0.85;
-    const ungrantedState = node.votesRejected.includes(voterId) ? "rejected" : "pending";
-    return [
-      { x, y, state: node.votesGranted.includes(voterId) ? "granted" : ungrantedState } as const,
-    ];
-  });
-}
-
-/**
- * For each text alignment, the fraction of a node's row of log entries that lies to the left of the
- * text anchor.
- */
-const STRIP_LEFT = { start: 0, middle: 0.5, end: 1 };
-
-/** Returns the anchor points of a node's status, term and row of log entries. */
-function labelsOf(layout: Layout, { x, y, labelSide }: NodePosition) {
-  const edge = layout.timerRadius;
+/** Returns the anchor point and the alignment of a node's status. */
+function labelOf(
+  { timerRadius }: Layout,
+  { x, y, labelSide }: NodePosition,
+): Pick<NodeMark, "wordAt" | "textAnchor"> {
   const side = labelSide === "left" ? -1 : labelSide === "right" ? 1 : 0;
-  const at = (down: number): Point => ({ x: x + side * (edge + LABEL_GAP), y: y + down });
-  const top = side !== 0 ? -7 : labelSide === "above" ? -edge - 37 : edge + 20;
-  const textAnchor = side === 0 ? "middle" : side < 0 ? "end" : "start";
-  return { wordAt: at(top), termAt: at(top + 15), stripAt: at(top + 21), textAnchor } as const;
-}
-
-function stripOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly StripCell[] {
-  const { commitIndex, commitAtUs } = node;
-  const newest = node.entries.slice(-STRIP_CELLS);
-  const scale = Math.max(layout.scale, 0.85);
-  const [width, height, gap] = [8 * scale, 6 * scale, 2 * scale];
-  const total = newest.length * width + Math.max(0, newest.length - 1) * gap;
-  const { stripAt, textAnchor } = labelsOf(layout, position);
-  return newest.map(({ index, term }, position) => ({
-    term,
-    committed: index <= commitIndex,
-    committedAtUs: index === commitIndex ? commitAtUs : 0,
-    faint: !hasProcess(node) || isExcluded(node),
-    x: stripAt.x - total * STRIP_LEFT[textAnchor] + position * (width + gap),
-    y: stripAt.y,
-    width,
-    height,
-  }));
+  const down = side !== 0 ? 4 : labelSide === "above" ? -timerRadius - 10 : timerRadius + 18;
+  return {
+    wordAt: { x: x + side * (timerRadius + LABEL_GAP), y: y + down },
+    textAnchor: side === 0 ? "middle" : side < 0 ? "end" : "start",
+  };
 }
 
 function nodeMark(
@@ -105,14 +60,6 @@ function nodeMark(
   position: NodePosition,
 ): NodeMark {
   const { nodeId, role, health, term } = node;
-  const { wordAt, termAt, textAnchor } = labelsOf(layout, position);
-  const labels = {
-    name: String(nodeId),
-    word: formatNodeStatus(node, view),
-    wordAt,
-    termAt,
-    textAnchor,
-  };
   return {
     nodeId,
     role,
@@ -124,8 +71,9 @@ function nodeMark(
     timerRadius: layout.timerRadius,
     faint: !hasProcess(node) || health === "starting",
     excluded: isExcluded(node),
-    votes: votesOf(node, layout, position),
-    ...labels,
+    name: String(nodeId),
+    word: formatNodeStatus(node, view),
+    ...labelOf(layout, position),
   };
 }
 
@@ -172,6 +120,14 @@ function lanePath(lane: NonNullable<ReturnType<typeof laneOf>>): string {
   return drawing.toString();
 }
 
+/** Returns the latest term in which one of two nodes sends requests that the other responds to. */
+function activeTermOf(view: ClusterView, a: ClusterNode, b: ClusterNode): Term | null {
+  const senders = [a, b].filter((node) => node.role === "leader" || isCampaigning(node));
+  const isUsed =
+    senders.length > 0 && isParticipating(a) && canRoundTrip(view, a.nodeId, b.nodeId, "heartbeat");
+  return isUsed ? Math.max(...senders.map(({ term }) => term)) : null;
+}
+
 function linkMark(
   view: ClusterView,
   layout: Layout,
@@ -215,11 +171,12 @@ function linkMark(
     cutAb: cut(a.nodeId, b.nodeId),
     cutBa: cut(b.nodeId, a.nodeId),
     dead: !hasProcess(a) || !hasProcess(b),
+    activeTerm: activeTermOf(view, a, b),
     labels,
   };
 }
 
-type Network = Omit<Stage, "nodes" | "strips">;
+type Network = Omit<Stage, "nodes">;
 
 function networkOf(view: ClusterView, size: Size): Network {
   const layout = layoutOf(
@@ -246,7 +203,9 @@ let last: { readonly key: readonly unknown[]; readonly network: Network } | null
  * Memoizes `networkOf`. In a busy cluster, nodes change on every frame but the network rarely does.
  */
 function cachedNetworkOf(view: ClusterView, size: Size): Network {
-  const nodeKeys = view.nodes.map((node) => `${node.nodeId}${hasProcess(node) ? "" : " gone"}`);
+  const nodeKeys = view.nodes.map(
+    (node) => `${node.nodeId} ${node.health} ${node.role} ${node.term} ${isExcluded(node)}`,
+  );
   const key = [view.links, size.width, size.height, size.isUnlabeled, ...nodeKeys];
   const isSame = last?.key.length === key.length && key.every((part, at) => part === last?.key[at]);
   if (last === null || !isSame) last = { key, network: networkOf(view, size) };
@@ -258,12 +217,10 @@ export function stageOf(view: ClusterView, size: Size): Stage {
   const network = cachedNetworkOf(view, size);
   const { layout } = network;
   const nodes: NodeMark[] = [];
-  const strips: StripCell[] = [];
   for (const node of view.nodes) {
     const position = layout.positions.get(node.nodeId);
     if (position === undefined) continue;
     nodes.push(nodeMark(view, node, layout, position));
-    strips.push(...stripOf(node, layout, position));
   }
-  return { ...network, nodes, strips };
+  return { ...network, nodes };
 }

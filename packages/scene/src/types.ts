@@ -2,6 +2,7 @@
  * Types of the graphical elements of the cluster drawing. Lengths are in pixels, angles are in
  * radians, and the y axis points down.
  */
+import type { Tally } from "@raftarium/narration";
 import type { ClusterNode, MessageFlight } from "@raftarium/observer";
 
 /** The path from one node to another, or from a client to a node. */
@@ -64,25 +65,17 @@ export interface Layout {
   readonly positions: ReadonlyMap<NodeId, NodePosition>;
 }
 
-export type VoteState = "granted" | "rejected" | "pending";
-
-export interface VoteDot extends Point {
-  readonly state: VoteState;
-}
-
-/** One log entry in the row of most recent entries that is drawn beside a node. */
-export interface StripCell extends Point {
-  readonly term: Term;
-  readonly committed: boolean;
-  /**
-   * The time at which the node learned of the commit, in microseconds. It is 0 unless the entry is
-   * at the commit index.
-   */
-  readonly committedAtUs: number;
-  /** True if the node has no process or is excluded. */
-  readonly faint: boolean;
+/** One line of a node's caption, positioned by the midpoint of its baseline. */
+export interface CaptionLine extends Point {
+  /** The node's status, its value of the followed key, or its part in a write or an election. */
+  readonly part: "word" | "value" | "outcome";
+  readonly text: string;
+  readonly size: number;
+  /** The estimated width, including the dots of the tally. */
   readonly width: number;
-  readonly height: number;
+  readonly tally?: Tally;
+  /** True if the line shows that the node is behind. */
+  readonly isWarning?: boolean;
 }
 
 export interface NodeMark extends Point {
@@ -96,14 +89,14 @@ export interface NodeMark extends Point {
   readonly faint: boolean;
   /** True if the node is running but excluded from its cluster. */
   readonly excluded: boolean;
-  readonly votes: readonly VoteDot[];
   /** The text inside the circle: the node's id. */
   readonly name: string;
   /** The node's status label, such as "candidate". */
   readonly word: string;
   readonly wordAt: Point;
-  readonly termAt: Point;
-  /** The alignment of the status and the term. */
+  /** The lines that replace the bare status. Only `withCaptions` sets them. */
+  readonly caption?: readonly CaptionLine[];
+  /** The alignment of the status and the caption. */
   readonly textAnchor: "start" | "middle" | "end";
 }
 
@@ -120,6 +113,8 @@ export interface LinkMark {
   readonly cutBa: boolean;
   /** True if either node has no process, so that no message can be delivered. */
   readonly dead: boolean;
+  /** The term of the leader or candidate that uses the link, or null if it is idle. */
+  readonly activeTerm: Term | null;
   /** At most one fault label per direction, such as "+120 ms" or "30 % lost". */
   readonly labels: readonly (Point & { readonly text: string })[];
 }
@@ -185,7 +180,6 @@ export interface PulseMark {
 export interface Stage {
   readonly layout: Layout;
   readonly nodes: readonly NodeMark[];
-  readonly strips: readonly StripCell[];
   readonly links: readonly LinkMark[];
   readonly walls: readonly WallMark[];
   /**

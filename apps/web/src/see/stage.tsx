@@ -3,13 +3,14 @@
  * finding's explanation refers to.
  */
 import { nodeById } from "@raftarium/observer";
-import { laneOf, pointAt, type Layout } from "@raftarium/scene";
+import { laneOf, pointAt, withCaptions, type Layout } from "@raftarium/scene";
 import { formatNodeStatus } from "@raftarium/narration";
 import { useRef, useState } from "react";
 import { messageAnnotationsStore } from "../panels/time/annotations.ts";
 import { StageSvgLayer } from "../stage/drawing.tsx";
 import { usePalette } from "../stage/scene-mark.tsx";
 import { useSize } from "../stage/measure.ts";
+import { useOutcomes } from "../stage/outcomes.tsx";
 import { usePainter } from "../stage/stage.tsx";
 import { createStageComputer, useStage } from "../stage/use-stage.ts";
 import { nodeName, withCustomNodeNames } from "../state/node-names.ts";
@@ -98,7 +99,7 @@ export function OutputStage() {
   const [stageFor] = useState(createStageComputer);
   const stage = useStage(stageFor, size);
   usePainter(canvas, stageFor, size, palette);
-  const marks = withCustomNodeNames(stage);
+  const marks = withCustomNodeNames(withCaptions(stage, useOutcomes()));
   return (
     <div ref={element} className="stage">
       {marks.nodes.map(({ nodeId, x, y, timerRadius: radius }) => (

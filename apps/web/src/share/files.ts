@@ -2,6 +2,7 @@
 import { sceneOf, toSvg, type Scene } from "@raftarium/scene";
 import { RECORDING_NAME, recordingFile } from "@raftarium/recording/file";
 import { currentPalette } from "../stage/scene-mark.tsx";
+import { outcomesOf } from "../stage/outcomes.tsx";
 import { DRAWN_MESSAGES_MAX } from "../stage/painter.ts";
 import { withCustomNodeNames } from "../state/node-names.ts";
 import type { TimelineFrame, Timeline } from "../state/timeline.ts";
@@ -38,10 +39,16 @@ const PIXEL_RATIO = 2;
 
 /** Returns the scene of a frame, laid out at slide size. */
 export function slideOf({ view, timeUs, flightUs }: TimelineFrame): Scene {
-  const scene = sceneOf(view, timeUs, SLIDE_SIZE, {
-    expectedFlightUs: flightUs,
-    marksMax: DRAWN_MESSAGES_MAX,
-  });
+  const scene = sceneOf(
+    view,
+    timeUs,
+    SLIDE_SIZE,
+    {
+      expectedFlightUs: flightUs,
+      marksMax: DRAWN_MESSAGES_MAX,
+    },
+    outcomesOf(view),
+  );
   return { ...scene, stage: withCustomNodeNames(scene.stage) };
 }
 

@@ -6,15 +6,10 @@ import { headlineOf, clusterSummaryOf, richText, spansToText } from "@raftarium/
 import { currentViolationOf, type ClusterView } from "@raftarium/observer";
 import { useRef, useState } from "react";
 import { directionStore, useDirectedView, withoutSymbols } from "../state/direction.ts";
-import { useThrottledView, useStore, useServices, useTimeline } from "../state/hooks.ts";
+import { isJsonEqual, useStore, useTimeline } from "../state/hooks.ts";
 import { RichText } from "../ui/rich-text.tsx";
 
-/**
- * Renders the headline. Its numbers are throttled, but a change such as a new leader appears
- * immediately.
- */
 export function Headline() {
-  const { timeline } = useServices();
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
@@ -25,15 +20,11 @@ export function Headline() {
       ? { ...each, violations: [] }
       : withoutSymbols(each, directed?.hidden);
   const broken = useTimeline((state) => currentViolationOf(told(state.view)) !== undefined);
-  const headline = useTimeline((state) => declared ?? spansToText(headlineOf(told(state.view))));
-  const view = told(useThrottledView().view);
   const summaryOf = directed === null ? clusterSummaryOf : headlineOf;
-  const spans =
-    declared === undefined
-      ? summaryOf(
-          spansToText(headlineOf(view)) === headline ? view : told(timeline.getState().view),
-        )
-      : richText`${declared}`;
+  const spans = useTimeline(
+    ({ view }) => (declared === undefined ? summaryOf(told(view)) : richText`${declared}`),
+    isJsonEqual,
+  );
   // When a past moment is shown, the headline says so but omits the timestamp. The timeline already
   // shows it, and it would truncate the headline.
   const isPast = useTimeline(
@@ -64,7 +55,7 @@ export function Headline() {
       </p>
       <p className="visually-hidden" role="status">
         {isPast ? "Viewing the past. " : ""}
-        {lost === "" ? headline : lost}
+        {lost === "" ? spansToText(spans) : lost}
       </p>
     </div>
   );

@@ -26,9 +26,11 @@ const ROLES = {
   "filled, rays": "the leader",
   ring: "a follower; the arc is its election timer",
   "small ring": "a learner",
-  dashed: "a candidate or pre-candidate; the dots inside are its votes",
-  "dotted, ×": "crashed or stopped",
-  "two bars": "paused",
+  dashed: "a candidate or pre-candidate",
+  dotted: "crashed or stopped",
+  faded: "paused",
+  "●●○": "one dot per voter, filled if it has stored the write or granted its vote",
+  "colored link": "a link that a leader or a candidate uses",
   "wall of dots": "a cut link",
 };
 

@@ -7,7 +7,7 @@ import { uiStore } from "../state/ui.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
-import { blockedReasonElementId } from "./node-reason.tsx";
+import { descriptionElementId } from "./outcomes.tsx";
 import type { Popup } from "./use-popup.ts";
 
 /** The menu is not part of the first load. Pointing at a node or focusing it fetches the code. */
@@ -64,7 +64,7 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
         className="node-button"
         data-control={`Node ${nodeId}`}
         aria-label={state.label}
-        aria-describedby={blockedReasonElementId(nodeId)}
+        aria-describedby={descriptionElementId(nodeId)}
         aria-haspopup="menu"
         onPointerEnter={prefetchMenu}
         onFocus={prefetchMenu}

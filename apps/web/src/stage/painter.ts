@@ -28,8 +28,8 @@ import type { StageComputer } from "./use-stage.ts";
 export type StagePainter = ReturnType<typeof createStagePainter>;
 
 /**
- * Canvas margin around the ring of nodes, in pixels. It leaves room for half of the log drawn
- * beside a node, and for the trail behind a moving message.
+ * Canvas margin around the ring of nodes, in pixels. It leaves room for the bend of a delayed
+ * link, and for the trail behind a moving message.
  */
 const RING_MARGIN = 90;
 /**
@@ -101,7 +101,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
      * Draws one frame.
      * @param reducedMotion true if the user prefers reduced motion.
      * @param marked the message highlighted in the cluster drawing or in the time diagram.
-     * @param hidden the symbols that a directed view omits, along with the miniature logs.
+     * @param hidden the symbols that a directed view omits.
      * @returns true if anything moved.
      */
     draw(
@@ -118,7 +118,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
       const inputs = [view, timeUs, size, ratio, palette, reducedMotion, fonts, marked, hidden];
       if (inputs.every((value, at) => value === lastInputs[at])) return false;
       lastInputs = inputs;
-      const stage = { ...stageFor(view, size), ...(hidden && { strips: [] }) };
+      const stage = stageFor(view, size);
       if (stage.layout !== fitted) fitTo(stage.layout);
       fitted = stage.layout;
       const before = motion;
@@ -138,7 +138,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
         timers.length +
         requests.length +
         watchEvents.length +
-        stage.strips.length;
+        motion.pulses.length;
       const empty = count === 0 && marked === null;
       if (empty && !painted) return moves;
       painted = !empty;

@@ -5,6 +5,7 @@
 import type { StageSymbol } from "@raftarium/lessons";
 import {
   voterGroupsOf,
+  withCaptions,
   type Layout,
   type LinkMark,
   type NodeGroup,
@@ -41,7 +42,7 @@ import { Legend } from "./legend.tsx";
 import { pointerPositionIn, renderedScaleOf, useSize } from "./measure.ts";
 import { NodeControls } from "./node-controls.tsx";
 import { usePopup } from "./use-popup.ts";
-import { BlockedNodeNotes } from "./node-reason.tsx";
+import { NodeDescriptions, useOutcomes } from "./outcomes.tsx";
 import { createStagePainter, type StagePainter } from "./painter.ts";
 import { useDragToCutLinks } from "./use-cutting.ts";
 import { createStageComputer, useStage, type StageComputer } from "./use-stage.ts";
@@ -111,7 +112,7 @@ interface RingDirection {
   readonly groups: readonly NodeGroup[];
   /** True if large logs name the roles, so that the ring can omit its labels. */
   readonly hasLogs: boolean;
-  /** Renders the marks, which replace the legend and the playground's own notes. */
+  /** Renders the marks, which replace the legend and the playground's own captions. */
   readonly overlay: (layout: Layout) => ReactNode;
 }
 
@@ -128,6 +129,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const palette = usePalette();
   const [stageFor] = useState(createStageComputer);
   const marks = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
+  const outcomes = useOutcomes();
   const painter = usePainter(canvas, stageFor, size, palette, directed?.hidden);
   const popup = usePopup();
   const { open, show, close } = popup;
@@ -184,7 +186,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
         ))}
         <ClientButtons layout={marks.layout} onPress={pressClient} />
         <StageSvgLayer
-          marks={marks}
+          marks={directed === undefined ? withCaptions(marks, outcomes) : marks}
           groups={directed?.groups ?? voters}
           palette={palette}
           selectedNodeId={selected}
@@ -192,7 +194,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
           onOpenLink={openLink}
         />
         <canvas ref={canvas} aria-hidden="true" />
-        <BlockedNodeNotes marks={marks} />
+        <NodeDescriptions outcomes={outcomes} />
         {directed === undefined ? (
           <Legend layout={marks.layout} groups={voters} popup={popup} />
         ) : (

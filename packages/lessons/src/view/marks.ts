@@ -1,5 +1,11 @@
 /** The markers with which a step points out its evidence. They read their facts from the run. */
-import { capitalized, formatNodes } from "@raftarium/narration";
+import {
+  appliedValueOf,
+  capitalized,
+  electionMarkOf,
+  formatNodes,
+  formatRow,
+} from "@raftarium/narration";
 import {
   entryAt,
   hasProcess,
@@ -8,7 +14,6 @@ import {
   nodeById,
   nodesStoringEntry,
   partitionGroups,
-  type ClusterNode,
   type ClusterView,
   type EntryView,
   type RequestView,
@@ -25,10 +30,6 @@ type Moment = Pick<ConditionContext, "view">;
 
 function fill(text: string, { names, view }: ConditionContext): string {
   return plainText(fillTemplate(text, names, view));
-}
-
-function quorumOf({ configuration }: ClusterNode): number {
-  return Math.floor(configuration.voters.length / 2) + 1;
 }
 
 /** Puts a text beside a named node. The texts may contain placeholders. */
@@ -58,16 +59,12 @@ export function column(index: number, text: string): Marker {
   return () => [{ kind: "column", index, text }];
 }
 
-function valueAt(node: ClusterNode | undefined, key: string | undefined): string | null {
-  return node?.rows.find((row) => row.key === key)?.value ?? null;
-}
-
 /** Shows the value of a key in the store of each running node. */
 export function storedValues(key: string): (moment: Moment) => readonly StageMark[] {
   return ({ view }) =>
-    view.nodes.filter(hasProcess).map((node) => {
-      const value = valueAt(node, key);
-      return nodeMark(node.nodeId, value === null ? `no ${key}` : `${key} = ${value}`);
+    view.nodes.filter(hasProcess).flatMap((node) => {
+      const value = appliedValueOf(node, key);
+      return value === undefined ? [] : nodeMark(node.nodeId, formatRow(key, value));
     });
 }
 
@@ -125,25 +122,10 @@ export function acknowledgments(value: string): Marker {
 export function votes({ view }: Moment): readonly StageMark[] {
   const inTerm = view.nodes.filter(({ term }) => term === highestTerm(view.nodes));
   return inTerm.filter(hasProcess).flatMap((node) => {
-    const { nodeId, role, votedFor } = node;
-    const voters = inTerm.filter((each) => each.votedFor === nodeId).map((each) => each.nodeId);
-    const needs = `needs ${quorumOf(node)} of ${node.configuration.voters.length} votes`;
-    if (role === "leader") {
-      return nodeMark(
-        nodeId,
-        "elected",
-        voters.length < quorumOf(node) ? "" : `by ${formatNodes(voters)}`,
-        "yes",
-      );
-    }
-    if (role === "candidate") {
-      const { length } = node.votesGranted;
-      return nodeMark(nodeId, length > 1 ? `has ${length} votes` : "has its own vote", needs);
-    }
-    if (role === "pre-candidate") return nodeMark(nodeId, "timed out", "asks for PreVotes");
-    return votedFor === null
-      ? []
-      : nodeMark(nodeId, `voted for ${votedFor === nodeId ? "itself" : votedFor}`);
+    if (node.role === "pre-candidate")
+      return nodeMark(node.nodeId, "timed out", "asks for PreVotes");
+    const mark = electionMarkOf(view, node);
+    return mark === null ? [] : nodeMark(node.nodeId, mark.wordings[0], "", mark.tone);
   });
 }
 
@@ -214,7 +196,9 @@ function outcomeOf(request: RequestView, view: ClusterView): Omit<MarkText, "tex
   // Nodes do not report what a read returned. The store shows it until the next commit.
   const node = nodeById(view, nodeId);
   const isCurrent = (node?.commitAtUs ?? 0) <= (request.finishedAtUs ?? 0);
-  return { detail: isCurrent ? (valueAt(node, key) ?? "no such key") : "answered" };
+  return {
+    detail: isCurrent ? ((node && appliedValueOf(node, key ?? "")) ?? "no such key") : "answered",
+  };
 }
 
 /** Shows the newest of the given puts and gets, each with its outcome. */

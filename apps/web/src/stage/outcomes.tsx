@@ -1,0 +1,51 @@
+/** Supplies the statements about each node to the cluster drawing and to screen readers. */
+import {
+  describeOutcome,
+  electionMarkOf,
+  nodeOutcomesOf,
+  type NodeOutcome,
+} from "@raftarium/narration";
+import { hasProcess, type ClusterView } from "@raftarium/observer";
+import { isJsonEqual, useTimeline } from "../state/hooks.ts";
+import { isThirdPartyCluster, nodeName } from "../state/node-names.ts";
+
+/** The update interval under load, when faster updates would be unreadable and expensive. */
+const BUSY_US = 1_000_000;
+
+export function outcomesOf(view: ClusterView): readonly NodeOutcome[] {
+  if (!isThirdPartyCluster()) return nodeOutcomesOf(view);
+  // The output of another Raft says nothing about disks or stores, and may omit its logs.
+  return view.nodes
+    .filter(hasProcess)
+    .map((node) => ({ nodeId: node.nodeId, mark: electionMarkOf(view, node, nodeName) }));
+}
+
+/** Returns the outcomes of the displayed moment. Under load, only a new status appears at once. */
+export function useOutcomes(): readonly NodeOutcome[] {
+  return useTimeline(
+    ({ view, busy, nowUs }) => ({
+      outcomes: outcomesOf(view),
+      busyPeriod:
+        busy &&
+        [
+          Math.floor(nowUs / BUSY_US),
+          ...view.nodes.map(({ role, health }) => role + health),
+        ].join(),
+    }),
+    (shown, next) =>
+      (next.busyPeriod !== false && next.busyPeriod === shown.busyPeriod) ||
+      isJsonEqual(shown.outcomes, next.outcomes),
+  ).outcomes;
+}
+
+export function descriptionElementId(nodeId: number): string {
+  return `node-description-${nodeId}`;
+}
+
+export function NodeDescriptions({ outcomes }: { readonly outcomes: readonly NodeOutcome[] }) {
+  return outcomes.map((outcome) => (
+    <p key={outcome.nodeId} id={descriptionElementId(outcome.nodeId)} hidden>
+      {describeOutcome(outcome)}
+    </p>
+  ));
+}

@@ -1,0 +1,96 @@
+/** Marks each node's part in an election: a candidate's votes, and a voter's decision. */
+import {
+  formatList,
+  isCampaigning,
+  isParticipating,
+  type ClusterNode,
+  type ClusterView,
+  type RefusedVote,
+} from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
+import { tallyOf, type Mark } from "./mark.ts";
+
+type NodeNamer = (nodeId: NodeId) => string;
+
+function candidateMark(view: ClusterView, node: ClusterNode): Mark | null {
+  if (node.votesGranted.length === 0) return null;
+  const tally = tallyOf(view, node, node.votesGranted);
+  const { has, needed, half } = tally;
+  const votes = `${has} ${node.role === "candidate" ? "vote" : "pre-vote"}${has === 1 ? "" : "s"}`;
+  return { wordings: [`${votes}${half && ` of ${half} voters`}, needs ${needed}`, votes], tally };
+}
+
+function winnerMark(view: ClusterView, leader: ClusterNode, nameOf: NodeNamer): Mark {
+  // The winner stops counting at a majority, and a voter forgets its vote in the next term.
+  const voters = view.nodes
+    .filter(
+      ({ nodeId, term, votedFor }) =>
+        leader.votesGranted.includes(nodeId) ||
+        (term === leader.term && votedFor === leader.nodeId),
+    )
+    .map(({ nodeId }) => nodeId);
+  const { has, needed } = tallyOf(view, leader, voters);
+  if (has < needed || voters.length === 1) return { wordings: ["elected"], tone: "yes" };
+  return { wordings: [`elected by ${formatList(voters.map(nameOf))}`, "elected"], tone: "yes" };
+}
+
+function formatRefusal({ why, heededId }: RefusedVote): string {
+  switch (why) {
+    case "hears-leader":
+      return "still had a leader";
+    case "has-voted":
+      return heededId === null ? "had voted" : `voted for ${heededId}`;
+    case "longer-log":
+      return "had a newer log";
+    case "later-term":
+      return "had a later term";
+  }
+}
+
+/** Returns the response that `candidate` has received from a voter, unless it is a granted vote. */
+function responseMark(voterId: NodeId, candidate: ClusterNode, nameOf: NodeNamer): Mark | null {
+  const { election } = candidate;
+  const name = nameOf(candidate.nodeId);
+  if (
+    election?.preVote === true &&
+    isCampaigning(candidate) &&
+    election.granted.includes(voterId)
+  ) {
+    return { wordings: [`would vote for ${name}`, `pre-vote: ${name}`] };
+  }
+  if (election?.rejected.includes(voterId) !== true) return null;
+  const refusal = election.refusals.find(({ from }) => from === voterId);
+  const refused = `refused ${name}`;
+  return {
+    wordings:
+      refusal === undefined ? [refused] : [`${refused}: ${formatRefusal(refusal)}`, refused],
+    tone: "no",
+  };
+}
+
+/** Returns a follower's response to a node that is trying to start a later term. */
+export function laterElectionMarkOf(view: ClusterView, voter: ClusterNode): Mark | null {
+  const [mark = null] = view.nodes
+    .filter(
+      (node) => node !== voter && isParticipating(node) && (node.election?.term ?? 0) > voter.term,
+    )
+    .flatMap((node) => responseMark(voter.nodeId, node, String) ?? []);
+  return mark;
+}
+
+/** Returns the node's part in the election of its term, or null if it is not known to have one. */
+export function electionMarkOf(
+  view: ClusterView,
+  node: ClusterNode,
+  nameOf: NodeNamer = String,
+): Mark | null {
+  const { nodeId, role, term, votedFor } = node;
+  if (role === "leader") return winnerMark(view, node, nameOf);
+  if (isCampaigning(node)) return candidateMark(view, node);
+  if (votedFor === nodeId) return { wordings: ["voted for itself"] };
+  if (votedFor !== null) return { wordings: [`voted for ${nameOf(votedFor)}`], tone: "yes" };
+  const [refusal = null] = view.nodes
+    .filter(({ election }) => election?.term === term && !election.preVote)
+    .flatMap((candidate) => responseMark(nodeId, candidate, nameOf) ?? []);
+  return refusal;
+}

@@ -1,0 +1,166 @@
+/** Derives what the stage says about each node: its value of a key, its lag, and one mark. */
+import {
+  ROWS_IN_VIEW_MAX,
+  canRoundTrip,
+  customMachineOf,
+  diagnoseNode,
+  entryAt,
+  isCampaigning,
+  isParticipating,
+  nodeById,
+  severityOf,
+  type ClusterNode,
+  type ClusterView,
+  type Diagnosis,
+} from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
+import { formatDiagnosis, formatDiagnosisNote } from "../format-diagnosis.ts";
+import { formatEntryCount } from "../format.ts";
+import { isFromWebUi } from "../programs.ts";
+import { electionMarkOf, laterElectionMarkOf } from "./election.ts";
+import type { Mark } from "./mark.ts";
+import { followedWriteOf, writeMarkOf, type FollowedWrite } from "./write.ts";
+
+/** The statements about one node. Whatever is not known is omitted. */
+export interface NodeOutcome {
+  readonly nodeId: NodeId;
+  readonly mark: Mark | null;
+  /** The applied value of the followed key, which is null if the key does not exist. */
+  readonly row?: { readonly key: string; readonly value: string | null; readonly isStale: boolean };
+  /** The number of committed entries that the node's log lacks. */
+  readonly behindCount?: number;
+  /** The complete sentence that says why the node makes no progress. */
+  readonly problem?: string;
+}
+
+/** Returns a key's value, null if it does not exist, or undefined if the view does not show it. */
+export function appliedValueOf(
+  { rows, program }: ClusterNode,
+  key: string,
+): string | null | undefined {
+  const hasAllRows = rows.length < ROWS_IN_VIEW_MAX && program === undefined;
+  return rows.find((row) => row.key === key)?.value ?? (hasAllRows ? null : undefined);
+}
+
+export function formatRow(key: string, value: string | null): string {
+  return value === null ? `no ${key}` : `${key} = ${value}`;
+}
+
+function nodeWithHighest(
+  { nodes }: ClusterView,
+  index: "commitIndex" | "appliedIndex",
+): ClusterNode {
+  return nodes.reduce((best, node) => (node[index] > best[index] ? node : best));
+}
+
+/** Returns the number of committed entries that a node's log lacks, or has other entries in place of. */
+export function entriesBehind(view: ClusterView, node: ClusterNode): number {
+  const newest = nodeWithHighest(view, "commitIndex");
+  const conflict = node.entries.find(
+    ({ index, term }) => (entryAt(newest, index)?.term ?? term) !== term,
+  );
+  return Math.max(
+    0,
+    newest.commitIndex - (conflict === undefined ? node.lastIndex : conflict.index - 1),
+  );
+}
+
+/** Returns true if the node leads, or exchanges heartbeats with the leader that it follows. */
+export function hasLeaderContact(view: ClusterView, node: ClusterNode): boolean {
+  const leader = nodeById(view, node.leaderId ?? 0);
+  return (
+    isParticipating(node) &&
+    leader?.role === "leader" &&
+    leader.term === node.term &&
+    canRoundTrip(view, node.nodeId, leader.nodeId, "heartbeat")
+  );
+}
+
+/** The diagnoses that nothing else on the stage shows, and that therefore precede other marks. */
+const URGENT_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set([
+  "disk-waits",
+  "disk-full",
+  "takes-snapshot",
+  "hands-over",
+] as const);
+
+/** Picks the mark that matters most: what is under way, then what is wrong, then the last outcome. */
+function markOf(
+  view: ClusterView,
+  node: ClusterNode,
+  write: FollowedWrite | null,
+  diagnosis: Diagnosis | null,
+): Mark | null {
+  const written = write && writeMarkOf(view, node, write);
+  if (!isParticipating(node)) return written;
+  const [note, more] = diagnosis === null ? ["", ""] : formatDiagnosisNote(diagnosis, view.timeUs);
+  // The follower of a deposed leader still gets heartbeats.
+  const isHeard = diagnosis?.kind === "timer-awaited" && hasLeaderContact(view, node);
+  const problem: Mark | null = note === "" || isHeard ? null : { wordings: [note + more, note] };
+  if (diagnosis !== null && URGENT_KINDS.has(diagnosis.kind)) return problem;
+  const elected = electionMarkOf(view, node);
+  if (isCampaigning(node)) return elected;
+  const response = node.role === "leader" ? null : laterElectionMarkOf(view, node);
+  if (response !== null) return response;
+  const isVoting = view.nodes.some(
+    (other) => other.role === "candidate" && other.term === node.term,
+  );
+  if (isVoting && node.leaderId === null && elected !== null) return elected;
+  if (written !== null && (write?.state !== "committed" || written.tone === "no")) return written;
+  return problem ?? (write !== null && write.term >= node.term ? written : (elected ?? written));
+}
+
+function lastPageKeyOf({ requests }: ClusterView): string | undefined {
+  const request = [...requests.values()].findLast(isFromWebUi);
+  return request?.key ?? request?.intent?.writes[0]?.key;
+}
+
+/**
+ * Returns the statements about each node that has reported its state.
+ * @param pageKey the label of the key to follow. Without one, the stage follows the latest write.
+ */
+export function nodeOutcomesOf(
+  view: ClusterView,
+  pageKey: string | undefined = lastPageKeyOf(view),
+): readonly NodeOutcome[] {
+  const hasKeys = customMachineOf(view) === undefined;
+  const write = followedWriteOf(view, hasKeys ? pageKey : undefined);
+  const key = hasKeys ? (pageKey ?? write?.key) : undefined;
+  return view.nodes
+    .filter(({ known, term }) => known || term > 0)
+    .map((node) => {
+      const { nodeId } = node;
+      const diagnosis = diagnoseNode(view, nodeId);
+      const isBlocked = diagnosis !== null && severityOf(diagnosis) === "blocked";
+      // A third-party server reports neither its log nor its votes.
+      const isOwn = node.program === undefined;
+      const behindCount = isOwn ? entriesBehind(view, node) : 0;
+      const outcome = {
+        nodeId,
+        behindCount,
+        mark: isOwn ? markOf(view, node, write, diagnosis) : null,
+        ...(isBlocked && { problem: formatDiagnosis(diagnosis, null) }),
+      };
+      const value = key === undefined ? undefined : appliedValueOf(node, key);
+      if (key === undefined || value === undefined) return outcome;
+      const newest = appliedValueOf(nodeWithHighest(view, "appliedIndex"), key);
+      // A follower that is about to learn of a commit is not called stale.
+      const isStale =
+        newest !== undefined &&
+        newest !== value &&
+        (behindCount > 0 || !hasLeaderContact(view, node));
+      return { ...outcome, row: { key, value, isStale } };
+    });
+}
+
+/** Returns a node's accessible description, such as "fruit = pear; stored pear". */
+export function describeOutcome({ row, mark, behindCount = 0, problem }: NodeOutcome): string {
+  return [
+    row && `${formatRow(row.key, row.value)}${row.isStale ? " (stale)" : ""}`,
+    mark?.wordings[0],
+    behindCount > 0 ? `${formatEntryCount(behindCount)} behind` : undefined,
+    problem,
+  ]
+    .filter((part) => part !== undefined)
+    .join("; ");
+}

@@ -1,0 +1,127 @@
+/** Chooses the write that the stage follows, and marks how far it has come on each node. */
+import {
+  entryAt,
+  hasProcess,
+  type ClusterNode,
+  type ClusterView,
+  type EntryView,
+} from "@raftarium/observer";
+import { tallyOf, type Mark } from "./mark.ts";
+
+export interface FollowedWrite extends Pick<EntryView, "index" | "term"> {
+  readonly key: string | undefined;
+  /** The value of a plain put, or else a phrase such as "entry 7". */
+  readonly name: string;
+  /** `overwritten` means that another entry is committed at the write's index. */
+  readonly state: "pending" | "committed" | "overwritten";
+}
+
+type Command = Pick<EntryView, "index" | "term" | "intent">;
+
+function latestCommandOf(view: ClusterView, key: string | undefined): Command | undefined {
+  const matches = ({ intent }: Pick<Command, "intent">): boolean =>
+    intent?.writes.some((write) => write.key === (key ?? write.key)) ?? key === undefined;
+  const logged = view.nodes
+    .flatMap(
+      ({ entries }) =>
+        entries.findLast((entry) => entry.kind === "command" && matches(entry)) ?? [],
+    )
+    .toSorted((a, b) => a.term - b.term || a.index - b.index)
+    .at(-1);
+  // Only the requests show that the latest write went to a deposed leader, or has left all logs.
+  const request = [...view.requests.values()].findLast(
+    (each) => each.write && each.index !== null && matches(each),
+  );
+  if (request?.index == null || request.term === null) return logged;
+  const { index, term } = request;
+  return logged?.term === term && logged.index > index ? logged : { ...request, index, term };
+}
+
+function nameOf({ index, intent }: Command): string {
+  const [write, ...others] = intent?.conditional === false ? intent.writes : [];
+  if (write === undefined || others.length > 0) return `entry ${index}`;
+  if (write.deletes) return "the delete";
+  // A bare number would read like a count or a node's id.
+  return write.value !== null && /^\p{L}/u.test(write.value) ? write.value : "the write";
+}
+
+/**
+ * Returns the latest write of a key, or of any key if none is given. Returns null if there is none,
+ * or if the logs in the view no longer show what became of it.
+ */
+export function followedWriteOf(view: ClusterView, key: string | undefined): FollowedWrite | null {
+  const command = latestCommandOf(view, key);
+  if (command === undefined) return null;
+  const { index, term, intent } = command;
+  const decided = view.nodes.filter(({ commitIndex }) => commitIndex >= index);
+  const terms = decided.flatMap((node) => entryAt(node, index)?.term ?? []);
+  if (decided.length > 0 && terms.length === 0) return null;
+  const state = terms.length === 0 ? "pending" : terms.includes(term) ? "committed" : "overwritten";
+  return {
+    index,
+    term,
+    state,
+    name: nameOf(command),
+    key: intent?.writes.find(({ scope }) => scope === "one")?.key,
+  };
+}
+
+function isInLog(node: ClusterNode, { index, term, state }: FollowedWrite): boolean {
+  const entry = entryAt(node, index);
+  return entry === undefined
+    ? state === "committed" && node.commitIndex >= index
+    : entry.term === term;
+}
+
+function isStored(node: ClusterNode, write: FollowedWrite): boolean {
+  return node.durableIndex >= write.index && isInLog(node, write);
+}
+
+function progressMark(view: ClusterView, leader: ClusterNode, write: FollowedWrite): Mark {
+  const { name, state } = write;
+  const holders = view.nodes.filter((node) => isStored(node, write)).map(({ nodeId }) => nodeId);
+  const tally = tallyOf(view, leader, holders);
+  const { has, needed, half } = tally;
+  const voters = `${half && `${half} `}${has === 1 ? "voter" : "voters"}`;
+  const on = has === holders.length && half === "" ? `on ${has}` : `on ${has} ${voters}`;
+  if (state === "committed") {
+    // A count below the majority would only mean that reports are late, or that members have changed.
+    if (has < needed) return { wordings: [`${name} committed`, "committed"], tone: "yes" };
+    return {
+      wordings: [
+        `${name} committed, stored ${on}`,
+        `committed, stored ${on}`,
+        `committed ${on}`,
+        "committed",
+      ],
+      tally,
+    };
+  }
+  const wait =
+    has >= needed
+      ? "awaits replies"
+      : `${leader.bug === undefined ? "needs" : "a majority is"} ${needed}`;
+  return {
+    wordings: [`${name} stored ${on}, ${wait}`, `stored ${on}, ${wait}`, `${on}, ${wait}`, wait],
+    tally,
+  };
+}
+
+/** Returns what became of a write on a node, or null if there is nothing to say yet. */
+export function writeMarkOf(
+  view: ClusterView,
+  node: ClusterNode,
+  write: FollowedWrite,
+): Mark | null {
+  const { index, name, state } = write;
+  if (!isInLog(node, write)) {
+    const isMissing =
+      state === "committed" && (node.lastIndex < index || entryAt(node, index) !== undefined);
+    return isMissing ? { wordings: [`missed ${name}`, "missed it"], tone: "no" } : null;
+  }
+  if (state === "overwritten")
+    return { wordings: [`${name} can never commit`, "cannot commit"], tone: "no" };
+  if (node.role === "leader" && hasProcess(node)) return progressMark(view, node, write);
+  if (!isStored(node, write)) return null;
+  return { wordings: [`stored ${name}`, "stored"], tone: "yes" };
+}

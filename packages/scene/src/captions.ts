@@ -1,0 +1,131 @@
+/**
+ * Adds each node's lag, value and mark to its label. A line that has too little room is shortened,
+ * and then dropped.
+ */
+import { formatEntryCount, formatRow, type NodeOutcome } from "@raftarium/narration";
+import { isInsideDrawing, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
+import { truncateToRow } from "./clients/rows.ts";
+import { LINE_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
+import type { CaptionLine, Layout, NodeMark, Stage } from "./types.ts";
+
+/** The distance between the centers of a tally's dots, as a fraction of the font size. */
+export const DOT_PITCH = 0.75;
+/** How far a line may move sideways to avoid an obstacle, as a fraction of its width. */
+const SHIFTS = [0, 0.08, -0.08, 0.16, -0.16, 0.25, -0.25];
+const TONE_SIGNS = { yes: "✓ ", no: "✗ " };
+
+type Wording = Pick<CaptionLine, "text" | "tally" | "isWarning">;
+
+/** Estimates a character's width as a fraction of the font size. This package cannot measure text. */
+function widthOf(character: string, isMonospaced: boolean): number {
+  if (character > "\u2026") return /[\u2066-\u2069]/.test(character) ? 0 : 1.25;
+  if (isMonospaced) return 0.62;
+  if (" ,.:;ijl".includes(character)) return 0.29;
+  if ("frt".includes(character)) return 0.4;
+  return "mwMW@%…".includes(character) ? 1 : /[a-z]/.test(character) ? 0.61 : 0.72;
+}
+
+function wordingsOf(
+  part: CaptionLine["part"],
+  { word }: NodeMark,
+  { row, mark, behindCount = 0 }: NodeOutcome,
+): readonly Wording[] {
+  if (part === "word") {
+    const lags = behindCount === 0 ? [] : [formatEntryCount(behindCount), behindCount];
+    return lags.map((lag) => ({ text: `${word}, ${lag} behind`, isWarning: true }));
+  }
+  if (part === "value") {
+    if (row === undefined) return [];
+    const { key, value, isStale } = row;
+    const shortened = (length: number): string =>
+      formatRow(truncateToRow(key, "", length), value && truncateToRow(value, "", length));
+    const texts = [...(isStale ? [`${shortened(14)} (stale)`] : []), ...[14, 9, 5].map(shortened)];
+    return texts.map((text) => ({ text, isWarning: isStale }));
+  }
+  if (mark === null) return [];
+  const { wordings, tone, tally } = mark;
+  const plain = wordings.map((text) => ({
+    text: tone === undefined ? text : TONE_SIGNS[tone] + text,
+  }));
+  return tally === undefined ? plain : [...plain.map(({ text }) => ({ text, tally })), ...plain];
+}
+
+function lineOf(
+  layout: Layout,
+  { wordAt, textAnchor }: NodeMark,
+  part: CaptionLine["part"],
+  wording: Wording,
+): CaptionLine {
+  const size = layout.size.width < WIDE_STAGE_WIDTH || part === "word" ? 12 : 13;
+  const dots = wording.tally === undefined ? 0 : (wording.tally.of + 0.5) * DOT_PITCH;
+  const width =
+    size *
+    Array.from(wording.text).reduce((sum, each) => sum + widthOf(each, part === "value"), dots);
+  const x = wordAt.x + { start: width / 2, middle: 0, end: -width / 2 }[textAnchor];
+  return { ...wording, part, size, width, x, y: wordAt.y };
+}
+
+export function lineBox({ x, y, width }: CaptionLine): Box {
+  return { x, y: y - 4, halfWidth: width / 2 + 3, halfHeight: LINE_HEIGHT / 2 - 0.5 };
+}
+
+/** Returns the stage with a caption for each node that has an outcome. */
+export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): Stage {
+  const { layout, walls, links } = stage;
+  const fixed = [
+    ...stage.nodes.map((node) => nodeBox(layout, node)),
+    ...walls.flatMap(({ label }) => (label === null ? [] : textBox(label))),
+    ...links.flatMap(({ labels }) => labels.map(textBox)),
+  ];
+  // All captions have the same rows, so that no line jumps when a mark comes or goes.
+  const rows = outcomes.some(({ row }) => row !== undefined)
+    ? ["word", "value", "outcome"]
+    : ["word", "outcome"];
+  const captions = stage.nodes.map((mark) => {
+    const rise = { above: 1, left: 0.5, right: 0.5, below: 0 }[
+      layout.positions.get(mark.nodeId)!.labelSide
+    ];
+    const node = {
+      ...mark,
+      wordAt: { ...mark.wordAt, y: mark.wordAt.y - rise * (rows.length - 1) * LINE_HEIGHT },
+    };
+    const outcome = outcomes.find(({ nodeId }) => nodeId === node.nodeId);
+    return { node, outcome, lines: [lineOf(layout, node, "word", { text: node.word })] };
+  });
+
+  function place(
+    caption: (typeof captions)[number],
+    part: CaptionLine["part"],
+    isBrief: boolean,
+  ): void {
+    const { node, outcome } = caption;
+    if (outcome === undefined) return;
+    const taken = [
+      ...fixed,
+      ...captions.flatMap((other) => (other === caption ? [] : other.lines.map(lineBox))),
+    ];
+    for (const wording of wordingsOf(part, node, outcome).slice(isBrief ? -1 : 0)) {
+      const centered = lineOf(layout, node, part, wording);
+      const y = centered.y + rows.indexOf(part) * LINE_HEIGHT;
+      for (const shift of node.textAnchor === "middle" ? SHIFTS : [0]) {
+        const line = { ...centered, x: centered.x + shift * centered.width, y };
+        const box = lineBox(line);
+        if (!isInsideDrawing(layout, box) || taken.some((other) => overlapArea(box, other) > 0))
+          continue;
+        caption.lines = [...caption.lines.filter((other) => other.part !== part), line];
+        return;
+      }
+    }
+  }
+
+  const leadersFirst = captions.toSorted(
+    (a, b) => Number(b.node.role === "leader") - Number(a.node.role === "leader"),
+  );
+  // Every line claims room for its shortest wording before any line grows.
+  for (const isBrief of [true, false]) {
+    for (const part of ["word", "outcome", "value"] as const) {
+      for (const caption of leadersFirst) place(caption, part, isBrief);
+    }
+  }
+  return { ...stage, nodes: captions.map(({ node, lines }) => ({ ...node, caption: lines })) };
+}
