@@ -27,6 +27,12 @@ export const NO_LINK_FAULT: LinkFault = {
   messageKinds: [],
 };
 
+/**
+ * The delay that a new run adds to every link, so that a hop takes 0.7 s at the default speed. A
+ * longer one would make split votes common.
+ */
+export const EXTRA_DELAY_MS = 20;
+
 export const CUT: LinkFault = { ...NO_LINK_FAULT, cut: true };
 
 /**

@@ -194,6 +194,8 @@ export class Fold {
       this.#view.frozen = body.frozen;
       if (body.defaultSpeed === undefined) delete this.#view.defaultSpeed;
       else this.#view.defaultSpeed = body.defaultSpeed;
+      if (body.extraDelayMs === undefined) delete this.#view.extraDelayMs;
+      else this.#view.extraDelayMs = body.extraDelayMs;
     } else if (body.kind === "timing-changed") {
       this.#view.timing = body.timing;
     } else if (body.kind === "load-changed") {

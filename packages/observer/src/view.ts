@@ -243,6 +243,8 @@ export interface ClusterView {
   readonly frozen: boolean;
   /** The playground's default speed. Omitted once the user has chosen a speed. */
   readonly defaultSpeed?: number;
+  /** The cluster time that is added to every link so that each hop can be followed. */
+  readonly extraDelayMs?: number;
   /** The timing override. Omitted if the nodes use their configured timing. */
   readonly timing?: RaftTiming;
   /** The background load. Omitted if no load has been reported. */

@@ -31,8 +31,14 @@ function wordingsOf(
   { row, mark, behindCount = 0 }: NodeOutcome,
 ): readonly Wording[] {
   if (part === "word") {
-    const lags = behindCount === 0 ? [] : [formatEntryCount(behindCount), behindCount];
-    return lags.map((lag) => ({ text: `${word}, ${lag} behind`, isWarning: true }));
+    if (behindCount === 0) return [];
+    // As a last resort, the node's shape alone shows its status.
+    const lags = [
+      `${word}, ${formatEntryCount(behindCount)}`,
+      `${word}, ${behindCount}`,
+      behindCount,
+    ];
+    return lags.map((lag) => ({ text: `${lag} behind`, isWarning: true }));
   }
   if (part === "value") {
     if (row === undefined) return [];

@@ -47,7 +47,8 @@ export function placeHeldMessages(
     const key = linkKey(source, target);
     const lane = laneOf(layout, source, target, bends.get(key));
     if (lane === null) continue;
-    const flightUs = LATENCY_US + 1000 * (view.links.get(key)?.delayMs ?? 0);
+    const flightUs =
+      LATENCY_US + 1000 * ((view.extraDelayMs ?? 0) + (view.links.get(key)?.delayMs ?? 0));
     const wanted = MARGIN + (1 - 2 * MARGIN) * Math.min(1, Math.max(0, 1 - leftUs / flightUs));
     const taken = [...placed.values()];
     for (const spot of spotsNear(lane, wanted, gap)) {

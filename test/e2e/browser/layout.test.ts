@@ -9,7 +9,7 @@ const DESKTOPS = [{ width: 1920, height: 1080 }, { width: 1440, height: 900 }, S
 const PHONE = { width: 390, height: 667 };
 
 /** Everything in the cluster drawing that must not overlap. */
-const MARKS = `.node-button, .node .word, .node .term, .node-reason, .wall-label, .stage-corner,
+const MARKS = `.node-button, .node .word, .node .value, .node .outcome, .wall-label, .stage-corner,
   .stage-notes, .clients-title, .client-name, .client-state`;
 const BARS = `.wordmark, .sentence, .controls > .button, .toolbar > *, .stage, .side, .log-area,
   .tape-area, .status-bar`;
@@ -78,19 +78,19 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     await expectCleanLayout("healthy");
     if (nodeCount === 1) return;
     await button("Partition").click();
-    await page.locator(".node-reason").first().waitFor();
+    await page.getByText("no heartbeat").first().waitFor();
     await expectCleanLayout("partitioned");
   },
 );
 
-test("among nine partitioned nodes, a shared status is shown once, and no menu covers the inspector or a node", async () => {
+test("among nine partitioned nodes, each pre-candidate shows its pre-votes, and no menu covers the inspector or a node", async () => {
   await simulate(9);
   await button("Partition").click();
   await page.getByLabel("Speed").selectOption("1");
-  // The minority's nodes now have the longest status, and the summary lists them.
+  // The minority's nodes now have the longest status.
   await expect.poll(() => page.getByRole("button", { name: /pre-candidate/ }).count()).toBe(4);
   await button("Freeze").click();
-  await expect.poll(() => page.getByText(/^this side reaches 4 of 9/).count()).toBe(1);
+  await expect.poll(() => page.locator(".outcome", { hasText: /^\d pre-vote/ }).count()).toBe(4);
   await expectCleanLayout("campaigning");
   await page.locator(".node-button").first().click();
   await page.getByRole("menuitem", { name: "Inspect" }).click();

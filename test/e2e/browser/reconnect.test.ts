@@ -53,7 +53,9 @@ test("the web UI reports that the playground is unreachable and rejects actions"
 test("the web UI reconnects to a new playground on the same port and discards the old events", async () => {
   const { port } = new URL(playground.url);
   playground = await startStablePlayground([...ARGUMENTS, "--port", port]);
-  await expect.poll(statusLine).toMatch(/^Node \d leads term \d+\. All 3 running/);
+  await expect
+    .poll(statusLine)
+    .toMatch(/^Node \d leads term \d+\. Writes succeed, and one node may fail/);
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("Committed fruit = pear");
   await put();

@@ -4,6 +4,7 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
+  NO_LINK_FAULT,
   createHostFaultTable,
   type HostFaultAction,
   createLinkTable,
@@ -47,6 +48,19 @@ export function createClusterSettings(
   );
   const { takesSettings, requireControl } = createControl(options, nodeIds);
 
+  /** Returns the faults of a node's incoming links, with the extra delay of the default speed. */
+  function linksTo(target: number): readonly LinkView[] {
+    const faulty = links.links().filter((link) => link.target === target);
+    const extraMs = time.extraDelayMs();
+    if (extraMs === 0) return faulty;
+    return nodeIds()
+      .filter((source) => source !== target)
+      .map((source) => {
+        const fault = faulty.find((link) => link.source === source) ?? NO_LINK_FAULT;
+        return { ...fault, source, target, delayMs: fault.delayMs + extraMs };
+      });
+  }
+
   const configure = createConfigSync({
     linkTo: (nodeId) => (takesSettings(nodeId) ? connections.to(nodeId) : undefined),
     send(nodeId, link): Promise<void> {
@@ -55,7 +69,7 @@ export function createClusterSettings(
         speed: time.speed(),
         frozen: time.frozen(),
         ...(timing !== null && { timing }),
-        links: links.links().flatMap((each) => (each.target === nodeId ? linkToWire(each) : [])),
+        links: linksTo(nodeId).map(linkToWire),
         ...hostFaults.of(nodeId),
         clients: clients.faults().map(clientSettingsToWire),
       });

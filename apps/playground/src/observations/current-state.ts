@@ -18,9 +18,15 @@ export function stateAsObservations(
   ofCluster: (body: ObservationBody) => Observation,
   sequenceOf: (nodeId: number) => number,
 ): readonly Observation[] {
-  const { speed, frozen, defaultSpeed, timing, load } = view;
+  const { speed, frozen, defaultSpeed, extraDelayMs, timing, load } = view;
   const state = [
-    ofCluster({ kind: "speed-changed", speed, frozen, ...(defaultSpeed && { defaultSpeed }) }),
+    ofCluster({
+      kind: "speed-changed",
+      speed,
+      frozen,
+      ...(defaultSpeed && { defaultSpeed }),
+      ...(extraDelayMs && { extraDelayMs }),
+    }),
     ofCluster({ kind: "links-changed", links: [...view.links.values()] }),
   ];
   if (timing !== undefined) state.push(ofCluster({ kind: "timing-changed", timing }));

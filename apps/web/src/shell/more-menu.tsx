@@ -1,4 +1,5 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
+import { EXTRA_DELAY_MS } from "@raftarium/faults";
 import { showAllControls } from "../panels/first-screen.ts";
 import { inspectClient, openPanelsStore } from "../panels/sheets.ts";
 import { useServices, useStore } from "../state/hooks.ts";
@@ -93,6 +94,7 @@ function NewSimulationForm({ simulation }: { readonly simulation: Simulation }) 
           />
         </label>
       ))}
+      <input type="hidden" name="delay" value={EXTRA_DELAY_MS} />
       <button type="submit" className="button primary">
         Start
       </button>

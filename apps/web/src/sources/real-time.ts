@@ -1,11 +1,12 @@
 /**
  * Announces the automatic switch from the default slow motion to real time, and offers to undo it.
  * Programs measure their leases and timeouts in real time, so slow motion breaks them. The
- * playground switches when a program takes a lease, and the web UI when the user is about to
- * connect one.
+ * playground switches when a program takes a lease, and the web UI when a program connects
+ * after the user has opened "Connect your program".
  */
 import { speedText } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
+import { PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "../commands/types.ts";
 import { openPanelsStore } from "../panels/sheets.ts";
 import type { Timeline } from "../state/timeline.ts";
@@ -21,6 +22,7 @@ function unchosenSlowSpeed({ speed, defaultSpeed }: ClusterView): number | null 
 export function trackClusterSpeed(timeline: Timeline, commands: ClusterCommands): () => void {
   let slowSpeed: number | null = null;
   let isSwitching = false;
+  let expectsProgram = false;
   let undo: Notice["action"];
 
   function withdraw(): void {
@@ -43,7 +45,10 @@ export function trackClusterSpeed(timeline: Timeline, commands: ClusterCommands)
       announce("because a program took a lease", slowSpeed);
     }
     slowSpeed = unchosenSlowSpeed(view);
-    const shouldSwitch = slowSpeed !== null && openPanelsStore.get().connectOpen;
+    expectsProgram ||= openPanelsStore.get().connectOpen;
+    const hasProgram =
+      view.clients?.some(({ agent }) => !agent.endsWith(PLAYGROUND_AGENT)) === true;
+    const shouldSwitch = slowSpeed !== null && expectsProgram && hasProgram;
     if (shouldSwitch && !isSwitching) reportResult(commands.setSpeed(1));
     isSwitching = slowSpeed !== null && (isSwitching || shouldSwitch);
   }

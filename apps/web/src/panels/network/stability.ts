@@ -8,7 +8,7 @@ const SLOW_MOTION_MS = 15;
 export function maxLatencyMs(view: ClusterView): number {
   const connected = [...view.links.values()].filter(({ cut }) => !cut);
   const longest = Math.max(0, ...connected.map(({ delayMs, jitterMs }) => delayMs + jitterMs));
-  return longest + (view.speed < 1 ? SLOW_MOTION_MS : 0);
+  return longest + (view.extraDelayMs ?? 0) + (view.speed < 1 ? SLOW_MOTION_MS : 0);
 }
 
 /**
