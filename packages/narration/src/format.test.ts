@@ -1,6 +1,7 @@
 /** Tests the cluster summary and the node status labels. */
 import {
   EMPTY_VIEW,
+  diagnoseNode,
   formatList,
   type ClusterNode,
   type ClusterView,
@@ -16,6 +17,7 @@ import {
 } from "@raftarium/observer/testing";
 import type { NodeId } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
+import { formatDiagnosis } from "./format-diagnosis.ts";
 import { headlineOf, nodeLabel, formatNodeStatus, clusterSummaryOf, speedText } from "./index.ts";
 
 type Given = Partial<NodeView & Pick<ClusterNode, "health" | "cause">>;
@@ -48,16 +50,16 @@ describe("cluster summary", () => {
 
   test("the summary of a healthy cluster names the leader and has a separate span for the term", () => {
     const view = cluster([F, F, { role: "leader", commitIndex: 15 }, F, F]);
-    expect(sentence(view)).toBe("Node 3 leads term 1. All 5 running, 15 entries committed.");
-    expect(clusterSummaryOf(view).map((span) => span.term)).toEqual([null, 1, null]);
+    expect(sentence(view)).toBe("Node 3 leads term 1. Writes succeed, and two nodes may fail.");
+    expect(clusterSummaryOf(view).flatMap((span) => span.term ?? [])).toEqual([1]);
   });
 
-  test("the summary counts running nodes and uses the singular for one entry", () => {
+  test("the summary says when no more nodes may fail", () => {
     const view = cluster([{ role: "leader", commitIndex: 1 }, F, { health: "crashed" }]);
-    expect(sentence(view)).toBe("Node 1 leads term 1. 2 of 3 running, 1 entry committed.");
+    expect(sentence(view)).toBe("Node 1 leads term 1. Writes succeed, but no more nodes may fail.");
   });
 
-  test("the summary names a partitioned node", () => {
+  test("the summary does not count a partitioned node", () => {
     const view = cluster(
       [{ role: "leader" }, F, F],
       [
@@ -65,38 +67,35 @@ describe("cluster summary", () => {
         [2, 3],
       ],
     );
-    expect(sentence(view)).toContain("All 3 running, node 3 cut off, 0 entries committed.");
+    expect(sentence(view)).toContain("Writes succeed on its side, but no more nodes may fail.");
   });
 
   test("the summary says when the leader cannot reach a majority", () => {
     const view = cluster([{ role: "leader" }, { health: "crashed" }, { health: "paused" }]);
-    expect(sentence(view)).toBe(
-      "Node 1 still leads term 1, but it cannot reach a quorum, so it cannot commit.",
-    );
+    expect(sentence(view)).toBe("Node 1 still leads term 1, but cannot commit without a majority.");
   });
 
-  test("the summary names a learner", () => {
+  test("the summary does not count a learner", () => {
     const leader: Given = {
       role: "leader",
       configuration: configured([1, 2], { learners: [3] }).configuration,
     };
-    expect(sentence(cluster([leader, F, F]))).toContain("node 3 a learner in the leader's view");
     expect(sentence(cluster([leader, F, { ...F, role: "learner" }]))).toContain(
-      "All 3 running, node 3 a learner, 0 entries",
+      "but no voters may fail",
     );
   });
 
-  test("the summary names an excluded node and does not count it toward a majority", () => {
+  test("the summary does not count an excluded node toward a majority", () => {
     const leader: Given = { role: "leader", term: 2, commitIndex: 3 };
     const lost: Given = { exclusion: "forgotten" };
     expect(sentence(cluster([leader, lost, F]))).toBe(
-      "Node 1 leads term 2. All 3 running, node 2 excluded, 3 entries committed.",
+      "Node 1 leads term 2. Writes succeed, but no more nodes may fail.",
     );
     expect(sentence(cluster([leader, lost, { health: "crashed" }]))).toBe(
-      "Node 1 still leads term 2, but it cannot reach a quorum, so it cannot commit.",
+      "Node 1 still leads term 2, but cannot commit without a majority.",
     );
     expect(sentence(cluster([F, lost, { health: "crashed" }]))).toBe(
-      "No leader: 1 of 3 is available, and a quorum is 2.",
+      "No leader: 1 of 3 is available, and a quorum is 2. Writes must wait.",
     );
     const [, node] = cluster([leader, lost, F]).nodes;
     expect(node && formatNodeStatus(node)).toBe("excluded: data lost");
@@ -117,8 +116,8 @@ describe("cluster summary", () => {
     );
     const dead: Given = { health: "crashed" };
     // Three of five nodes are running, but they are not a majority of the outgoing voters.
-    expect(sentence(cluster([leader, dead, dead, F, F]))).toContain("cannot reach a quorum");
-    expect(sentence(cluster([leader, F, F, dead, dead]))).toContain("cannot reach a quorum");
+    expect(sentence(cluster([leader, dead, dead, F, F]))).toContain("cannot commit");
+    expect(sentence(cluster([leader, F, F, dead, dead]))).toContain("cannot commit");
   });
 
   test("the summary names a stale leader as well as the current one", () => {
@@ -129,7 +128,9 @@ describe("cluster summary", () => {
         [1, 3],
       ],
     );
-    expect(sentence(view)).toBe("Node 2 leads term 2. Node 1 still believes that it leads term 1.");
+    expect(sentence(view)).toBe(
+      "Node 2 leads term 2. Node 1 still believes that it leads term 1. Only node 2 can commit.",
+    );
   });
 
   test("without a leader, the summary says which voters it counts if they are not all nodes", () => {
@@ -138,29 +139,55 @@ describe("cluster summary", () => {
       const [up, down]: Given[] = [{ configuration }, { configuration, health: "crashed" }];
       return sentence(cluster([up!, up!, up!, down!, down!]));
     };
-    expect(summaryOf([])).toBe("No leader: 2 of the 4 voters are running, and a quorum is 3.");
+    expect(summaryOf([])).toBe(
+      "No leader: 2 of the 4 voters are running, and a quorum is 3. Writes must wait.",
+    );
     expect(summaryOf([1, 2, 3, 4, 5])).toBe(
-      "No leader: 2 of the 4 new voters are running, and a quorum is 3.",
+      "No leader: 2 of the 4 new voters are running, and a quorum is 3. Writes must wait.",
     );
   });
 
   test("without a leader, the summary names the candidates or says that too few nodes are running", () => {
     const candidate: Given = { role: "candidate", term: 2 };
     expect(sentence(cluster([candidate, F, candidate]))).toBe(
-      "No leader. Nodes 1 and 3 are requesting votes in term 2.",
+      "No leader. Nodes 1 and 3 are requesting votes in term 2. Writes must wait.",
     );
     expect(sentence(cluster([{ role: "pre-candidate" }, F, F]))).toBe(
-      "No leader. Node 1 is running a PreVote.",
+      "No leader. Node 1 is running a PreVote. Writes must wait.",
     );
     expect(sentence(cluster([F, F, F]))).toBe(
-      "No leader. The first election timeout starts an election.",
+      "No leader. The first election timeout starts an election. Writes must wait.",
     );
     expect(sentence(cluster([F, { health: "crashed" }, { health: "crashed" }]))).toBe(
-      "No leader: 1 of 3 is running, and a quorum is 2.",
+      "No leader: 1 of 3 is running, and a quorum is 2. Writes must wait.",
     );
   });
 
-  test("the headline omits the counts that change on every write", () => {
+  test("the summary gives no count if the other nodes could not replace the leader", () => {
+    expect(sentence(cluster([{ role: "leader" }, F, F], [[2, 3]]))).toBe(
+      "Node 1 leads term 1. Writes succeed.",
+    );
+  });
+
+  test("the summary promises no writes if the leader's disk is full", () => {
+    const view = cluster([{ role: "leader" }, F, F]);
+    const nodes = view.nodes.with(0, {
+      ...view.nodes[0]!,
+      disk: { delayMs: 0, fail: false, full: true },
+    });
+    expect(sentence({ ...view, nodes })).toContain("may hold up writes");
+  });
+
+  test("neither the summary nor the diagnosis denies that a leader with a bug can commit", () => {
+    const correct = cluster([{ role: "leader" }, { health: "crashed" }, { health: "crashed" }]);
+    const view = { ...correct, nodes: correct.nodes.map((node) => ({ ...node, bug: "a bug" })) };
+    expect(sentence(view)).toBe("Node 1 still leads term 1, but cannot reach a majority.");
+    expect(formatDiagnosis(diagnoseNode(view, 1)!, null)).toBe(
+      "Node 1 reaches 1 of 3 nodes; a majority is 2",
+    );
+  });
+
+  test("the headline only names the leader", () => {
     const view = cluster([{ role: "leader", commitIndex: 15 }, F, F]);
     const headline = headlineOf(view).map((span) => span.text);
     expect(headline.join("")).toBe("Node 1 leads term 1.");

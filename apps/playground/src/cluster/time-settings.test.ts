@@ -1,4 +1,5 @@
 /** Tests when the playground leaves its default speed for real time. */
+import { DEFAULT_TIMING } from "@raftarium/faults";
 import type { ObservationBody } from "@raftarium/observer";
 import { health, nodeView } from "@raftarium/observer/testing";
 import { expect, onTestFinished, test } from "vitest";
@@ -30,7 +31,7 @@ function start(isSpeedDefault: boolean) {
       intent: { writes: [], conditional: false, leaseId: "7" },
       client: { address: "127.0.0.1:50000", agent },
     });
-  return { time, stream, elect, takeLease };
+  return { time, stream, elect, emit, takeLease };
 }
 
 test("a program's lease switches the default speed to real time, until the user sets a speed", async () => {
@@ -54,9 +55,33 @@ test("a lease that is requested before the first election keeps the cluster at r
   expect(time.speed()).toBe(1);
 });
 
+const PROGRAM = { id: "pid-7", host: "127.0.0.1", agent: "grpc-go/1.0", pid: 7, command: "" };
+
+test.each<[string, (started: ReturnType<typeof start>) => Promise<void>]>([
+  ["the user sets a speed", ({ time }) => time.setSpeed(SLOW)],
+  ["a lesson sets the timing", ({ time }) => time.setTiming(DEFAULT_TIMING)],
+  [
+    "a program connects",
+    ({ emit }) =>
+      emit({
+        kind: "client-event",
+        clientId: PROGRAM.id,
+        event: { kind: "connected", address: "127.0.0.1:50000", client: PROGRAM },
+      }),
+  ],
+])("the default speed has longer hops until %s", async (_, change) => {
+  const started = start(true);
+  await started.elect();
+  await expect.poll(() => started.stream.view().extraDelayMs).toBe(20);
+  await change(started);
+  await expect.poll(() => started.stream.view().extraDelayMs).toBeUndefined();
+  expect(started.time.speed()).toBe(SLOW);
+});
+
 test("a lease does not change a speed that was given with --speed", async () => {
   const { time, elect, takeLease } = start(false);
   await elect();
+  expect(time.extraDelayMs()).toBe(0);
   await takeLease("grpc-go/1.0");
   expect(time.speed()).toBe(SLOW);
 });

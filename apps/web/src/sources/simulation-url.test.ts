@@ -13,6 +13,16 @@ test("a simulated run survives a round trip through its URL", async () => {
   expect(await read(new URL(url).search)).toEqual(shared);
 });
 
+test("only a new run has longer hops, and its link keeps them", async () => {
+  for (const search of ["simulate=42", "simulate&at=1", "simulate&without=one-vote"]) {
+    expect((await read(search)).run.extraDelayMs, search).toBeUndefined();
+  }
+  for (const search of ["", "simulate", "simulate&nodes=3"]) {
+    const url = await encodeRunUrl(await read(search), "http://localhost/");
+    expect((await read(new URL(url!).search)).run.extraDelayMs, search).toBe(20);
+  }
+});
+
 test("a simulation URL that would take too much time or memory to open is rejected immediately", async () => {
   const late = compress('[{"atUs":1e15,"action":{"kind":"heal"}}]');
   const many = compress(`[${" ".repeat(2 * 1024 * 1024)}]`);

@@ -1,6 +1,6 @@
 /**
  * Plays simulated clusters as the web UI does, with random faults, and checks its summary, event
- * list, inspector and story against the true state.
+ * list, stage, inspector and story against the true state.
  */
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import {
@@ -24,6 +24,7 @@ import { REQUEST_DEFAULTS, type ClientResponse } from "../commands/types.ts";
 import { nodeSentences } from "../panels/inspector/node-sentences.ts";
 import { EVENT_CLAIMS, INSPECTOR_CLAIMS, SUMMARY_CLAIMS, checkSentence } from "./claims.ts";
 import type { SentenceChecks, SentRequest, TrueClusterState } from "./claims.ts";
+import { checkStage } from "./stage-claims.ts";
 import { entriesOf, problemsOf } from "./story-claims.ts";
 
 const SPEEDS = [1, 0.5, 0.05];
@@ -50,6 +51,8 @@ export class Run {
   readonly #speed: number;
   readonly #requests: (SentRequest & { request: ClientRequest; response?: ClientResponse })[] = [];
   readonly #history: ReadonlyMap<number, RaftStatus>[] = [];
+  readonly #values = new Map<number, readonly (string | null)[]>();
+  #hasHadLoad = false;
   readonly #checkedLines = new WeakSet<FeedLine>();
   /** The two sides of the current partition. A node that was added later is on both. */
   #sides: readonly (readonly number[])[] = [];
@@ -67,6 +70,7 @@ export class Run {
       const done = `${action.nodeId} ${action.kind}`;
       facts.add(done).add(`${done} as ${statuses.get(action.nodeId ?? 0)?.role}`);
     }
+    if (action.kind === "load") this.#hasHadLoad ||= action.requestsPerSecond > 0;
     if (action.kind === "heal") this.#sides = [];
     if (action.kind === "partition") this.#sides = action.groups;
     this.#driver.send({ kind: "act", id: 0, action });
@@ -168,6 +172,7 @@ export class Run {
       for (const id of nodeIds.length === 0 ? [0] : nodeIds)
         check(EVENT_CLAIMS, text, id, "events");
     }
+    for (const problem of checkStage(view, world, "k")) this.#note(problem === null, `${problem}`);
     this.#checkStory(view, world);
   }
 
@@ -230,9 +235,12 @@ export class Run {
     const cluster = this.#driver.session.cluster!;
     const { nodeIds } = cluster;
     // Only a running node responds to a read of its store.
-    const running = nodeIds.filter(
-      (id) => cluster.keys(id, { prefix: "none", after: null }) !== null,
-    );
+    const running = nodeIds.filter((id) => {
+      const page = cluster.keys(id, { prefix: "k", after: null });
+      if (page === null) return false;
+      this.#values.set(id, [...(this.#values.get(id) ?? []), page.rows[0]?.value ?? null]);
+      return true;
+    });
     const [left = [], right = []] = this.#sides;
     const isCut = (a: number, b: number): boolean => left.includes(a) && right.includes(b);
     return {
@@ -241,6 +249,8 @@ export class Run {
       running: running.map((id) => this.#truth.statuses.get(id)!),
       requests: this.#requests,
       recent: this.#history.at(-LAG_STEPS) ?? new Map(),
+      hasBeenBusy: this.#hasHadLoad || this.#driver.view.omittedCount > 0,
+      recentValuesOf: (id) => this.#values.get(id)?.slice(-LAG_STEPS) ?? [null],
       areConnected: (a, b) => !isCut(a, b) && !isCut(b, a),
     };
   }

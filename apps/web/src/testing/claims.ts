@@ -25,6 +25,10 @@ export interface TrueClusterState {
    * displayed index may be that old.
    */
   readonly recent: ReadonlyMap<number, RaftStatus>;
+  /** True once the nodes have been busy enough to delay their reports. */
+  readonly hasBeenBusy: boolean;
+  /** Returns the last few values of the test's key in a node's store, oldest first. */
+  recentValuesOf(nodeId: number): readonly (string | null)[];
   areConnected(a: number, b: number): boolean;
 }
 
@@ -33,7 +37,7 @@ type Check = (world: TrueClusterState, nodeId: number, found: readonly string[])
 export type SentenceChecks = readonly (readonly [RegExp, Check])[];
 
 export const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
-const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
+export const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
   truth.statuses.get(nodeId)!;
 
 /**
@@ -196,20 +200,16 @@ const haveRole = (
     world.running.some((n) => n.id === id && n.role === role && n.term === Number(term ?? n.term)),
   );
 
-const checkCounts: Check = (world, _, [running = "", remarks = "", committed]) => {
+/** Checks that the leader keeps a quorum without that many more voters, but not without another. */
+const checkSpares: Check = (world, _, [word]) => {
   const leader = leadersOf(world)[0]!;
-  const [count, of = count] = numbersIn(running);
-  const listed = (label: string) =>
-    numbersIn(new RegExp(`nodes? ([\\d, and]+) ${label}`).exec(remarks)?.[1]).join();
-  const cutOff = world.running.filter(({ id }) => !world.areConnected(id, leader.id));
-  return (
-    count === world.running.length &&
-    of === world.nodeIds.length &&
-    listed("cut off") === cutOff.map(({ id }) => id).join() &&
-    listed("(?:a learner|learners)") === leader.configuration.learners.join() &&
-    Number(committed) <= world.truth.committedTerms.size &&
-    Number(committed) >= Math.min(leader.commitIndex, world.recent.get(leader.id)?.commitIndex ?? 0)
+  const voters = world.running.filter(
+    ({ id }) => leader.configuration.voters.includes(id) && world.areConnected(id, leader.id),
   );
+  const survives = (count: number): boolean =>
+    reachesQuorum({ ...world, running: voters.slice(count) }, leader);
+  const count = ["no", "one", "two", "three", "four"].indexOf(word ?? "no");
+  return survives(count) && (word === undefined || !survives(count + 1));
 };
 
 export const SUMMARY_CLAIMS: SentenceChecks = [
@@ -219,7 +219,19 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     /^Node (\d+) still believes that it leads term (\d+)$/,
     (world, _, [id, term]) => haveRole(world, id, "leader", term),
   ],
-  [/^(All \d+|\d+ of \d+) running(.*), (\d+) entr(?:y|ies) committed$/, checkCounts],
+  [
+    /^Writes succeed(?: on its side| as long as it runs)?(?:, \w+ (\w+) .* may fail)?$/,
+    checkSpares,
+  ],
+  [
+    /^The other side can elect/,
+    (world) => world.running.some((node) => reachesQuorum(world, node)),
+  ],
+  [/^Only node (\d+) can commit$/, (world, _, [id]) => leadersOf(world)[0]?.id === Number(id)],
+  [
+    /^A later term has begun/,
+    (world) => world.running.some(({ term }) => term > leadersOf(world)[0]!.term),
+  ],
   [
     /^Joint consensus: a majority of (.*) and one of (.*)$/,
     (world, _, [before, after]) => {
@@ -245,7 +257,10 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     /^No leader: nodes (.*) share the votes of term (\d+)/,
     (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
   ],
-  [/^No leader$|^The first election timeout/, (world) => leadersOf(world).length === 0],
+  [
+    /^No leader$|^Writes must wait$|^The first election timeout/,
+    (world) => leadersOf(world).length === 0,
+  ],
   [/^Nodes? (.*) running a PreVote$/, (world, _, [ids]) => haveRole(world, ids, "pre-candidate")],
   [
     /^Nodes? (.*) requesting votes in term (\d+)$/,

@@ -6,6 +6,7 @@ import {
   diagnoseNode,
   entryAt,
   isCampaigning,
+  isFromWebUi,
   isParticipating,
   nodeById,
   severityOf,
@@ -16,7 +17,6 @@ import {
 import type { NodeId } from "@raftarium/raft";
 import { formatDiagnosis, formatDiagnosisNote } from "../format-diagnosis.ts";
 import { formatEntryCount } from "../format.ts";
-import { isFromWebUi } from "../programs.ts";
 import { electionMarkOf, laterElectionMarkOf } from "./election.ts";
 import type { Mark } from "./mark.ts";
 import { followedWriteOf, writeMarkOf, type FollowedWrite } from "./write.ts";

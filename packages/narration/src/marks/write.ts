@@ -2,9 +2,11 @@
 import {
   entryAt,
   hasProcess,
+  proposalsOf,
   type ClusterNode,
   type ClusterView,
   type EntryView,
+  type ProposalView,
 } from "@raftarium/observer";
 import { tallyOf, type Mark } from "./mark.ts";
 
@@ -16,7 +18,7 @@ export interface FollowedWrite extends Pick<EntryView, "index" | "term"> {
   readonly state: "pending" | "committed" | "overwritten";
 }
 
-type Command = Pick<EntryView, "index" | "term" | "intent">;
+type Command = Pick<EntryView, "index" | "term" | "intent"> & Pick<ProposalView, "fate">;
 
 function latestCommandOf(view: ClusterView, key: string | undefined): Command | undefined {
   const matches = ({ intent }: Pick<Command, "intent">): boolean =>
@@ -30,11 +32,12 @@ function latestCommandOf(view: ClusterView, key: string | undefined): Command | 
     .at(-1);
   // Only the requests show that the latest write went to a deposed leader, or has left all logs.
   const request = [...view.requests.values()].findLast(
-    (each) => each.write && each.index !== null && matches(each),
+    (each) => each.write && proposalsOf(each).length > 0 && matches(each),
   );
-  if (request?.index == null || request.term === null) return logged;
-  const { index, term } = request;
-  return logged?.term === term && logged.index > index ? logged : { ...request, index, term };
+  const proposal = request && proposalsOf(request).at(-1);
+  if (proposal === undefined) return logged;
+  const { index, term } = proposal;
+  return logged?.term === term && logged.index > index ? logged : { ...request, ...proposal };
 }
 
 function nameOf({ index, intent }: Command): string {
@@ -52,11 +55,12 @@ function nameOf({ index, intent }: Command): string {
 export function followedWriteOf(view: ClusterView, key: string | undefined): FollowedWrite | null {
   const command = latestCommandOf(view, key);
   if (command === undefined) return null;
-  const { index, term, intent } = command;
+  const { index, term, intent, fate } = command;
   const decided = view.nodes.filter(({ commitIndex }) => commitIndex >= index);
   const terms = decided.flatMap((node) => entryAt(node, index)?.term ?? []);
-  if (decided.length > 0 && terms.length === 0) return null;
-  const state = terms.length === 0 ? "pending" : terms.includes(term) ? "committed" : "overwritten";
+  if (decided.length > 0 && terms.length === 0 && fate === undefined) return null;
+  const state =
+    terms.length === 0 ? (fate ?? "pending") : terms.includes(term) ? "committed" : "overwritten";
   return {
     index,
     term,
@@ -120,7 +124,10 @@ export function writeMarkOf(
     return isMissing ? { wordings: [`missed ${name}`, "missed it"], tone: "no" } : null;
   }
   if (state === "overwritten")
-    return { wordings: [`${name} can never commit`, "cannot commit"], tone: "no" };
+    return {
+      wordings: [`${name.includes(" ") ? name : `its ${name}`} cannot commit`, "cannot commit"],
+      tone: "no",
+    };
   if (node.role === "leader" && hasProcess(node)) return progressMark(view, node, write);
   if (!isStored(node, write)) return null;
   return { wordings: [`stored ${name}`, "stored"], tone: "yes" };

@@ -40,6 +40,10 @@ export class GroundTruth {
       const effects = raft.step(input);
       for (const effect of effects) {
         if (effect.kind === "persist") this.#appended(options.id, effect.entries);
+        if (effect.kind === "send" && effect.message.type === "request-vote-response") {
+          const { refusal } = effect.message;
+          if (refusal) this.facts.add(`${options.id} refused ${effect.to}: ${refusal.why}`);
+        }
       }
       this.#record(raft.status());
       return effects;
@@ -64,6 +68,13 @@ export class GroundTruth {
   hasStored(nodeId: number, index: number, term: number): boolean {
     if (this.#stored.has(`${nodeId} ${index} ${term}`)) return true;
     return this.committedTerms.get(index) === term && this.disksWith(index).includes(nodeId);
+  }
+
+  /** Returns the term of the entry that a node has at `index`, in its log or its snapshot. */
+  termAt(nodeId: number, index: number): number | undefined {
+    const { snapshotIndex = 0, lastIndex = 0 } = this.statuses.get(nodeId) ?? {};
+    if (index <= snapshotIndex) return this.committedTerms.get(index);
+    return index <= lastIndex ? this.#terms.get(nodeId)?.[index] : undefined;
   }
 
   #appended(nodeId: number, entries: readonly Entry[]): void {

@@ -1,0 +1,234 @@
+/** Checks each node's value, lag and mark on the stage against the truth. */
+import { nodeOutcomesOf } from "@raftarium/narration";
+import type { ClusterView } from "@raftarium/observer";
+import {
+  checkSentence,
+  numbersIn,
+  statusOf,
+  type SentenceChecks,
+  type TrueClusterState,
+} from "./claims.ts";
+
+type Entry = { readonly index: number; readonly term: number };
+
+/** Returns the entries that put a value. A write that was proposed again has several. */
+function entriesOf({ truth }: TrueClusterState, value = ""): readonly Entry[] {
+  return truth.entriesContaining(value);
+}
+
+function isCommitted({ truth }: TrueClusterState, { index, term }: Entry): boolean {
+  return truth.committedTerms.get(index) === term;
+}
+
+/** Returns the position of a node's log that its last report must at least have covered. */
+function reportedIndexOf(
+  world: TrueClusterState,
+  nodeId: number,
+  index: "lastIndex" | "durableIndex" | "commitIndex",
+): number {
+  const now = statusOf(world, nodeId)[index];
+  return world.hasBeenBusy ? Math.min(now, world.recent.get(nodeId)?.[index] ?? 0) : now;
+}
+
+function stores(world: TrueClusterState, nodeId: number, { index, term }: Entry): boolean {
+  return (
+    world.truth.termAt(nodeId, index) === term && statusOf(world, nodeId).durableIndex >= index
+  );
+}
+
+function votersOf(world: TrueClusterState, nodeId: number, half?: string): readonly number[] {
+  return statusOf(world, nodeId).configuration[half === "old" ? "votersOutgoing" : "voters"];
+}
+
+const majorityOf = (voters: readonly number[]): number => Math.floor(voters.length / 2) + 1;
+
+function isCount(
+  world: TrueClusterState,
+  voters: readonly number[],
+  entry: Entry,
+  count: number,
+): boolean {
+  const holders = voters.filter((id) => stores(world, id, entry));
+  const reported = holders.filter(
+    (id) => reportedIndexOf(world, id, "durableIndex") >= entry.index,
+  );
+  return count <= holders.length && count >= reported.length;
+}
+
+const REFUSALS: Readonly<Record<string, string>> = {
+  "still had a leader": "hears-leader",
+  "had a newer log": "longer-log",
+  "had a later term": "later-term",
+};
+
+const MARK_CLAIMS: SentenceChecks = [
+  [
+    /^stored (v\d+v)$/,
+    (world, id, [value]) => entriesOf(world, value).some((entry) => stores(world, id, entry)),
+  ],
+  [
+    /^missed (v\d+v)$/,
+    (world, id, [value]) =>
+      entriesOf(world, value).some(
+        (entry) =>
+          isCommitted(world, entry) &&
+          (world.truth.termAt(id, entry.index) !== entry.term ||
+            reportedIndexOf(world, id, "lastIndex") < entry.index),
+      ),
+  ],
+  [
+    /^its (v\d+v) cannot commit$/,
+    (world, _, [value]) =>
+      entriesOf(world, value).some(
+        (entry) => world.truth.committedTerms.has(entry.index) && !isCommitted(world, entry),
+      ),
+  ],
+  [
+    /^(v\d+v) committed(?:, stored on (\d+)(?: (old|new))?(?: voters?)?)?$/,
+    (world, id, [value, count, half]) =>
+      entriesOf(world, value).some(
+        (entry) =>
+          isCommitted(world, entry) &&
+          (count === undefined || isCount(world, votersOf(world, id, half), entry, Number(count))),
+      ),
+  ],
+  [
+    /^(v\d+v) stored on (\d+)(?: (old|new))?(?: voters?)?, (?:needs (\d+)|awaits replies)$/,
+    (world, id, [value, count, half, needed]) => {
+      const voters = votersOf(world, id, half);
+      return (
+        (needed === undefined
+          ? Number(count) >= majorityOf(voters)
+          : Number(needed) === majorityOf(voters)) &&
+        entriesOf(world, value).some(
+          (entry) =>
+            reportedIndexOf(world, id, "commitIndex") < entry.index &&
+            isCount(world, voters, entry, Number(count)),
+        )
+      );
+    },
+  ],
+  [
+    /^(\d+) (pre-)?votes?(?: of (old|new) voters)?, needs (\d+)$/,
+    (world, id, [count, pre = "", half, needed]) => {
+      const { role, votesGranted } = statusOf(world, id);
+      const voters = votersOf(world, id, half);
+      return (
+        role === `${pre}candidate` &&
+        votesGranted.filter((voter) => voters.includes(voter)).length === Number(count) &&
+        Number(needed) === majorityOf(voters)
+      );
+    },
+  ],
+  [
+    /^elected(?: by (.*))?$/,
+    (world, id, [voters]) => {
+      const { role, term } = statusOf(world, id);
+      return (
+        role === "leader" &&
+        numbersIn(voters).every((voter) =>
+          world.truth.facts.has(`${voter} voted for ${id} in ${term}`),
+        )
+      );
+    },
+  ],
+  [
+    /^voted for (?:itself|(\d+))$/,
+    (world, id, [other]) => statusOf(world, id).votedFor === Number(other ?? id),
+  ],
+  [
+    /^would vote for (\d+)$/,
+    (world, id, [other]) => statusOf(world, Number(other)).votesGranted.includes(id),
+  ],
+  [
+    /^refused (\d+): (.*)$/,
+    ({ truth }, id, [other, reason = ""]) =>
+      truth.facts.has(`${id} refused ${other}: ${REFUSALS[reason] ?? "has-voted"}`),
+  ],
+  [
+    /^no heartbeat from (\d+)$/,
+    (world, id, [other]) =>
+      !world.running.some(
+        (node) =>
+          node.id === Number(other) && node.role === "leader" && world.areConnected(id, node.id),
+      ),
+  ],
+  [
+    /^reaches (\d+) of (?:(\d+)|nodes? (.*)); an? \w+ needs (\d+)$/,
+    (world, id, [count, of, listed, needed]) => {
+      const known = listed === undefined ? votersOf(world, id) : numbersIn(listed);
+      const reached = world.running.filter(
+        (node) => known.includes(node.id) && world.areConnected(id, node.id),
+      );
+      return (
+        reached.length === Number(count) &&
+        known.length === Number(of ?? known.length) &&
+        majorityOf(known) === Number(needed)
+      );
+    },
+  ],
+  [
+    /^refused by (?:node \d+|(\d+) nodes)/,
+    ({ truth, nodeIds }, id, [count = "1"]) =>
+      nodeIds.filter((voter) =>
+        [...truth.facts].some((fact) => fact.startsWith(`${voter} refused ${id}:`)),
+      ).length >= Number(count),
+  ],
+  [
+    /^deposed: does not know of term (\d+)/,
+    (world, id, [term]) => statusOf(world, id).term < Number(term),
+  ],
+];
+
+/** Returns true if a node's log lacks `count` committed entries, as far as the nodes have reported. */
+function isBehindBy(world: TrueClusterState, nodeId: number, count: number): boolean {
+  const { truth } = world;
+  const lacking = (through: number, lastIndex: number): number =>
+    [...truth.committedTerms].filter(
+      ([index, term]) =>
+        index <= through && (index > lastIndex || truth.termAt(nodeId, index) !== term),
+    ).length;
+  // A node that restarts forgets its commit index.
+  const known = Math.max(
+    ...[...truth.statuses.keys()].map((id) => reportedIndexOf(world, id, "commitIndex")),
+  );
+  return (
+    count >= lacking(known, Infinity) &&
+    count <= lacking(Infinity, reportedIndexOf(world, nodeId, "lastIndex"))
+  );
+}
+
+function hasValue(world: TrueClusterState, nodeId: number, value: string | null): boolean {
+  const values = world.recentValuesOf(nodeId);
+  if (!world.hasBeenBusy) return values.at(-1) === value;
+  // A late report can also have a value that the store held only between two checks.
+  const [from, to] = [
+    world.recent.get(nodeId)?.appliedIndex ?? 0,
+    statusOf(world, nodeId).appliedIndex,
+  ];
+  return (
+    values.includes(value) ||
+    (value !== null &&
+      entriesOf(world, value).some(
+        (entry) => isCommitted(world, entry) && entry.index >= from && entry.index <= to,
+      ))
+  );
+}
+
+/** Returns a verdict on each statement of the stage about `key`, which is null if it is true. */
+export function checkStage(
+  view: ClusterView,
+  world: TrueClusterState,
+  key: string,
+): readonly (string | null)[] {
+  return nodeOutcomesOf(view, key).flatMap(({ nodeId, mark, row, behindCount = 0 }) => {
+    const verdict = mark && checkSentence(MARK_CLAIMS, mark.wordings[0], world, nodeId);
+    return [
+      verdict && `${verdict} mark of node ${nodeId}: ${mark?.wordings[0]}`,
+      row === undefined || hasValue(world, nodeId, row.value)
+        ? null
+        : `false value of node ${nodeId}: ${row.value}`,
+      isBehindBy(world, nodeId, behindCount) ? null : `false lag of node ${nodeId}: ${behindCount}`,
+    ];
+  });
+}

@@ -1,0 +1,57 @@
+/** Tests that captions are shortened or dropped instead of overlapping. */
+import type { NodeOutcome } from "@raftarium/narration";
+import { clusterOf } from "@raftarium/observer/testing";
+import { expect, test } from "vitest";
+import { isInsideDrawing, nodeBox, overlapArea } from "./boxes.ts";
+import { lineBox, withCaptions } from "./captions.ts";
+import { stageOf } from "./stage.ts";
+import type { Size, Stage } from "./types.ts";
+
+const LAPTOP = { width: 947, height: 399 };
+const PHONE = { width: 390, height: 270 };
+
+function captioned(count: number, size: Size, value = "pear"): Stage {
+  const stage = stageOf(clusterOf(count), size);
+  const outcomes = stage.nodes.map(({ nodeId }): NodeOutcome => ({
+    nodeId,
+    behindCount: 12,
+    row: { key: "fruit", value, isStale: true },
+    mark: {
+      wordings: ["2 pre-votes, needs 5", "2 pre-votes"],
+      tally: { has: 2, of: count, needed: 5, half: "" },
+    },
+  }));
+  return withCaptions(stage, outcomes);
+}
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("with %d nodes, no added line covers anything", (count) => {
+  for (const size of [LAPTOP, PHONE]) {
+    const { layout, nodes } = captioned(count, size, "長".repeat(40));
+    const lines = nodes.flatMap(({ caption = [] }) => caption);
+    for (const line of lines.filter(({ text }) => text !== "follower")) {
+      const others = [
+        ...nodes.map((node) => nodeBox(layout, node)),
+        ...lines.filter((other) => other !== line).map(lineBox),
+      ];
+      expect(others.filter((box) => overlapArea(box, lineBox(line)) > 0)).toEqual([]);
+      expect(isInsideDrawing(layout, lineBox(line))).toBe(true);
+    }
+  }
+});
+
+test("no line is dropped for up to nine nodes on a laptop, or five on a phone", () => {
+  for (const [size, countMax] of [
+    [LAPTOP, 9],
+    [PHONE, 5],
+  ] as const) {
+    for (let count = 1; count <= countMax; count += 1) {
+      for (const { caption = [] } of captioned(count, size).nodes) {
+        const text = caption
+          .toSorted((a, b) => a.y - b.y)
+          .map((line) => line.text)
+          .join();
+        expect(text, `${count} nodes at ${size.width}`).toMatch(/behind,fruit = pear.*2 pre-votes/);
+      }
+    }
+  }
+});
