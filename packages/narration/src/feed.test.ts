@@ -19,7 +19,7 @@ describe("elections", () => {
     emit(5, becameRole("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
     expect(texts()).toEqual([
       "Node 5 sent RequestVote for term 2: a quorum granted its PreVote",
-      "Node 5 timed out after 8.2 s; started PreVote for term 2",
+      "Node 5 timed out after 8.2 s (410 ms of cluster time); started PreVote for term 2",
     ]);
   });
 
@@ -107,7 +107,7 @@ describe("elections", () => {
     emit(1, becameRole("follower", 3, { kind: "heard-term", from: 2 }));
     emit(2, becameRole("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
     expect(texts()).toEqual([
-      "Node 2 stepped down: it heard from no quorum for 12.0 s",
+      "Node 2 stepped down: it heard from no quorum for 12.0 s (600 ms of cluster time)",
       "Node 1 stepped down: it discovered term 3 from node 2",
     ]);
   });

@@ -5,6 +5,8 @@
 import { expect, test } from "vitest";
 import {
   clickNodeMenuItem,
+  clientForm,
+  clientResult,
   displayedLeaderId,
   nodeButton,
   page,
@@ -28,10 +30,15 @@ test("a one-node cluster grows to four nodes and elects a new leader when its le
   }
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"]);
   const first = await displayedLeaderId();
+  await clientForm().getByLabel("Endpoint").selectOption(first);
   await clickNodeMenuItem(first, "More actions", "Remove from the cluster");
   await nodeButton(first).waitFor({ state: "detached" });
   await displayedLeaderId();
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"].filter((id) => id !== first));
+  await page.getByRole("listitem").getByText(`Node ${first} was removed`).waitFor();
+  // The endpoint was the removed node, and has returned to any node.
+  await clientForm().getByRole("button", { name: "Put" }).click();
+  await expect.poll(() => clientResult().textContent()).toMatch(/^✓ Committed/);
 });
 
 test("a node whose disk is wiped rejoins with a new id", async () => {

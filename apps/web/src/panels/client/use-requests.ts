@@ -36,7 +36,7 @@ function setRequests(update: (before: readonly TrackedRequest[]) => readonly Tra
 
 /** Forgets the page's requests when the run is replaced, because they never happened in the new one. */
 export function useRequestsReset(): void {
-  const { source, simulation } = useServices();
+  const { simulation } = useServices();
   useEffect(() => {
     let seenCount = simulation?.state.get().restartCount;
     const unsubscribe = simulation?.state.subscribe(() => {
@@ -46,9 +46,10 @@ export function useRequestsReset(): void {
     });
     return () => {
       unsubscribe?.();
+      refusalStore.set(null);
       pageRequests.set([]);
     };
-  }, [source, simulation]);
+  }, [simulation]);
 }
 
 /**
@@ -81,9 +82,10 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
   );
   const settings = isEndpointGone ? { ...choice, nodeId: null } : choice;
   const { unavailable } = commands;
-  const pendingCount = useStore(pageRequests).filter(({ response }) => response === null).length;
-  // A refusal ends with its reason.
-  useEffect(() => () => refusalStore.set(null), [unavailable, pendingCount]);
+  useEffect(() => {
+    // A refusal ends with its reason, such as the display of a past moment.
+    return unavailable === null ? undefined : () => refusalStore.set(null);
+  }, [unavailable]);
 
   const send = async (input: RequestInput) => {
     const { operation, key, value, nodeId, serializable, once, fence } = input;
@@ -116,6 +118,8 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     const response = await (sendCustom?.(request, signal) ?? commands.sendRequest(request, signal));
     timeout.end();
     abortControllers.delete(requestId);
+    // A refusal because of too many pending writes no longer holds.
+    if (refusalStore.get()?.field === undefined) refusalStore.set(null);
     const message = stop.signal.aborted
       ? "you stopped waiting"
       : timeout.signal.aborted

@@ -1,0 +1,134 @@
+/** Tests how a write is followed to its end, in the cases that random runs rarely reach. */
+import type { ObservationBody, RequestOutcome } from "@raftarium/observer";
+import {
+  appended,
+  clusterOf,
+  committed,
+  durable,
+  entry,
+  killed,
+  type ObservationSpec,
+} from "@raftarium/observer/testing";
+import { expect, test } from "vitest";
+import { requestLineOf } from "./request-line.ts";
+
+const requestId = "page-1";
+const started = { kind: "request-started", requestId, description: "k=v", write: true } as const;
+const finished = (outcome: RequestOutcome): ObservationBody => {
+  return { kind: "request-finished", requestId, outcome, detail: "", durationUs: 1 };
+};
+const attempt = (nodeId: number, index: number, term: number): ObservationSpec[] => [
+  [nodeId, started],
+  [nodeId, appended(entry(index, term))],
+  [nodeId, { kind: "request-proposed", requestId, index, term }],
+  [nodeId, durable(index)],
+];
+const commit = (index: number, term: number): ObservationSpec[] => [
+  [3, appended(entry(index, term))],
+  [3, committed(index)],
+];
+const ABANDONED: readonly ObservationSpec[] = [...attempt(1, 1, 1), [1, killed]];
+const ACCOUNT = { requestId, text: "put k = v", write: true, sentAtUs: 0, nodeId: 1 };
+
+/** Returns the line of a write whose client has given up. */
+function lineAfter(...specs: readonly ObservationSpec[]) {
+  return requestLineOf(clusterOf(3, specs), {
+    ...ACCOUNT,
+    outcome: "unknown",
+    message: "timed out",
+  });
+}
+
+test("a truncated entry stays unknown, and is committed from another node's copy (Figure 8)", () => {
+  const truncated: ObservationSpec[] = [
+    ...attempt(1, 1, 1),
+    [1, finished("unknown")],
+    [1, { kind: "log-truncated", fromIndex: 1 }],
+    [1, appended(entry(1, 2))],
+  ];
+  expect(lineAfter(...truncated).outcome).toBe("unknown");
+  expect(lineAfter(...truncated, ...commit(1, 1))).toMatchObject({
+    outcome: "committed",
+    subject: "k = v",
+    note: "The outcome is unknown to the client: timed out.",
+  });
+});
+
+test("a retried write is overwritten only when other entries are committed at both indexes", () => {
+  const retried: ObservationSpec[] = [
+    ...ABANDONED,
+    ...attempt(2, 2, 2),
+    [2, killed],
+    ...commit(1, 3),
+  ];
+  expect(lineAfter(...retried).outcome).toBe("unknown");
+  expect(lineAfter(...retried, ...commit(2, 3))).toMatchObject({
+    outcome: "overwritten",
+    steps: [
+      "Node 1 appended it as entry 1 in term 1.",
+      "A newer leader committed another entry at index 1.",
+      "Node 2 appended it again as entry 2 in term 2.",
+      "A newer leader committed another entry at index 2.",
+    ],
+  });
+});
+
+test("a write is not overwritten while a node may still propose it again", () => {
+  expect(lineAfter(...ABANDONED, ...commit(1, 2)).outcome).toBe("overwritten");
+  const held = [...attempt(1, 1, 1), ...commit(1, 2)];
+  expect(lineAfter(...held).outcome).toBe("unknown");
+  const forwarded = { kind: "request-forwarded", requestId, leaderId: 3 } as const;
+  expect(lineAfter(...held, [1, forwarded], [1, killed]).outcome).toBe("unknown");
+});
+
+test("a write that was seen in no log stays unknown", () => {
+  const { outcome, note } = lineAfter([1, started], [1, killed], ...commit(1, 2));
+  expect([outcome, note]).toEqual(["unknown", expect.stringContaining("seen in no log")]);
+});
+
+test("the page's write is followed through load that fills the view and omits its index", () => {
+  const load = Array.from({ length: 300 }, (_, at): ObservationSpec => [
+    3,
+    { ...started, requestId: `load-${at}` },
+  ]);
+  const omitted: ObservationBody = {
+    kind: "entries-omitted",
+    runs: [{ firstIndex: 2, count: 8, term: 2 }],
+  };
+  const line = lineAfter(
+    ...attempt(1, 5, 1),
+    [1, killed],
+    ...load,
+    ...commit(1, 2),
+    [3, omitted],
+    ...commit(10, 2),
+  );
+  expect(line.outcome).toBe("overwritten");
+});
+
+test("a request from the keyframe of an older recording keeps its outcome", () => {
+  const view = clusterOf(3, ABANDONED);
+  const { proposals: _, ...request } = view.requests.get(requestId)!;
+  const requests = new Map([[requestId, { ...request, settled: "overruled" as const }]]);
+  expect(requestLineOf({ ...view, requests }, { ...ACCOUNT, message: "" }).outcome).toBe(
+    "overwritten",
+  );
+});
+
+test("a stale serializable read names the value that was committed at the time", () => {
+  const applied = (appliedIndex: number, value: string): ObservationBody => {
+    return { kind: "applied", appliedIndex, rows: [{ key: "k", value }] };
+  };
+  const noteOf = (newest: string) => {
+    const view = clusterOf(2, [
+      [1, applied(8, newest)],
+      [2, applied(7, "pear")],
+      [2, { ...started, write: false, serializable: true, key: "k" }],
+      [2, finished("ok")],
+      [1, applied(9, "fig")],
+    ]);
+    return requestLineOf(view, { ...ACCOUNT, write: false, message: "" }).note;
+  };
+  expect(noteOf("pear")).toBe("");
+  expect(noteOf("plum")).toContain("plum was committed");
+});

@@ -1,0 +1,104 @@
+/** Tests which observations share a line of the story, and what a past moment shows. */
+import { createFold, type ObservationBody } from "@raftarium/observer";
+import {
+  clusterOf,
+  configured,
+  killed,
+  role,
+  runningClusterObservations,
+  stampObservations,
+  health,
+  type ObservationSpec,
+} from "@raftarium/observer/testing";
+import { expect, test } from "vitest";
+import { spansToText } from "../spans.ts";
+import { Story } from "./story.ts";
+
+const { configuration } = configured([1, 2, 3]);
+const FOLLOWER = { leaderId: 1, configuration };
+const NODES = [{ ...FOLLOWER, role: "leader" } as const, FOLLOWER, FOLLOWER];
+
+/** Takes observations that are a second apart, and returns the story and the view after each. */
+function storyOf(...specs: readonly ObservationSpec[]) {
+  const [story, fold] = [new Story(), createFold()];
+  const views = stampObservations([...runningClusterObservations(NODES), ...specs], 1_000_000).map(
+    (observation) => {
+      story.take(observation, () => fold.glance());
+      fold.apply(observation);
+      return fold.snapshot();
+    },
+  );
+  const titlesAt = (at: number) =>
+    story.linesAt(views.at(at)!).map(({ title }) => spansToText(title));
+  return { story, view: fold.snapshot(), titlesAt };
+}
+
+test("a failover has two lines, and a past moment shows the election as it was then", () => {
+  const { story, view, titlesAt } = storyOf(
+    [0, { kind: "speed-changed", speed: 0.05, frozen: false }],
+    [
+      2,
+      {
+        kind: "timer-changed",
+        timer: { atUs: 0, elapsedTicks: 0, timeoutTicks: 32, tickUs: 200_000 },
+      },
+    ],
+    [1, health("running", { pid: 2 })],
+    [1, killed],
+    [2, role("pre-candidate", 1, { why: { kind: "heard-no-leader", ticks: 32 } })],
+    [2, role("candidate", 2, { why: { kind: "would-win" } })],
+    [2, role("leader", 2, { why: { kind: "won", votes: [2, 3] } })],
+  );
+  expect(titlesAt(-1)).toEqual(["Node 2 won term 2", "Node 1 crashed as the leader"]);
+  expect(titlesAt(-2)).toEqual([
+    "Node 2 is a candidate for term 2",
+    "Node 1 crashed as the leader",
+  ]);
+  expect(titlesAt(-5)).toEqual([]);
+  expect(story.linesAt(view)[0]?.steps).toEqual([
+    "Node 2 stopped hearing from node 1, and its election timer ran out after 6.4 s (320 ms of cluster time).",
+    "A majority granted node 2 a PreVote, so it requested votes for term 2.",
+    "Node 3 voted for it, which gave it 2 votes.",
+  ]);
+});
+
+test("other clients' requests are counted in one line, but the page's and a later one are listed", () => {
+  const started = (requestId: string): ObservationBody => {
+    return { kind: "request-started", requestId, description: "k=v", write: true };
+  };
+  const { story, view, titlesAt } = storyOf(
+    [1, started("a")],
+    [1, started("page-1")],
+    [1, { kind: "requests-omitted", count: 40 }],
+    [1, started("b")],
+    [1, started("later"), 60_000_000],
+  );
+  expect(titlesAt(-1)).toEqual(["42 requests from other clients"]);
+  expect(titlesAt(-3)).toEqual(["41 requests from other clients"]);
+  expect(story.listedRequests(view).map(({ requestId }) => requestId)).toEqual(["page-1", "later"]);
+});
+
+test("a node that joins has one line, even when a follower reports an older configuration", () => {
+  const { titlesAt } = storyOf(
+    [1, configured([1, 2, 3], { learners: [4] }, 3, true)],
+    [1, configured([1, 2, 3, 4], { votersOutgoing: [1, 2, 3] }, 4, true)],
+    [1, configured([1, 2, 3, 4], {}, 5, true)],
+    [2, configured([1, 2, 3], { learners: [4] }, 3, true)],
+  );
+  expect(titlesAt(-3)).toEqual(["Node 4 became a learner"]);
+  expect(titlesAt(-1)).toEqual(["Node 4 became a voter"]);
+});
+
+test("the leaders and crashes of a period that is not replayed come from its tape", () => {
+  const band = { fromUs: 1, toUs: 2, term: 1, leaderId: 3 };
+  const story = new Story({
+    bands: [band, { ...band, fromUs: 3, toUs: 4 }],
+    writes: [],
+    kills: [{ atUs: 4, nodeId: 3 }],
+  });
+  const lines = story.linesAt({ ...clusterOf(3), timeUs: 5 });
+  expect(lines.map(({ title }) => spansToText(title))).toEqual([
+    "Node 3 crashed",
+    "Node 3 won term 1",
+  ]);
+});
