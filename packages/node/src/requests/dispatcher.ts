@@ -168,7 +168,9 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
   #retry(request: OpenRequest<Failure>, failure: Failure, attempt: () => void): void {
     request.lastFailure = failure;
     this.#ports.later(() => {
-      if (!request.over) attempt();
+      // A canceled request ends now, so that observers need not wait for its deadline.
+      if (request.over) request.fail(failure);
+      else attempt();
     });
   }
 }

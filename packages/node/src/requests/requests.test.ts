@@ -24,8 +24,9 @@ class Requests extends RequestTracker<string> {
 
 class Request extends OpenRequest<string> {
   readonly responses: string[] = [];
+  isCanceled = false;
   get over(): boolean {
-    return this.finished;
+    return this.finished || this.isCanceled;
   }
   protected refuse(failure: string): void {
     this.responses.push(failure);
@@ -81,7 +82,7 @@ function dispatchWrite(
     },
   };
   write.attempt();
-  return { requests, request, tried };
+  return { requests, request, tried, dispatcher, write };
 }
 
 const APPLIED = { kind: "applied", index: 7, term: 1, result: null } as const;
@@ -93,6 +94,13 @@ describe("write dispatch", () => {
     const { tried, request } = dispatchWrite(1, outcomes);
     expect(tried).toEqual(["propose", "propose", "propose"]);
     expect(request.responses).toEqual(["applied at 7"]);
+  });
+
+  test("a canceled write ends as soon as its entry is replaced", () => {
+    const { tried, request, dispatcher, write } = dispatchWrite(1, []);
+    request.isCanceled = true;
+    dispatcher.retryOrFail(write, { kind: "superseded", leaderId: null });
+    expect([tried, request.responses]).toEqual([["propose"], ["failed: leader-changed"]]);
   });
 
   test("a write is not retried if it may be in the leader's log", () => {
