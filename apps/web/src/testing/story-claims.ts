@@ -113,7 +113,7 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
   return [
     [/^Committed$/, () => committed.length > 0],
     [
-      /^Overwritten$|^It was never committed/,
+      /^Overwritten$|so it did not take effect$/,
       () => all.length > 0 && committed.length + open.length === 0,
     ],
     [/^Failed$|^Nothing was changed$/, () => committed.length === 0],
@@ -184,7 +184,7 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
     ],
     // These sentences repeat what the client knows, or say that something is not known.
     [
-      /^(?:Waiting|Unknown|Read)$|^The (?:client|outcome|value is stale)|^No node has reported|^Another attempt|still holds the request|^Node \d+ responded/,
+      /^(?:Waiting|Unknown|Read)$|^The (?:client|outcome|value is stale)|^No node has reported|^Another attempt|has not given up|^Node \d+ responded/,
       noClaim,
     ],
     [line.outcome === "failed" ? /^/ : DIAGNOSIS, noClaim],

@@ -163,7 +163,7 @@ function explain(
     isHeld &&
     open === undefined &&
     proposals.length > 0 &&
-    `Node ${request.nodeId} still holds the request, and may retry it with the new leader`;
+    `Node ${request.nodeId} has not given up on it, and may retry it with the new leader`;
   switch (outcome) {
     case "committed":
       return [
@@ -176,7 +176,9 @@ function explain(
     case "failed":
       return [account.write && "Nothing was changed"];
     case "overwritten":
-      return ["It was never committed, so it did not take effect"];
+      return [
+        `Node ${proposals.at(-1)?.leaderId} was replaced as the leader before it could commit the write, so it did not take effect`,
+      ];
     case "waiting":
       return [open && formatCopies(view, open), retry, formatWait(view, account, open)];
     case "unknown":
@@ -227,6 +229,9 @@ function formatWait(
     open === undefined ? { ...request, index: null } : request,
   );
   if (diagnosis === null) return "The client still waits for the response";
+  if (diagnosis.kind === "few-reached") {
+    return formatDiagnosis({ ...diagnosis, purpose: request.write ? "write" : "read" }, null);
+  }
   if (diagnosis.kind === "few-copies" && diagnosis.slow.length === 0) {
     return `The leader waits until ${diagnosis.count.needed} of ${diagnosis.count.of} have acknowledged it`;
   }

@@ -18,6 +18,10 @@ import { MembershipLines } from "./membership.ts";
 const LINES_MAX = 500;
 const REVISIONS_MAX = 200;
 
+/** The requests whose success is part of the line of a membership change or of a retried write. */
+const TOLD_ELSEWHERE =
+  /^(?:(?:add learner|promote|remove) \d+|make [\d, ]+ the voters|open a session)$/;
+
 interface Revision {
   readonly sinceUs: number;
   readonly line: StoryLine;
@@ -63,7 +67,9 @@ export class Story {
   listedRequests(view: ClusterView): readonly RequestView[] {
     return [...view.requests.values()].filter((request) => {
       if (request.description === "" || isDescribedWithLease(request)) return false;
-      return isFromWebUi(request) || !this.#load.hasCounted(request, view.timeUs);
+      if (isFromWebUi(request)) return true;
+      if (request.outcome === "ok" && TOLD_ELSEWHERE.test(request.description)) return false;
+      return !this.#load.hasCounted(request, view.timeUs);
     });
   }
 

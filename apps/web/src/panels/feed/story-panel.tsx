@@ -2,12 +2,13 @@
 import { reportedAccountOf, requestLineOf } from "@raftarium/narration";
 import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
 import { customMachineOf, isFromWebUi, leaderOf } from "@raftarium/observer";
-import { memo, useState } from "react";
-import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
+import { memo, useEffect, useRef, useState } from "react";
+import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { accountOf } from "../client/client-model.ts";
 import { Result, useSentRequests, type SentRequests } from "../client/client-result.tsx";
 import { RequestItem } from "../client/request-item.tsx";
+import { refusalStore } from "../client/use-requests.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { ListSwitch } from "./list-switch.tsx";
 import { StoryItem } from "./story-item.tsx";
@@ -35,6 +36,12 @@ export function StoryPanel() {
   const isLive = useTimeline((state) => state.live);
   const canAct = useCommands().unavailable === null && isLive && view.nodes.length > 0;
   const [showsAll, setShowsAll] = useState(false);
+  const scroller = useRef<HTMLDivElement>(null);
+  const resultKey = useStore(refusalStore) ?? sent[0]?.requestId;
+  useEffect(() => {
+    // A new result is at the top, from which the user may have scrolled away.
+    if (resultKey !== undefined) scroller.current?.scrollTo(0, 0);
+  }, [resultKey]);
   const requests = requestLinesOf(story, shown);
   const lastWrite = requests.find(({ write }) => write);
   // The user's last write stays on top, because the stage shows its outcome.
@@ -55,7 +62,7 @@ export function StoryPanel() {
       <h2 className="visually-hidden" id="story-title">
         What happened
       </h2>
-      <div className="scrolls">
+      <div className="scrolls" ref={scroller}>
         <Result {...shown} detail="steps">
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
