@@ -124,8 +124,11 @@ export const EVENT_CLAIMS: SentenceChecks = [
   [
     /^confirmed leadership for .* with (\d+) follower/,
     (world, nodeId, [count]) =>
-      (Number(count) + 1) * 2 > statusOf(world, nodeId).configuration.voters.length - 1 &&
-      Number(count) < world.truth.statuses.size,
+      // A deposed leader may have learned a larger configuration since it confirmed the read.
+      [statusOf(world, nodeId), world.recent.get(nodeId)].some(
+        (status) =>
+          status !== undefined && (Number(count) + 1) * 2 > status.configuration.voters.length - 1,
+      ) && Number(count) < world.truth.statuses.size,
   ],
   [
     /^confirmed leadership for .*: it is the only voter$/,

@@ -165,7 +165,7 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
         }),
     ],
     [
-      /^It is not committed|nothing is committed at index/,
+      /^No commit has been seen|nothing is committed at index/,
       () =>
         committed.every(({ index }) =>
           world.running.every(({ id }) => (world.recent.get(id)?.commitIndex ?? 0) < index),

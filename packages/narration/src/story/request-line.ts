@@ -193,7 +193,7 @@ function explain(
           return [`No node has reported which entry was committed at index ${open.index}`];
         return [
           formatCopies(view, open),
-          "It is not committed, and a leader may still commit or overwrite it",
+          "No commit has been seen, and a leader may still commit or overwrite it",
         ];
       }
       return [
