@@ -3,7 +3,7 @@
  * and then dropped.
  */
 import { formatEntryCount, formatRow, type NodeOutcome } from "@raftarium/narration";
-import { isInsideDrawing, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
+import { controlBoxes, isInsideDrawing, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
 import { truncateToRow } from "./clients/rows.ts";
 import { LINE_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
 import type { CaptionLine, Layout, NodeMark, Stage } from "./types.ts";
@@ -11,7 +11,7 @@ import type { CaptionLine, Layout, NodeMark, Stage } from "./types.ts";
 /** The distance between the centers of a tally's dots, as a fraction of the font size. */
 export const DOT_PITCH = 0.75;
 /** How far a line may move sideways to avoid an obstacle, as a fraction of its width. */
-const SHIFTS = [0, 0.08, -0.08, 0.16, -0.16, 0.25, -0.25];
+const SHIFTS = [0, 0.08, -0.08, 0.16, -0.16, 0.25, -0.25, 0.4, -0.4, 0.6, -0.6];
 const TONE_SIGNS = { yes: "✓ ", no: "✗ " };
 
 type Wording = Pick<CaptionLine, "text" | "tally" | "isWarning">;
@@ -28,15 +28,16 @@ function widthOf(character: string, isMonospaced: boolean): number {
 function wordingsOf(
   part: CaptionLine["part"],
   { word }: NodeMark,
-  { row, mark, behindCount = 0 }: NodeOutcome,
+  { row, mark, behindCount = 0, isEstimate = false }: NodeOutcome,
 ): readonly Wording[] {
   if (part === "word") {
     if (behindCount === 0) return [];
+    const about = isEstimate ? "about " : "";
     // As a last resort, the node's shape alone shows its status.
     const lags = [
-      `${word}, ${formatEntryCount(behindCount)}`,
-      `${word}, ${behindCount}`,
-      behindCount,
+      `${word}, ${about}${formatEntryCount(behindCount)}`,
+      `${word}, ${about}${behindCount}`,
+      about + behindCount,
     ];
     return lags.map((lag) => ({ text: `${lag} behind`, isWarning: true }));
   }
@@ -80,6 +81,7 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
   const { layout, walls, links } = stage;
   const fixed = [
     ...stage.nodes.map((node) => nodeBox(layout, node)),
+    ...controlBoxes(layout),
     ...walls.flatMap(({ label }) => (label === null ? [] : textBox(label))),
     ...links.flatMap(({ labels }) => labels.map(textBox)),
   ];

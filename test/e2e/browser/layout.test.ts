@@ -72,13 +72,23 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
   "with %d nodes, nothing overlaps or is cut off, whether or not they are partitioned",
   async (nodeCount) => {
     await simulate(nodeCount);
+    await button("Put").click();
+    const descriptionId = await page
+      .getByRole("button", { name: /^Node \d, leader/ })
+      .getAttribute("aria-describedby");
+    await expect
+      .poll(() => page.locator(`#${descriptionId}`).textContent())
+      .toBe(`fruit = pear; pear committed, stored on ${nodeCount}`);
     await button("Freeze").click();
     const ids = Array.from({ length: nodeCount }, (_, at) => String(at + 1));
     expect(await page.locator(".node .id").allTextContents()).toEqual(ids);
     await expectCleanLayout("healthy");
     if (nodeCount === 1) return;
     await button("Partition").click();
-    await page.getByText("no heartbeat").first().waitFor();
+    await page
+      .locator(".outcome", { hasText: /no heartbeat|reaches/ })
+      .first()
+      .waitFor();
     await expectCleanLayout("partitioned");
   },
 );

@@ -15,6 +15,20 @@ useLivePage(["--nodes", "3"]);
 const button = (name: string) => page.getByRole("button", { name, exact: true });
 const speed = () => page.getByRole("combobox", { name: "Speed" });
 
+test("neither opening 'Connect your program' nor a put from the page ends the default timing", async () => {
+  await expect.poll(() => speed().inputValue()).toBe("0.05");
+  await button("Connect your program").click();
+  await page
+    .getByRole("region", { name: "Connect your program" })
+    .getByRole("button", { name: "close" })
+    .click();
+  await button("Put").click();
+  await page.locator(".outcome", { hasText: "committed" }).waitFor();
+  expect(await playground.view()).toMatchObject({ speed: 0.05, extraDelayMs: 20 });
+  // The next test needs a page that expects no program.
+  await page.reload();
+});
+
 test("a lease granted through a follower is observed with its id and switches the playground to real time, which Undo reverts", async () => {
   const leaderId = await displayedLeaderId();
   await expect.poll(() => speed().inputValue()).toBe("0.05");

@@ -8,12 +8,13 @@ import {
 import { hasProcess, type ClusterView } from "@raftarium/observer";
 import { isJsonEqual, useTimeline } from "../state/hooks.ts";
 import { isThirdPartyCluster, nodeName } from "../state/node-names.ts";
+import { pageKeyIn } from "../state/page-requests.ts";
 
 /** The update interval under load, when faster updates would be unreadable and expensive. */
 const BUSY_US = 1_000_000;
 
 export function outcomesOf(view: ClusterView): readonly NodeOutcome[] {
-  if (!isThirdPartyCluster()) return nodeOutcomesOf(view);
+  if (!isThirdPartyCluster()) return nodeOutcomesOf(view, pageKeyIn(view));
   // The output of another Raft says nothing about disks or stores, and may omit its logs.
   return view.nodes
     .filter(hasProcess)

@@ -1,14 +1,6 @@
-/** The requests that this page has sent, and the key and the write that the stage follows. */
+/** The requests that this page has sent, and the key that the stage follows. */
 import type { ClientRequest } from "@raftarium/faults";
-import {
-  proposalsOf,
-  writeOutcomeOf,
-  type ClusterView,
-  type ProposalView,
-  type RequestView,
-  type WriteOutcome,
-} from "@raftarium/observer";
-import { isLeaseMaintenance } from "@raftarium/narration";
+import type { ClusterView } from "@raftarium/observer";
 import type { ClientResponse } from "../commands/types.ts";
 import { createStore } from "./store.ts";
 
@@ -42,40 +34,10 @@ export function responseAt(tracked: TrackedRequest, view: ClusterView): ClientRe
   return isReported || view.timeUs >= knownAtUs ? response : null;
 }
 
-export interface FollowedWrite {
-  readonly request: RequestView;
-  /** The write's log entries, oldest first. Empty until a leader has appended it. */
-  readonly attempts: readonly ProposalView[];
-  readonly outcome: WriteOutcome;
-}
-
-export interface Followed {
-  /** The key as the nodes' rows label it, or null if no request names a single key. */
-  readonly key: string | null;
-  readonly write: FollowedWrite | null;
-}
-
-function keyOf(request: RequestView | undefined): string | undefined {
+/** Returns the label of the key that this page had last used at the view's time. */
+export function pageKeyIn(view: ClusterView): string | undefined {
+  const [request] = pageRequests
+    .get()
+    .flatMap(({ requestId }) => view.requests.get(requestId) ?? []);
   return request?.key ?? request?.intent?.writes.find(({ scope }) => scope === "one")?.key;
-}
-
-/** Returns the page's last key and last write at the view's time, or else the latest write. */
-export function followedIn(view: ClusterView, requests = pageRequests.get()): Followed {
-  const sent = requests.filter(({ requestId, sentAtUs, response }) => {
-    const isUndelivered = response !== null && response.outcome !== "ok";
-    return view.requests.has(requestId) || (isUndelivered && sentAtUs <= view.timeUs);
-  });
-  const own = sent.find(({ operation }) => operation !== "get");
-  const request = own === undefined ? latestWriteIn(view) : view.requests.get(own.requestId);
-  const lastSeen = sent.find(({ requestId }) => view.requests.has(requestId));
-  const key = keyOf(lastSeen && view.requests.get(lastSeen.requestId)) ?? keyOf(request) ?? null;
-  if (request === undefined) return { key, write: null };
-  const response = own && (responseAt(own, view)?.outcome ?? null);
-  // The nodes report a success themselves, and the page's may stem from another branch.
-  const outcome = writeOutcomeOf(request, response === "ok" ? undefined : response);
-  return { key, write: { request, attempts: proposalsOf(request), outcome } };
-}
-
-function latestWriteIn({ requests }: ClusterView): RequestView | undefined {
-  return [...requests.values()].findLast((each) => each.write && !isLeaseMaintenance(each));
 }

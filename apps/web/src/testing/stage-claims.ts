@@ -181,7 +181,12 @@ const MARK_CLAIMS: SentenceChecks = [
 ];
 
 /** Returns true if a node's log lacks `count` committed entries, as far as the nodes have reported. */
-function isBehindBy(world: TrueClusterState, nodeId: number, count: number): boolean {
+function isBehindBy(
+  world: TrueClusterState,
+  nodeId: number,
+  count: number,
+  isEstimate: boolean,
+): boolean {
   const { truth } = world;
   const lacking = (through: number, lastIndex: number): number =>
     [...truth.committedTerms].filter(
@@ -193,7 +198,8 @@ function isBehindBy(world: TrueClusterState, nodeId: number, count: number): boo
     ...[...truth.statuses.keys()].map((id) => reportedIndexOf(world, id, "commitIndex")),
   );
   return (
-    count >= lacking(known, Infinity) &&
+    // An estimate may overlook conflicting entries, but no missing ones.
+    count >= (isEstimate ? known - statusOf(world, nodeId).lastIndex : lacking(known, Infinity)) &&
     count <= lacking(Infinity, reportedIndexOf(world, nodeId, "lastIndex"))
   );
 }
@@ -221,14 +227,18 @@ export function checkStage(
   world: TrueClusterState,
   key: string,
 ): readonly (string | null)[] {
-  return nodeOutcomesOf(view, key).flatMap(({ nodeId, mark, row, behindCount = 0 }) => {
-    const verdict = mark && checkSentence(MARK_CLAIMS, mark.wordings[0], world, nodeId);
-    return [
-      verdict && `${verdict} mark of node ${nodeId}: ${mark?.wordings[0]}`,
-      row === undefined || hasValue(world, nodeId, row.value)
-        ? null
-        : `false value of node ${nodeId}: ${row.value}`,
-      isBehindBy(world, nodeId, behindCount) ? null : `false lag of node ${nodeId}: ${behindCount}`,
-    ];
-  });
+  return nodeOutcomesOf(view, key).flatMap(
+    ({ nodeId, mark, row, behindCount = 0, isEstimate = false }) => {
+      const verdict = mark && checkSentence(MARK_CLAIMS, mark.wordings[0], world, nodeId);
+      return [
+        verdict && `${verdict} mark of node ${nodeId}: ${mark?.wordings[0]}`,
+        row === undefined || hasValue(world, nodeId, row.value)
+          ? null
+          : `false value of node ${nodeId}: ${row.value}`,
+        isBehindBy(world, nodeId, behindCount, isEstimate)
+          ? null
+          : `false lag of node ${nodeId}: ${behindCount}`,
+      ];
+    },
+  );
 }

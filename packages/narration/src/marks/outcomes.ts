@@ -6,7 +6,6 @@ import {
   diagnoseNode,
   entryAt,
   isCampaigning,
-  isFromWebUi,
   isParticipating,
   nodeById,
   severityOf,
@@ -19,7 +18,12 @@ import { formatDiagnosis, formatDiagnosisNote } from "../format-diagnosis.ts";
 import { formatEntryCount } from "../format.ts";
 import { electionMarkOf, laterElectionMarkOf } from "./election.ts";
 import type { Mark } from "./mark.ts";
-import { followedWriteOf, writeMarkOf, type FollowedWrite } from "./write.ts";
+import {
+  followedWriteOf,
+  mayHaveUnreportedEntries,
+  writeMarkOf,
+  type FollowedWrite,
+} from "./write.ts";
 
 /** The statements about one node. Whatever is not known is omitted. */
 export interface NodeOutcome {
@@ -29,6 +33,8 @@ export interface NodeOutcome {
   readonly row?: { readonly key: string; readonly value: string | null; readonly isStale: boolean };
   /** The number of committed entries that the node's log lacks. */
   readonly behindCount?: number;
+  /** True if `behindCount` is an estimate, because the view lacks a part of the logs. */
+  readonly isEstimate?: boolean;
   /** The complete sentence that says why the node makes no progress. */
   readonly problem?: string;
 }
@@ -65,8 +71,17 @@ export function entriesBehind(view: ClusterView, node: ClusterNode): number {
   );
 }
 
+function isLagEstimated(view: ClusterView, node: ClusterNode, behindCount: number): boolean {
+  const newest = nodeWithHighest(view, "commitIndex");
+  const sharedIndex = newest.commitIndex - behindCount;
+  const isVerified =
+    sharedIndex <= node.commitIndex ||
+    [node, newest].every((each) => entryAt(each, sharedIndex) !== undefined);
+  return !isVerified || mayHaveUnreportedEntries(view, node);
+}
+
 /** Returns true if the node leads, or exchanges heartbeats with the leader that it follows. */
-export function hasLeaderContact(view: ClusterView, node: ClusterNode): boolean {
+function hasLeaderContact(view: ClusterView, node: ClusterNode): boolean {
   const leader = nodeById(view, node.leaderId ?? 0);
   return (
     isParticipating(node) &&
@@ -111,19 +126,11 @@ function markOf(
   return problem ?? (write !== null && write.term >= node.term ? written : (elected ?? written));
 }
 
-function lastPageKeyOf({ requests }: ClusterView): string | undefined {
-  const request = [...requests.values()].findLast(isFromWebUi);
-  return request?.key ?? request?.intent?.writes[0]?.key;
-}
-
 /**
  * Returns the statements about each node that has reported its state.
  * @param pageKey the label of the key to follow. Without one, the stage follows the latest write.
  */
-export function nodeOutcomesOf(
-  view: ClusterView,
-  pageKey: string | undefined = lastPageKeyOf(view),
-): readonly NodeOutcome[] {
+export function nodeOutcomesOf(view: ClusterView, pageKey?: string): readonly NodeOutcome[] {
   const hasKeys = customMachineOf(view) === undefined;
   const write = followedWriteOf(view, hasKeys ? pageKey : undefined);
   const key = hasKeys ? (pageKey ?? write?.key) : undefined;
@@ -139,6 +146,7 @@ export function nodeOutcomesOf(
       const outcome = {
         nodeId,
         behindCount,
+        isEstimate: behindCount > 0 && isLagEstimated(view, node, behindCount),
         mark: isOwn ? markOf(view, node, write, diagnosis) : null,
         ...(isBlocked && { problem: formatDiagnosis(diagnosis, null) }),
       };
@@ -155,11 +163,19 @@ export function nodeOutcomesOf(
 }
 
 /** Returns a node's accessible description, such as "fruit = pear; stored pear". */
-export function describeOutcome({ row, mark, behindCount = 0, problem }: NodeOutcome): string {
+export function describeOutcome({
+  row,
+  mark,
+  behindCount = 0,
+  isEstimate = false,
+  problem,
+}: NodeOutcome): string {
   return [
     row && `${formatRow(row.key, row.value)}${row.isStale ? " (stale)" : ""}`,
     mark?.wordings[0],
-    behindCount > 0 ? `${formatEntryCount(behindCount)} behind` : undefined,
+    behindCount > 0
+      ? `${isEstimate ? "about " : ""}${formatEntryCount(behindCount)} behind`
+      : undefined,
     problem,
   ]
     .filter((part) => part !== undefined)

@@ -70,6 +70,19 @@ export function followedWriteOf(view: ClusterView, key: string | undefined): Fol
   };
 }
 
+/** An upper bound on the interval at which a node under load reports its log. */
+const BUSY_REPORT_US_MAX = 500_000;
+
+/** Returns true if the node stopped under load, so that its last entries may not be reported. */
+export function mayHaveUnreportedEntries(view: ClusterView, node: ClusterNode): boolean {
+  const hasHadLoad = view.load !== undefined || view.omittedRequestCount > 0;
+  return (
+    hasHadLoad &&
+    node.health !== "running" &&
+    node.healthAtUs - node.commitAtUs < BUSY_REPORT_US_MAX
+  );
+}
+
 function isInLog(node: ClusterNode, { index, term, state }: FollowedWrite): boolean {
   const entry = entryAt(node, index);
   return entry === undefined
@@ -117,8 +130,9 @@ export function writeMarkOf(
   node: ClusterNode,
   write: FollowedWrite,
 ): Mark | null {
-  const { index, name, state } = write;
+  const { index, term, name, state } = write;
   if (!isInLog(node, write)) {
+    if (term <= node.term && mayHaveUnreportedEntries(view, node)) return null;
     const isMissing =
       state === "committed" && (node.lastIndex < index || entryAt(node, index) !== undefined);
     return isMissing ? { wordings: [`missed ${name}`, "missed it"], tone: "no" } : null;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { ObservationBody } from "@raftarium/observer";
 import type { ClientResponse } from "../../commands/types.ts";
-import { followedIn, responseAt, type TrackedRequest } from "../../state/page-requests.ts";
+import { responseAt, type TrackedRequest } from "../../state/page-requests.ts";
 import {
   REQUEST_BYTES_MAX,
   formatRequest,
@@ -77,18 +77,6 @@ test("a past view omits a response that arrived before the nodes' reports of it"
   const answered = { ...tracked, response, respondedAtUs: pendingView.timeUs };
   expect(responseAt(answered, pendingView)).toBeNull();
   expect(responseAt(answered, finishedView)).toBe(response);
-});
-
-test("the stage follows the page's last write with the outcome that the page knows", () => {
-  const gaveUp = {
-    ...tracked,
-    sentAtUs: 0,
-    response: { ...response, outcome: "unknown" },
-  } as const;
-  expect(followedIn(pendingView, [tracked]).write?.outcome).toBe("waiting");
-  expect(followedIn(pendingView, [gaveUp]).write?.outcome).toBe("unknown");
-  expect(followedIn(finishedView, []).write?.outcome).toBe("committed");
-  expect(followedIn(finishedView, [{ ...gaveUp, requestId: "r2" }, tracked]).write).toBeNull();
 });
 
 describe("request validation", () => {

@@ -1,0 +1,59 @@
+/** Tests which statements the stage makes about each node in typical situations. */
+import { CUT } from "@raftarium/faults";
+import { describeOutcome, nodeOutcomesOf } from "@raftarium/narration";
+import { expect, test } from "vitest";
+import { ObservedCluster, PUT_REQUEST } from "../testing/observed-cluster.ts";
+
+function start() {
+  const sim = new ObservedCluster(1, 3).run(1);
+  const { leaderId } = sim;
+  const [a = 0, b = 0] = [1, 2, 3].filter((id) => id !== leaderId);
+  const put = (value: string, key = "fruit", seconds = 0.2): void => {
+    sim.cluster.ask(
+      { ...PUT_REQUEST, key, value, requestId: key + value, nodeId: sim.leaderId },
+      () => {},
+    );
+    sim.run(seconds);
+  };
+  const said = (nodeId: number, key?: string): string =>
+    describeOutcome(nodeOutcomesOf(sim.view, key)[nodeId - 1]!);
+  put("pear");
+  return { sim, leaderId, a, b, put, said };
+}
+
+test("a crashed node shows its stale value and the write that it missed", () => {
+  const { sim, leaderId, a, b, put, said } = start();
+  sim.act({ kind: "crash", nodeId: b });
+  put("plum");
+  expect(said(leaderId)).toBe("fruit = plum; plum committed, stored on 2");
+  expect(said(a)).toBe("fruit = plum; stored plum");
+  expect(said(b)).toBe("fruit = pear (stale); missed plum; 1 entry behind");
+});
+
+test("an isolated leader shows what its write needs, and the other side shows its election", () => {
+  const { sim, leaderId, a, b, put, said } = start();
+  sim.act({ kind: "partition", groups: [[leaderId], [a, b]] });
+  put("fig");
+  expect(said(leaderId)).toContain("fruit = pear; fig stored on 1, needs 2");
+  expect(said(a)).toContain(`no heartbeat from ${leaderId}`);
+  const winnerId = sim.run(2).leaderId;
+  expect(said(winnerId)).toBe(`fruit = pear; elected by ${a} and ${b}`);
+  expect(said(a + b - winnerId)).toBe(`fruit = pear; voted for ${winnerId}`);
+  expect(said(leaderId)).toContain("1 pre-vote, needs 2; 1 entry behind");
+});
+
+test("a voter says why it refused a candidate", () => {
+  const { sim, leaderId, a, b, said } = start();
+  sim.act({ kind: "links", links: [{ ...CUT, source: leaderId, target: b }] });
+  sim.run(0.7);
+  expect(said(a)).toBe(`fruit = pear; refused ${b}: still had a leader`);
+});
+
+test("the page's key precedes the latest write, and a value beyond the reported rows is omitted", () => {
+  const { a, put, said } = start();
+  put("red", "color");
+  expect(said(a)).toBe("color = red; stored red");
+  expect(said(a, "fruit")).toBe("fruit = pear; stored pear");
+  for (let at = 0; at < 100; at += 1) put("x", `a${at}`, at === 99 ? 0.2 : 0);
+  expect(said(a, "fruit")).toBe("stored pear");
+});
