@@ -51,7 +51,7 @@ test("a later visit still offers the first lesson, which replaces the playground
   expect(await page.getByRole("link", { name: "Exit lesson" }).getAttribute("href")).toBe(".");
 });
 
-test("Back shows the cluster of each earlier step, and the list marks the finished lesson", async () => {
+test("Back shows the cluster of each earlier step, even after a reload, and the list marks the finished lesson", async () => {
   const marks = () => page.locator(".scene .mark").allInnerTexts();
   await visit("?lesson=a-write");
   await button("Do it for me").waitFor();
@@ -66,6 +66,7 @@ test("Back shows the cluster of each earlier step, and the list marks the finish
   await nodeButton(2, "crashed").waitFor();
   await button("Back").click();
   await expect.poll(marks).toContain("pear on 5 of 5 disks: committed");
+  await page.reload();
   await page.getByTitle("Send a write").click();
   await expect.poll(marks).toContain("pear on 1 of 5 disks: not committed");
   await nodeButton(2, "leader.*running").waitFor();

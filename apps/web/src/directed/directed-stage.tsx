@@ -5,7 +5,7 @@ import type { ClusterView } from "@raftarium/observer";
 import { voterGroupsOf, type Layout } from "@raftarium/scene";
 import { useMemo, type CSSProperties, type ReactNode } from "react";
 import { MessageGlyphList } from "../stage/glyphs.tsx";
-import { SHAPES } from "../stage/legend.tsx";
+import { SHAPES } from "../stage/symbols.tsx";
 import { StageNotices } from "../stage/notes.tsx";
 import { Stage } from "../stage/stage.tsx";
 import { directionStore, useDirection, withoutSymbols } from "../state/direction.ts";

@@ -7,6 +7,7 @@ import {
   type LessonProgress,
   type StepResult,
 } from "@raftarium/lessons";
+import type { ClusterView } from "@raftarium/observer";
 import { isReload } from "../sources/saved-run.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
@@ -41,6 +42,22 @@ interface SavedProgress extends Pick<LessonProgress, "at" | "names"> {
  */
 let savedJson = isReload() ? readSessionStorage(KEY) : null;
 
+/**
+ * The exact views of the completed steps. A rerun of a simulation gives new timestamps to the events
+ * of frozen time, so a rebuilt view can lack its last event. Unlike session storage, the state of
+ * the history entry can hold maps.
+ */
+interface SavedViews {
+  /** The URL of this module, which changes with the build and thus with the format of a view. */
+  readonly build: string;
+  readonly views: readonly ClusterView[];
+}
+
+function savedViews(): readonly ClusterView[] {
+  const saved = history.state as SavedViews | null;
+  return saved?.build === import.meta.url ? saved.views : [];
+}
+
 export function saveProgress(
   { at, names, begun, start, results, attempt, choices }: LessonProgress,
   branchIds: readonly number[],
@@ -57,6 +74,9 @@ export function saveProgress(
     branchIds,
   };
   writeSessionStorage(KEY, JSON.stringify(saved));
+  if (results.length === savedViews().length) return;
+  const views = results.map(({ view }) => view);
+  history.replaceState({ build: import.meta.url, views } satisfies SavedViews, "");
 }
 
 /** Restores the saved progress, or returns null if none was saved for the current URL. */
@@ -71,10 +91,12 @@ export async function restoreProgress(
   if (saved?.address !== location.href) return null;
   if (simulation !== null) await whenReady(simulation);
   const { at, names, begunUs, startUs, attempt = NEW_STEP_ATTEMPT, branchIds = [] } = saved;
-  const [begun, start] = [await viewAt(timeline, begunUs), await viewAt(timeline, startUs)];
+  const restoreView = async (atUs: number) =>
+    savedViews().find(({ timeUs }) => timeUs === atUs) ?? (await viewAt(timeline, atUs));
+  const [begun, start] = [await restoreView(begunUs), await restoreView(startUs)];
   const results = [];
   for (const { atUs, ...result } of saved.seen) {
-    results.push({ names, ...result, view: await viewAt(timeline, atUs) });
+    results.push({ names, ...result, view: await restoreView(atUs) });
   }
   const progress = {
     lesson,

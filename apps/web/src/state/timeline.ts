@@ -205,10 +205,7 @@ export function createTimeline() {
     getState: notifier.getState,
     /** Subscribes to state changes, which are reported at most about ten times per second. */
     subscribe: (listener: () => void) => notifier.subscribe(listener),
-    /**
-     * Displays a past moment, with playback paused. A caller that kept the `view` gets exactly that
-     * one, although a rerun of a simulation gives new timestamps to the events of frozen time.
-     */
+    /** Displays a past moment, with playback paused. `view` replaces the recorded view. */
     seek: notifying((timeUs: number, view?: ClusterView) =>
       player.seek(Math.min(timeUs, incoming.nowUs), view),
     ),

@@ -88,7 +88,7 @@ function BranchList({ simulation, ...scale }: TimeScale & { readonly simulation:
           key={branch.id}
           branch={branch}
           state={state}
-          onSwitch={(branchId) => void simulation.switchBranch(branchId)}
+          onSwitch={(branchId) => simulation.switchBranch(branchId)}
           {...scale}
         />
       ))}
