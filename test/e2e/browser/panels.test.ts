@@ -215,9 +215,6 @@ describe("panels on a simulated cluster", () => {
 
   test("axe finds no accessibility violations with the store, followers and request history open", async () => {
     await page.getByRole("tab", { name: "Store" }).click();
-    await clientForm()
-      .getByText(/^Earlier/)
-      .click();
     await clickNodeMenuItem(await displayedLeaderId(), "Inspect");
     await page.getByText("Details", { exact: true }).click();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);

@@ -73,7 +73,7 @@ test("the client form keeps its input while the faults panel is open", async () 
 });
 
 test("the 'Connect your program' panel uses the nodes' addresses in its endpoints and sample code", async () => {
-  const opener = clientForm().getByRole("button", { name: "Connect your program" });
+  const opener = button("Connect your program");
   await opener.click();
   const panel = page.getByRole("region", { name: "Connect your program" });
   const addresses = (await playground.nodes()).map(({ address }) => address);

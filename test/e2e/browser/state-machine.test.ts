@@ -29,6 +29,9 @@ async function send(field: string, button: string, text: string): Promise<void> 
 }
 
 test("the client form proposes and queries JSON, and the log and the table show the outcome", async () => {
+  await clientResult()
+    .getByText(/^Propose a command/)
+    .waitFor();
   await send("Command", "Propose", "{item: bolt}");
   await expect.poll(() => clientResult().innerText()).toContain("The command is not valid JSON");
   await send("Command", "Propose", '{"item": "bolt", "count": 41}');
@@ -42,5 +45,4 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await page.getByRole("tab", { name: "Store" }).click();
   await page.getByRole("row", { name: /stock\.bolt 41/ }).waitFor();
   expect(await clientForm().getByRole("button", { name: "Put" }).count()).toBe(0);
-  expect(await page.locator(".tape-hint").textContent()).toMatch(/^Propose a command/);
 });

@@ -221,6 +221,14 @@ export class Run {
       );
     }
     const titles = this.#story.linesAt(view).map(({ title }) => spansToText(title));
+    const counts = titles
+      .filter((title) => title.endsWith("other clients"))
+      .map((title) => parseInt(title, 10));
+    const counted = counts.reduce((sum, count) => sum + count, 0);
+    this.#note(
+      counted >= this.#truth.entriesContaining("load-").length,
+      `only ${counted} requests were counted`,
+    );
     for (const known of this.#truth.facts) {
       const expected = known.replace(/^(\d+) is leader in (\d+)$/, "Node $1 won term $2");
       if (expected === known) continue;

@@ -87,7 +87,15 @@ function clusterClaims(title: string): SentenceChecks {
       each(someFact((id, [, kind]) => `committed .*${kind}s? [\\d, ]*\\b${id}\\b`)),
     ],
     [/^Entry \d+ was committed with (.*)$/, someFact((_, [members]) => ` committed ${members}$`)],
-    [/^It received and applied|requests from other clients$/, noClaim],
+    [
+      /^(\d+) requests? from other clients$/,
+      // A leader appends each write of the load. The test itself only adds requests for a session.
+      ({ truth, requests }, _, [count]) => {
+        const excess = Number(count) - truth.entriesContaining("load-").length;
+        return excess <= requests.filter(({ isRetried }) => isRetried).length;
+      },
+    ],
+    [/^It received and applied/, noClaim],
     [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
     [DIAGNOSIS, noClaim],
   ];

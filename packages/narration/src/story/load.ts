@@ -37,16 +37,16 @@ export class LoadLines {
   #count(added: number, timeUs: number): StoryLine | null {
     let burst = this.#bursts.at(-1);
     // The playground's load keeps its line during an outage, in which its clients are blocked.
-    const isBlocked = this.#isLoadOn && (burst?.count ?? 0) >= COUNTED_MIN;
+    const isBlocked = this.#isLoadOn && burst?.countedSinceUs !== Infinity;
     if (burst === undefined || (timeUs - burst.toUs > PAUSE_US && !isBlocked)) {
       burst = { fromUs: timeUs, toUs: timeUs, count: 0, countedSinceUs: Infinity };
       if (this.#bursts.push(burst) > BURSTS_MAX) this.#bursts.shift();
     }
     burst.count += added;
     burst.toUs = timeUs;
-    if (burst.count < COUNTED_MIN) return null;
+    if (burst.count < COUNTED_MIN && !this.#isLoadOn && burst.countedSinceUs > timeUs) return null;
     burst.countedSinceUs = Math.min(burst.countedSinceUs, timeUs);
-    const title = richText`${strong(`${burst.count} requests`)} from other clients`;
+    const title = richText`${strong(burst.count === 1 ? "1 request" : `${burst.count} requests`)} from other clients`;
     return { id: `load ${burst.fromUs}`, topic: "load", atUs: timeUs, title, steps: [] };
   }
 }

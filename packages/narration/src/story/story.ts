@@ -18,9 +18,9 @@ import { MembershipLines } from "./membership.ts";
 const LINES_MAX = 500;
 const REVISIONS_MAX = 200;
 
-/** The requests whose success is part of the line of a membership change or of a retried write. */
-const TOLD_ELSEWHERE =
-  /^(?:(?:add learner|promote|remove) \d+|make [\d, ]+ the voters|open a session)$/;
+/** The requests that only serve a membership change, a retried write or the discovery of nodes. */
+const AUXILIARY =
+  /^(?:(?:add learner|promote|remove) \d+|make [\d, ]+ the voters|list the members|open a session)$/;
 
 interface Revision {
   readonly sinceUs: number;
@@ -68,7 +68,7 @@ export class Story {
     return [...view.requests.values()].filter((request) => {
       if (request.description === "" || isDescribedWithLease(request)) return false;
       if (isFromWebUi(request)) return true;
-      if (request.outcome === "ok" && TOLD_ELSEWHERE.test(request.description)) return false;
+      if (request.outcome === "ok" && AUXILIARY.test(request.description)) return false;
       return !this.#load.hasCounted(request, view.timeUs);
     });
   }

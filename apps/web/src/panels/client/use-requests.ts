@@ -52,6 +52,20 @@ export function useRequestsReset(): void {
   }, [simulation]);
 }
 
+/** Holds the form's settings. An endpoint that was removed from the cluster becomes any node. */
+function useRequestSettings() {
+  const [choice, setChoice] = useState<RequestSettings>({
+    nodeId: null,
+    serializable: false,
+    once: false,
+  });
+  const isEndpointGone = useTimeline(
+    (state) => choice.nodeId !== null && nodeById(state.view, choice.nodeId) === undefined,
+  );
+  const settings = isEndpointGone ? { ...choice, nodeId: null } : choice;
+  return [settings, setChoice] as const;
+}
+
 /**
  * Returns the state of a client form, and the functions that send its requests.
  *
@@ -72,15 +86,7 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
       ? { sentAtUs: nowUs, branchId: currentBranchId }
       : { sentAtUs: seekUs, branchId: branches.length + 1 };
   };
-  const [choice, setChoice] = useState<RequestSettings>({
-    nodeId: null,
-    serializable: false,
-    once: false,
-  });
-  const isEndpointGone = useTimeline(
-    (state) => choice.nodeId !== null && nodeById(state.view, choice.nodeId) === undefined,
-  );
-  const settings = isEndpointGone ? { ...choice, nodeId: null } : choice;
+  const [settings, setSettings] = useRequestSettings();
   const { unavailable } = commands;
   useEffect(() => {
     // A refusal ends with its reason, such as the display of a past moment.
@@ -153,7 +159,7 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
   };
   return {
     settings,
-    setSettings: setChoice,
+    setSettings,
     invalidField: useStore(refusalStore)?.field,
     send,
     submit,

@@ -49,7 +49,7 @@ export function StoryItem({ line, detail, title, figures = "", children }: Story
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
   return (
     <li className="story-line" data-topic={line.topic}>
-      <div className="outcome">
+      <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
         {steps.length === 0 && plan === undefined && !note ? null : (
           // panels.css stretches this button over the title.
