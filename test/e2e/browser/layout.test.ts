@@ -86,7 +86,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     if (nodeCount === 1) return;
     await button("Partition").click();
     await page
-      .locator(".outcome", { hasText: /no heartbeat|reaches/ })
+      .locator(".node .outcome", { hasText: /no heartbeat|reaches/ })
       .first()
       .waitFor();
     await expectCleanLayout("partitioned");
@@ -100,7 +100,9 @@ test("among nine partitioned nodes, each pre-candidate shows its pre-votes, and 
   // The minority's nodes now have the longest status.
   await expect.poll(() => page.getByRole("button", { name: /pre-candidate/ }).count()).toBe(4);
   await button("Freeze").click();
-  await expect.poll(() => page.locator(".outcome", { hasText: /^\d pre-vote/ }).count()).toBe(4);
+  await expect
+    .poll(() => page.locator(".node .outcome", { hasText: /^\d pre-vote/ }).count())
+    .toBe(4);
   await expectCleanLayout("campaigning");
   await page.locator(".node-button").first().click();
   await page.getByRole("menuitem", { name: "Inspect" }).click();

@@ -1,5 +1,5 @@
 /** Tests the web UI with a program that takes a lease, on a playground at its default speed. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   displayedLeaderId,
   clientForm,
@@ -9,25 +9,12 @@ import {
   useLivePage,
 } from "./live-page.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
+import { startPlayground } from "../processes/playground.ts";
 
 useLivePage(["--nodes", "3"]);
 
 const button = (name: string) => page.getByRole("button", { name, exact: true });
 const speed = () => page.getByRole("combobox", { name: "Speed" });
-
-test("neither opening 'Connect your program' nor a put from the page ends the default timing", async () => {
-  await expect.poll(() => speed().inputValue()).toBe("0.05");
-  await button("Connect your program").click();
-  await page
-    .getByRole("region", { name: "Connect your program" })
-    .getByRole("button", { name: "close" })
-    .click();
-  await button("Put").click();
-  await page.locator(".outcome", { hasText: "committed" }).waitFor();
-  expect(await playground.view()).toMatchObject({ speed: 0.05, extraDelayMs: 20 });
-  // The next test needs a page that expects no program.
-  await page.reload();
-});
 
 test("a lease granted through a follower is observed with its id and switches the playground to real time, which Undo reverts", async () => {
   const leaderId = await displayedLeaderId();
@@ -85,4 +72,25 @@ test("the 'Connect your program' panel uses the nodes' addresses in its endpoint
   expect(await findAxeViolationsInThemes(page)).toEqual([]);
   await panel.getByRole("button", { name: "close" }).click();
   expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
+});
+
+test("opening 'Connect your program' ends slow motion only once a program connects", async () => {
+  // The fixture that elects the shared playground's leader counts as a program.
+  const fresh = await startPlayground(["--nodes", "1"]);
+  onTestFinished(async () => {
+    await page.goto("about:blank");
+    await fresh.close();
+  });
+  await page.goto(fresh.url);
+  await button("Connect your program").click();
+  await page
+    .getByRole("region", { name: "Connect your program" })
+    .getByRole("button", { name: "close" })
+    .click();
+  await button("Put").click();
+  await page.locator(".node .outcome", { hasText: "committed" }).waitFor();
+  expect(await fresh.view()).toMatchObject({ speed: 0.05, extraDelayMs: 20 });
+  const { address } = await fresh.leader();
+  await fetch(`http://${address}/v3/kv/range`, { method: "POST", body: '{"key":"YQ=="}' });
+  await page.getByText("to real time, because slow motion makes programs time out").waitFor();
 });

@@ -93,15 +93,20 @@ describe("layout", () => {
           ).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node-button"))).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node .word, .stage-corner"))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".node .term, .node-button"))).toEqual([]);
-          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .term, .stage-corner`);
+          expect(
+            findOverlaps(await boxesOf(page, ".node .value, .node .outcome, .node-button")),
+          ).toEqual([]);
+          const clients = await boxesOf(
+            page,
+            `${CLIENT_SELECTORS}, .node .value, .node .outcome, .stage-corner`,
+          );
           expect(clients.some(({ name }) => /clients/i.test(name))).toBe(true);
           expect(findOverlaps(clients)).toEqual([]);
           const scrolls = await page.evaluate(
             "document.documentElement.scrollWidth > document.documentElement.clientWidth",
           );
           expect(scrolls).toBe(false);
-          for (const box of await boxesOf(page, ".node .term, .node .word")) {
+          for (const box of await boxesOf(page, ".node .value, .node .outcome, .node .word")) {
             expect(box.x, box.name).toBeGreaterThanOrEqual(0);
             expect(box.x + box.width, box.name).toBeLessThanOrEqual(viewport.width);
           }
@@ -118,7 +123,7 @@ describe("layout", () => {
 async function expectClusterFits(page: Pick<Page, "locator">, frame: Box): Promise<void> {
   const nodes = await boxesOf(page, ".node-button, .node .ring");
   expect(nodes.length).toBeGreaterThanOrEqual(5);
-  const terms = await boxesOf(page, ".node .term");
+  const terms = await boxesOf(page, ".node .value, .node .outcome");
   const statusLabels = await boxesOf(page, ".node .word");
   for (const each of [terms, statusLabels]) expect(findOverlaps(each)).toEqual([]);
   for (const box of [...nodes, ...terms, ...statusLabels]) {

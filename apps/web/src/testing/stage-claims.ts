@@ -24,7 +24,7 @@ function isCommitted({ truth }: TrueClusterState, { index, term }: Entry): boole
 function reportedIndexOf(
   world: TrueClusterState,
   nodeId: number,
-  index: "lastIndex" | "durableIndex" | "commitIndex",
+  index: "lastIndex" | "durableIndex" | "commitIndex" | "appliedIndex",
 ): number {
   const now = statusOf(world, nodeId)[index];
   return world.hasBeenBusy ? Math.min(now, world.recent.get(nodeId)?.[index] ?? 0) : now;
@@ -63,8 +63,13 @@ const REFUSALS: Readonly<Record<string, string>> = {
 
 const MARK_CLAIMS: SentenceChecks = [
   [
-    /^stored (v\d+v)$/,
-    (world, id, [value]) => entriesOf(world, value).some((entry) => stores(world, id, entry)),
+    /^stored (v\d+v)(, not applied yet)?$/,
+    (world, id, [value, unapplied]) =>
+      entriesOf(world, value).some(
+        (entry) =>
+          stores(world, id, entry) &&
+          (unapplied === undefined || reportedIndexOf(world, id, "appliedIndex") < entry.index),
+      ),
   ],
   [
     /^missed (v\d+v)$/,

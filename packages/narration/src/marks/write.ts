@@ -1,5 +1,6 @@
 /** Chooses the write that the stage follows, and marks how far it has come on each node. */
 import {
+  customMachineOf,
   entryAt,
   hasProcess,
   proposalsOf,
@@ -22,7 +23,8 @@ type Command = Pick<EntryView, "index" | "term" | "intent"> & Pick<ProposalView,
 
 function latestCommandOf(view: ClusterView, key: string | undefined): Command | undefined {
   const matches = ({ intent }: Pick<Command, "intent">): boolean =>
-    intent?.writes.some((write) => write.key === (key ?? write.key)) ?? key === undefined;
+    intent?.writes.some((write) => write.key === (key ?? write.key)) ??
+    customMachineOf(view) !== undefined;
   const logged = view.nodes
     .flatMap(
       ({ entries }) =>
@@ -144,5 +146,11 @@ export function writeMarkOf(
     };
   if (node.role === "leader" && hasProcess(node)) return progressMark(view, node, write);
   if (!isStored(node, write)) return null;
-  return { wordings: [`stored ${name}`, "stored"], tone: "yes" };
+  const wordings = [`stored ${name}`, "stored"] as const;
+  // This explains why the node still shows the previous value.
+  const isUnapplied = state === "committed" && node.appliedIndex < index;
+  return {
+    wordings: isUnapplied ? [`stored ${name}, not applied yet`, ...wordings] : wordings,
+    tone: "yes",
+  };
 }
