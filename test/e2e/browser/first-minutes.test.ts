@@ -42,11 +42,14 @@ test("the autopilot keeps injecting faults after its panel closes, until it is s
 test("a later visit still offers the first lesson, which replaces the playground at once", async () => {
   await visit("?simulate=42");
   await nodeButton(1).waitFor();
-  const download = Promise.withResolvers<void>();
-  await page.route("**/*.js", (route) => download.promise.then(() => route.fallback()));
+  let finishDownload = (): void => {};
+  const download = new Promise<void>((resolve) => {
+    finishDownload = resolve;
+  });
+  await page.route("**/*.js", (route) => download.then(() => route.fallback()));
   await page.getByRole("link", { name: "New to Raft?" }).click();
   expect(await page.locator(".page").count()).toBe(0);
-  download.resolve();
+  finishDownload();
   await page.getByText("Lesson 1 of").waitFor();
   expect(await page.getByRole("link", { name: "Exit lesson" }).getAttribute("href")).toBe(".");
 });
