@@ -48,19 +48,6 @@ export function createClusterSettings(
   );
   const { takesSettings, requireControl } = createControl(options, nodeIds);
 
-  /** Returns the faults of a node's incoming links, with the extra delay of the default speed. */
-  function linksTo(target: number): readonly LinkView[] {
-    const faulty = links.links().filter((link) => link.target === target);
-    const extraMs = time.extraDelayMs();
-    if (extraMs === 0) return faulty;
-    return nodeIds()
-      .filter((source) => source !== target)
-      .map((source) => {
-        const fault = faulty.find((link) => link.source === source) ?? NO_LINK_FAULT;
-        return { ...fault, source, target, delayMs: fault.delayMs + extraMs };
-      });
-  }
-
   const configure = createConfigSync({
     linkTo: (nodeId) => (takesSettings(nodeId) ? connections.to(nodeId) : undefined),
     send(nodeId, link): Promise<void> {
@@ -69,7 +56,7 @@ export function createClusterSettings(
         speed: time.speed(),
         frozen: time.frozen(),
         ...(timing !== null && { timing }),
-        links: linksTo(nodeId).map(linkToWire),
+        links: linksTo(nodeId, nodeIds(), links.links(), time.extraDelayMs()).map(linkToWire),
         ...hostFaults.of(nodeId),
         clients: clients.faults().map(clientSettingsToWire),
       });
@@ -147,6 +134,23 @@ export function createClusterSettings(
       announceLinks();
     },
   };
+}
+
+/** Returns the faults of a node's incoming links, with the extra delay of the default speed. */
+function linksTo(
+  target: number,
+  nodeIds: readonly number[],
+  links: readonly LinkView[],
+  extraMs: number,
+): readonly LinkView[] {
+  const faulty = links.filter((link) => link.target === target);
+  if (extraMs === 0) return faulty;
+  return nodeIds
+    .filter((source) => source !== target)
+    .map((source) => {
+      const fault = faulty.find((link) => link.source === source) ?? NO_LINK_FAULT;
+      return { ...fault, source, target, delayMs: fault.delayMs + extraMs };
+    });
 }
 
 const configuredLinks = new WeakSet<NodeLink>();

@@ -14,12 +14,12 @@ import { ClientPanel } from "./client/client-panel.tsx";
 import { FormResult } from "./client/client-result.tsx";
 import { useRequestsReset } from "./client/use-requests.ts";
 import { LazyPendingEventsPanel } from "./due/due-panel.tsx";
-import { FeedPanel } from "./feed/feed-panel.tsx";
 import { StoryPanel } from "./feed/story-panel.tsx";
 import { Inspector } from "./inspector/inspector.tsx";
 import { openPanelsStore } from "./sheets.ts";
 
 const ConnectPanel = lazyComponent(() => import("./connect/connect-panel.tsx"));
+const FeedPanel = lazyComponent(() => import("./feed/feed-panel.tsx"));
 const FindingsPanel = lazyComponent(() => import("./findings/findings-panel.tsx"));
 const MachinePanel = lazyComponent(() => import("./client/machine-panel.tsx"));
 const NetworkPanel = lazyComponent(() => import("./network/network-panel.tsx"));

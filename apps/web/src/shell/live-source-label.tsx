@@ -28,7 +28,7 @@ const ETCD_REPORTS =
   "etcd reports who leads which term, how far each member has come, how much it stores, and its alarms; a " +
   "watch at each member receives changed keys. It reports no messages, votes, timers or entries, so none are shown.";
 
-export function LiveSourceLabel() {
+export default function LiveSourceLabel() {
   const program = useTimeline(({ view }) => view.nodes.find((node) => node.program)?.program);
   const uncertainty = useTimeline(({ view }) => {
     const errorUs = orderErrorUs(view);

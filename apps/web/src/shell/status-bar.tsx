@@ -13,7 +13,8 @@ import type { CopyOrigin, Simulation } from "../sources/simulation.ts";
 import { Button } from "../ui/button.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { InvariantStatus } from "./invariant-status.tsx";
-import { LiveSourceLabel } from "./live-source-label.tsx";
+
+const LiveSourceLabel = lazyComponent(() => import("./live-source-label.tsx"));
 
 const FindingsStatus = lazyComponent(() => import("../panels/findings/findings-status.tsx"));
 

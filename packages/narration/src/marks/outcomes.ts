@@ -99,7 +99,7 @@ const URGENT_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set([
   "hands-over",
 ] as const);
 
-/** Picks the mark that matters most: what is under way, then what is wrong, then the last outcome. */
+/** Picks the mark that matters most: what is pending, then what is wrong, then the last outcome. */
 function markOf(
   view: ClusterView,
   node: ClusterNode,

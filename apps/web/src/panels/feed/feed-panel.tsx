@@ -50,7 +50,7 @@ function FeedControls(props: Readonly<{ heartbeats: boolean; onToggle: () => voi
   );
 }
 
-export function FeedPanel() {
+export default function FeedPanel() {
   const { timeline } = useServices();
   const recording = timeline.recording();
   // Each new cluster view triggers a render, so the feed's lines need no subscription of their own.
