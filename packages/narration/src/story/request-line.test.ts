@@ -10,7 +10,7 @@ import {
   type ObservationSpec,
 } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { requestLineOf } from "./request-line.ts";
+import { reportedAccountOf, requestLineOf } from "./request-line.ts";
 
 const requestId = "page-1";
 const started = { kind: "request-started", requestId, description: "k=v", write: true } as const;
@@ -113,6 +113,15 @@ test("a request from the keyframe of an older recording keeps its outcome", () =
   expect(requestLineOf({ ...view, requests }, { ...ACCOUNT, message: "" }).outcome).toBe(
     "overwritten",
   );
+});
+
+test("a request that the leader answers without an entry is not called committed", () => {
+  const view = clusterOf(1, [
+    [1, { ...started, description: "list the alarms" }],
+    [1, finished("ok")],
+  ]);
+  const { title } = requestLineOf(view, reportedAccountOf(view.requests.get(requestId)!));
+  expect(title[0]?.text).toBe("Answered");
 });
 
 test("a stale serializable read names the value that was committed at the time", () => {

@@ -51,7 +51,9 @@ export interface RequestLine extends StoryLine {
 
 /** Returns what the nodes' reports reveal about another client's request. */
 export function reportedAccountOf(request: RequestView): ClientAccount {
-  const { requestId, write, startedAtUs, nodeId, detail, abandoned } = request;
+  const { requestId, startedAtUs, nodeId, detail, abandoned, outcome, index, intent } = request;
+  // A read that only the leader serves, such as the list of alarms, is reported as a write.
+  const write = request.write && (outcome !== "ok" || index !== null || intent !== undefined);
   const message = abandoned === true ? `node ${nodeId} exited before it responded` : detail;
   return { requestId, text: requestText(request), write, sentAtUs: startedAtUs, nodeId, message };
 }
@@ -72,7 +74,9 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
     id: requestId,
     topic: "request",
     atUs: momentsUs.at(-1) ?? account.sentAtUs,
-    title: [strong(capitalized(outcome))],
+    title: [
+      strong(outcome === "read" && !text.startsWith("get ") ? "Answered" : capitalized(outcome)),
+    ],
     outcome,
     write,
     subject: text.replace(outcome === "read" ? /^get / : /^put (?=.* = )/s, ""),

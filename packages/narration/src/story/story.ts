@@ -67,9 +67,8 @@ export class Story {
   listedRequests(view: ClusterView): readonly RequestView[] {
     return [...view.requests.values()].filter((request) => {
       if (request.description === "" || isDescribedWithLease(request)) return false;
-      if (isFromWebUi(request)) return true;
       if (request.outcome === "ok" && AUXILIARY.test(request.description)) return false;
-      return !this.#load.hasCounted(request, view.timeUs);
+      return isFromWebUi(request) || !this.#load.hasCounted(request, view.timeUs);
     });
   }
 
