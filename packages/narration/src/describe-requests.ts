@@ -12,9 +12,11 @@ type RequestSummary = Pick<RequestView, "description" | "intent">;
 /**
  * Formats a request, such as "put fruit = pear" or "delete fruit". Anything but a simple write uses
  * the server's description.
+ *
+ * @param putPrefix the text before "fruit = pear".
  */
-export function requestText(request: RequestSummary): string {
-  return commandText(textOf(request));
+export function requestText(request: RequestSummary, putPrefix = "put "): string {
+  return commandText(textOf(request, putPrefix));
 }
 
 /**
@@ -26,14 +28,14 @@ export function commandText(description: string): string {
   return sanitizeForDisplay(isRevoke ? description.replace("end", "revoke") : description);
 }
 
-function textOf(request: RequestSummary): string {
+function textOf(request: RequestSummary, putPrefix: string): string {
   const [{ intent }, description] = [request, commandLabelOf(request)];
   const [write, ...more] = intent?.writes ?? [];
   if (write === undefined || more.length > 0 || intent?.conditional === true) return description;
   const { key, scope, deletes, value } = write;
   if (scope === "range") return description;
   if (deletes) return `delete ${key}${scope === "prefix" ? "*" : ""}`;
-  return value === null ? `put ${key}` : `put ${key} = ${value}`;
+  return value === null ? `put ${key}` : `${putPrefix}${key} = ${value}`;
 }
 
 /**

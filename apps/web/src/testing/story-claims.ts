@@ -192,7 +192,7 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
     ],
     // These sentences repeat what the client knows, or say that something is not known.
     [
-      /^(?:Waiting|Unknown|Read)$|^The (?:client|outcome|value is stale)|^No node has reported|^Another attempt|has not given up|^Node \d+ responded/,
+      /^(?:Waiting|Unknown|Answered)$|^The (?:client|outcome|value is stale)|^No node has reported|^Another attempt|has not given up|^Node \d+ responded/,
       noClaim,
     ],
     [line.outcome === "failed" ? /^/ : DIAGNOSIS, noClaim],

@@ -10,10 +10,17 @@ export class MembershipLines {
   #committed: { readonly configuration: Configuration; readonly index: LogIndex } | null = null;
   /** The latest line, if it added learners. */
   #joining: { readonly line: StoryLine; readonly learners: readonly NodeId[] } | null = null;
+  readonly #indexes = new Set<LogIndex>();
+
+  /** Returns true if a configuration is committed at the index. */
+  hasEntry(index: LogIndex | null): boolean {
+    return index !== null && this.#indexes.has(index);
+  }
 
   take({ timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
     if (body.kind !== "configuration-changed") return null;
     const { configuration, index, committed } = body;
+    if (committed) this.#indexes.add(index);
     if (this.#committed === null) {
       const node = mostUpToDateNode(viewBefore());
       if (node === undefined || node.configuration.voters.length === 0) return null;

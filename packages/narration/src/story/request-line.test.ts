@@ -28,7 +28,7 @@ const commit = (index: number, term: number): ObservationSpec[] => [
   [3, committed(index)],
 ];
 const ABANDONED: readonly ObservationSpec[] = [...attempt(1, 1, 1), [1, killed]];
-const ACCOUNT = { requestId, text: "put k = v", write: true, sentAtUs: 0, nodeId: 1 };
+const ACCOUNT = { requestId, text: "k = v", write: true, sentAtUs: 0, nodeId: 1 };
 
 /** Returns the line of a write whose client has given up. */
 function lineAfter(...specs: readonly ObservationSpec[]) {

@@ -30,8 +30,10 @@ import { sentences, type Sentences, type StoryLine } from "./line.ts";
 /** A request as its client knows it. */
 export interface ClientAccount {
   readonly requestId: string;
-  /** For example, "put fruit = pear". */
+  /** For example, "fruit = pear" or "delete fruit". */
   readonly text: string;
+  /** The key of a single-key read. */
+  readonly key?: string | undefined;
   readonly write: boolean;
   readonly sentAtUs: number;
   /** The node that the client chose, or null for any. */
@@ -55,11 +57,12 @@ export function reportedAccountOf(request: RequestView): ClientAccount {
   // A read that only the leader serves, such as the list of alarms, is reported as a write.
   const write = request.write && (outcome !== "ok" || index !== null || intent !== undefined);
   const message = abandoned === true ? `node ${nodeId} exited before it responded` : detail;
-  return { requestId, text: requestText(request), write, sentAtUs: startedAtUs, nodeId, message };
+  const [text, key] = [requestText(request, ""), request.key && sanitizeForDisplay(request.key)];
+  return { requestId, text, key, write, sentAtUs: startedAtUs, nodeId, message };
 }
 
 export function requestLineOf(view: ClusterView, account: ClientAccount): RequestLine {
-  const { requestId, text, write } = account;
+  const { requestId, text, key, write } = account;
   const request = view.requests.get(requestId);
   const reported = request?.outcome ?? (request?.abandoned === true ? "unknown" : null);
   const response = account.outcome === undefined ? reported : account.outcome;
@@ -74,12 +77,10 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
     id: requestId,
     topic: "request",
     atUs: momentsUs.at(-1) ?? account.sentAtUs,
-    title: [
-      strong(outcome === "read" && !text.startsWith("get ") ? "Answered" : capitalized(outcome)),
-    ],
+    title: [strong(outcome === "read" && key === undefined ? "Answered" : capitalized(outcome))],
     outcome,
     write,
-    subject: text.replace(outcome === "read" ? /^get / : /^put (?=.* = )/s, ""),
+    subject: outcome === "read" ? (key ?? text) : text,
     steps: sentences(sender, ...(request === undefined ? [] : stepsOf(view, request))),
     note: sentences(
       outcome === "failed" && capitalized(cause),

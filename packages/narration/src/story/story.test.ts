@@ -79,14 +79,18 @@ test("other clients' requests are counted in one line, but the page's and a late
 });
 
 test("a node that joins has one line, even when a follower reports an older configuration", () => {
-  const { titlesAt } = storyOf(
+  const { story, view, titlesAt } = storyOf(
+    [1, { kind: "request-started", requestId: "a", description: "add learner 4", write: true }],
     [1, configured([1, 2, 3], { learners: [4] }, 3, true)],
+    [1, { kind: "request-proposed", requestId: "a", index: 3, term: 1 }],
+    [1, { kind: "request-finished", requestId: "a", outcome: "ok", detail: "", durationUs: 1 }],
     [1, configured([1, 2, 3, 4], { votersOutgoing: [1, 2, 3] }, 4, true)],
     [1, configured([1, 2, 3, 4], {}, 5, true)],
     [2, configured([1, 2, 3], { learners: [4] }, 3, true)],
   );
   expect(titlesAt(-3)).toEqual(["Node 4 became a learner"]);
   expect(titlesAt(-1)).toEqual(["Node 4 became a voter"]);
+  expect(story.listedRequests(view)).toEqual([]);
 });
 
 test("the leaders and crashes of a period that is not replayed come from its tape", () => {

@@ -18,9 +18,8 @@ import { MembershipLines } from "./membership.ts";
 const LINES_MAX = 500;
 const REVISIONS_MAX = 200;
 
-/** The requests that only serve a membership change, a retried write or the discovery of nodes. */
-const AUXILIARY =
-  /^(?:(?:add learner|promote|remove) \d+|make [\d, ]+ the voters|list the members|open a session)$/;
+/** The requests that clients send on their own, to find the nodes or to prepare for retries. */
+const PREPARATORY = new Set(["list the members", "open a session"]);
 
 interface Revision {
   readonly sinceUs: number;
@@ -30,11 +29,12 @@ interface Revision {
 export class Story {
   readonly #revisions = new Map<string, Revision[]>();
   readonly #load = new LoadLines();
+  readonly #membership = new MembershipLines();
   readonly #sources = [
     new FaultLines(),
     new ElectionLines(),
     new CatchUpLines(),
-    new MembershipLines(),
+    this.#membership,
     this.#load,
   ];
   #timeUs = 0;
@@ -67,7 +67,9 @@ export class Story {
   listedRequests(view: ClusterView): readonly RequestView[] {
     return [...view.requests.values()].filter((request) => {
       if (request.description === "" || isDescribedWithLease(request)) return false;
-      if (request.outcome === "ok" && AUXILIARY.test(request.description)) return false;
+      const isAuxiliary =
+        PREPARATORY.has(request.description) || this.#membership.hasEntry(request.index);
+      if (request.outcome === "ok" && isAuxiliary) return false;
       return isFromWebUi(request) || !this.#load.hasCounted(request, view.timeUs);
     });
   }

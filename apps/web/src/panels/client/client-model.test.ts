@@ -132,7 +132,7 @@ test("the request timeout grows as the cluster slows down, within fixed bounds",
 });
 
 test("requests, values and missing keys are formatted for the client panel", () => {
-  expect(formatRequest(tracked)).toBe("put fruit = pear");
+  expect(formatRequest(tracked)).toBe("fruit = pear");
   expect(formatRequest({ ...tracked, operation: "get" })).toBe("get fruit");
   const get: TrackedRequest = { ...tracked, operation: "get" };
   expect(returnedBytesOf(get, { ...response, value: "pear" })).toEqual(
