@@ -12,6 +12,7 @@ import {
   page,
   playground,
   clientResult,
+  showAllEvents,
   useLivePage,
 } from "./live-page.ts";
 
@@ -33,6 +34,7 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
   const leader = await playground.leader();
   await clickNodeMenuItem(leader.id, "More actions", "Stop");
   const next = await playground.successor();
+  await showAllEvents(page);
   await page.getByText("shut down cleanly").first().waitFor();
   await nodeButton(next.id, "leader").waitFor();
   await clickNodeMenuItem(leader.id, "Restart");
