@@ -3,7 +3,9 @@ import {
   customMachineOf,
   entryAt,
   hasProcess,
+  leaderOf,
   proposalsOf,
+  reachesMajority,
   type ClusterNode,
   type ClusterView,
   type EntryView,
@@ -21,10 +23,25 @@ export interface FollowedWrite extends Pick<EntryView, "index" | "term"> {
 
 type Command = Pick<EntryView, "index" | "term" | "intent"> & Pick<ProposalView, "fate">;
 
+/** More uncommitted entries than this count as a stream of writes. */
+const PENDING_ENTRIES_MAX = 2;
+
 function latestCommandOf(view: ClusterView, key: string | undefined): Command | undefined {
   const matches = ({ intent }: Pick<Command, "intent">): boolean =>
     intent?.writes.some((write) => write.key === (key ?? write.key)) ??
     customMachineOf(view) !== undefined;
+  const leader = leaderOf(view);
+  // In a stream of writes, the newest is always pending, which would make a working cluster look stuck.
+  if (
+    key === undefined &&
+    leader !== undefined &&
+    leader.lastIndex - leader.commitIndex > PENDING_ENTRIES_MAX &&
+    reachesMajority(view, leader)
+  ) {
+    return leader.entries.findLast(
+      (entry) => entry.index <= leader.commitIndex && entry.kind === "command" && matches(entry),
+    );
+  }
   const logged = view.nodes
     .flatMap(
       ({ entries }) =>

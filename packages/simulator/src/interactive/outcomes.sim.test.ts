@@ -57,3 +57,10 @@ test("the page's key precedes the latest write, and a value beyond the reported 
   for (let at = 0; at < 100; at += 1) put("x", `a${at}`, at === 99 ? 0.2 : 0);
   expect(said(a, "fruit")).toBe("stored pear");
 });
+
+test("in a stream of writes, the stage follows the latest one that is committed", () => {
+  const { sim, leaderId, said } = start();
+  sim.act({ kind: "load", requestsPerSecond: 200 });
+  sim.run(0.5);
+  expect(said(leaderId)).toContain("committed, stored on 3");
+});
