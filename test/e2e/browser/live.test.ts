@@ -60,6 +60,7 @@ test("a write survives a crash of the leader that accepted it", async () => {
   await put("fruit", "pear");
   await clickNodeMenuItem(first, "Crash");
   await nodeButton(first, "crashed").waitFor();
+  await clickNodeMenuItem(first, "Inspect");
   await page.getByText(/killed \d+ s ago, signal 9/).waitFor();
   await replaceLeader(first);
   expect(await get("fruit")).toContain("pear");

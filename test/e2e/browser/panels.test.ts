@@ -74,7 +74,7 @@ describe("panels on a simulated cluster", () => {
 
   test("the client panel explains an empty key or an oversized value before sending the request", async () => {
     await sendRequest("Get", "");
-    await expectResult(/^To get, name a key\./);
+    await expectResult(/^To get, name a key\.$/);
     const focused = await page.evaluate("document.activeElement.getAttribute('name')");
     expect(focused).toBe("key");
     await clientForm().getByRole("textbox", { name: "Key" }).fill("big");

@@ -37,6 +37,7 @@ export function StoryPanel() {
   const canAct = useCommands().unavailable === null && isLive && view.nodes.length > 0;
   const [showsAll, setShowsAll] = useState(false);
   const scroller = useRef<HTMLDivElement>(null);
+  // A refusal takes the place of the latest request, which then joins the list.
   const resultKey = useStore(refusalStore) ?? sent[0]?.requestId;
   useEffect(() => {
     // A new result is at the top, from which the user may have scrolled away.
@@ -48,7 +49,7 @@ export function StoryPanel() {
   const isPinned = (line: StoryLine): boolean =>
     line === lastWrite && isFromWebUi({ requestId: line.id });
   const lines: readonly (StoryLine | RequestLine)[] = [...requests, ...story.linesAt(view)]
-    .filter(({ id }) => id !== sent[0]?.requestId)
+    .filter(({ id }) => id !== resultKey)
     .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || b.atUs - a.atUs);
   const lastVictory = lines.find(({ summary }) => summary !== undefined);
   const leader = leaderOf(view);
