@@ -3,7 +3,13 @@ import { reportedAccountOf, requestLineOf } from "@raftarium/narration";
 import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
 import { customMachineOf, isFromWebUi, leaderOf } from "@raftarium/observer";
 import { memo, useEffect, useRef, useState } from "react";
-import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
+import {
+  useCommands,
+  useMediaQuery,
+  useServices,
+  useStore,
+  useTimeline,
+} from "../../state/hooks.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { accountOf } from "../client/client-model.ts";
 import { Result, useSentRequests, type SentRequests } from "../client/client-result.tsx";
@@ -35,6 +41,8 @@ export function StoryPanel() {
   const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
   const isLive = useTimeline((state) => state.live);
   const canAct = useCommands().unavailable === null && isLive && view.nodes.length > 0;
+  // On a phone, the steps of the result would run behind the bottom bar.
+  const isPhone = useMediaQuery("(max-width: 860px)");
   const [showsAll, setShowsAll] = useState(false);
   const scroller = useRef<HTMLDivElement>(null);
   // A refusal takes the place of the latest request, which then joins the list.
@@ -64,7 +72,7 @@ export function StoryPanel() {
         What happened
       </h2>
       <div className="scrolls" ref={scroller}>
-        <Result {...shown} detail="steps">
+        <Result {...shown} detail={isPhone ? "summary" : "steps"}>
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
               {customMachineOf(view) === undefined ? "Press Put" : "Propose a command"}, and watch
