@@ -1,15 +1,18 @@
 /** Turns observations and cluster views into English text for the web UI and for traces. */
 
 export { createFeed, type FeedLine } from "./feed.ts";
+export { Story } from "./story/story.ts";
+export type { ReplayPlan, StoryLine } from "./story/line.ts";
+export * from "./story/request-line.ts";
 export { describeObservation } from "./describe.ts";
 export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
 export { formatPendingEvent, messageStepName } from "./due-text.ts";
-export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
+export { isFromWebUi } from "@raftarium/observer";
+export { formatDiagnosis } from "./format-diagnosis.ts";
 export {
-  isFromWebUi,
   isLeaseMaintenance,
   clientName,
   contenderName,
@@ -22,3 +25,6 @@ export {
 } from "./programs.ts";
 export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
 export * from "./format.ts";
+export { electionMarkOf } from "./marks/election.ts";
+export type { Tally } from "./marks/mark.ts";
+export * from "./marks/outcomes.ts";

@@ -177,7 +177,8 @@ export class Fold {
       const notified = { ...facts, nodeId, atUs: observation.timeUs };
       this.#view.notified = [...(this.#view.notified ?? []), notified].slice(-NOTIFIED_IN_VIEW_MAX);
     }
-    if (body.kind === "commit-advanced") this.#requests.settle(draft);
+    if (body.kind === "commit-advanced") this.#requests.settle(draft, body.quorum);
+    if (body.kind === "node-view") this.#requests.settle(draft);
     if (body.kind === "health-changed" && !hasProcess(body)) {
       this.#flights.receiverEnded(nodeId, observation.timeUs);
     }
@@ -193,6 +194,8 @@ export class Fold {
       this.#view.frozen = body.frozen;
       if (body.defaultSpeed === undefined) delete this.#view.defaultSpeed;
       else this.#view.defaultSpeed = body.defaultSpeed;
+      if (body.extraDelayMs === undefined) delete this.#view.extraDelayMs;
+      else this.#view.extraDelayMs = body.extraDelayMs;
     } else if (body.kind === "timing-changed") {
       this.#view.timing = body.timing;
     } else if (body.kind === "load-changed") {

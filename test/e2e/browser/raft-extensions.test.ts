@@ -12,6 +12,7 @@ import {
   page,
   playground,
   clientResult,
+  showAllEvents,
   useLivePage,
 } from "./live-page.ts";
 
@@ -31,8 +32,9 @@ async function runCli(...args: string[]) {
 
 test("stopping the leader transfers leadership, and the web UI reports a graceful shutdown", async () => {
   const leader = await playground.leader();
-  await clickNodeMenuItem(leader.id, "Stop");
+  await clickNodeMenuItem(leader.id, "More actions", "Stop");
   const next = await playground.successor();
+  await showAllEvents(page);
   await page.getByText("shut down cleanly").first().waitFor();
   await nodeButton(next.id, "leader").waitFor();
   await clickNodeMenuItem(leader.id, "Restart");
@@ -55,7 +57,7 @@ test("an exactly-once write is retried across a leader crash and applied only on
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);
   for (const { id } of others) await playground.call("PauseNode", { nodeId: id });
   await page.getByRole("button", { name: "Put", exact: true }).click();
-  await expect.poll(() => clientResult().innerText()).toMatch(/waiting/);
+  await expect.poll(() => clientResult().innerText()).toMatch(/Waiting/);
   await playground.call("CrashNode", { nodeId: leader.id });
   for (const { id } of others) await playground.call("ResumeNode", { nodeId: id });
   await playground.electLeader();
@@ -68,8 +70,7 @@ test("an exactly-once write is retried across a leader crash and applied only on
 
 test("the followers table shows replicate for a healthy follower and probe for a crashed one", async () => {
   const leader = await playground.leader();
-  await nodeButton(leader.id).click();
-  await page.keyboard.press("Escape");
+  await clickNodeMenuItem(leader.id, "Inspect");
   // The "Details" section stays open for the following tests.
   await page.getByText("Details", { exact: true }).click();
   const followers = page.getByRole("table", { name: "Followers" });
@@ -125,13 +126,13 @@ test("the node menu demotes a voter through joint consensus and promotes it agai
   const leader = await playground.leader();
   const other = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
   await playground.call("SetSpeed", { speed: 0.02 });
-  await clickNodeMenuItem(other, "Demote to learner");
+  await clickNodeMenuItem(other, "More actions", "Demote to learner");
   await expect
     .poll(() => statusLine().innerText())
     .toMatch(/Joint consensus: a majority of 1, 2, 3 and one of \d, \d\./);
   await playground.call("SetSpeed", { speed: 1 });
   await nodeButton(other, "learner, term \\d+, running").waitFor();
-  await clickNodeMenuItem(other, "Promote to voter");
+  await clickNodeMenuItem(other, "More actions", "Promote to voter");
   await nodeButton(other, "follower, term \\d+, running").waitFor();
   await expect
     .poll(() => page.locator(".facts .wide").innerText())

@@ -1,5 +1,5 @@
 /** Tests the web UI with a program that takes a lease, on a playground at its default speed. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   displayedLeaderId,
   clientForm,
@@ -9,6 +9,7 @@ import {
   useLivePage,
 } from "./live-page.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
+import { startPlayground } from "../processes/playground.ts";
 
 useLivePage(["--nodes", "3"]);
 
@@ -38,7 +39,8 @@ test("a failover can be replayed in slow motion, and Heal all restarts the crash
   const leaderId = await displayedLeaderId();
   await playground.call("CrashNode", { nodeId: leaderId });
   await playground.electLeader([leaderId]);
-  await button("Replay in slow motion").click();
+  const election = page.getByRole("listitem").filter({ hasText: "won term 2" });
+  await election.getByRole("button", { name: "Replay" }).click();
   await page.locator(".past-mark").waitFor();
   // The replay returns to the present by itself.
   await page.locator(".past-mark").waitFor({ state: "detached" });
@@ -58,7 +60,7 @@ test("the client form keeps its input while the faults panel is open", async () 
 });
 
 test("the 'Connect your program' panel uses the nodes' addresses in its endpoints and sample code", async () => {
-  const opener = clientForm().getByRole("button", { name: "Connect your program" });
+  const opener = button("Connect your program");
   await opener.click();
   const panel = page.getByRole("region", { name: "Connect your program" });
   const addresses = (await playground.nodes()).map(({ address }) => address);
@@ -70,4 +72,25 @@ test("the 'Connect your program' panel uses the nodes' addresses in its endpoint
   expect(await findAxeViolationsInThemes(page)).toEqual([]);
   await panel.getByRole("button", { name: "close" }).click();
   expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
+});
+
+test("opening 'Connect your program' ends slow motion only once a program connects", async () => {
+  // The fixture that elects the shared playground's leader counts as a program.
+  const fresh = await startPlayground(["--nodes", "1"]);
+  onTestFinished(async () => {
+    await page.goto("about:blank");
+    await fresh.close();
+  });
+  await page.goto(fresh.url);
+  await button("Connect your program").click();
+  await page
+    .getByRole("region", { name: "Connect your program" })
+    .getByRole("button", { name: "close" })
+    .click();
+  await button("Put").click();
+  await page.locator(".node .outcome", { hasText: "committed" }).waitFor();
+  expect(await fresh.view()).toMatchObject({ speed: 0.05, extraDelayMs: 20 });
+  const { address } = await fresh.leader();
+  await fetch(`http://${address}/v3/kv/range`, { method: "POST", body: '{"key":"YQ=="}' });
+  await page.getByText("to real time, because slow motion makes programs time out").waitFor();
 });

@@ -92,16 +92,21 @@ describe("layout", () => {
             findOverlaps(await boxesOf(page, ".top button, .toolbar .button, .wordmark")),
           ).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node-button"))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".node .word, .legend"))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".node .term, .node-button"))).toEqual([]);
-          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .term, .legend`);
+          expect(findOverlaps(await boxesOf(page, ".node .word, .stage-corner"))).toEqual([]);
+          expect(
+            findOverlaps(await boxesOf(page, ".node .value, .node .outcome, .node-button")),
+          ).toEqual([]);
+          const clients = await boxesOf(
+            page,
+            `${CLIENT_SELECTORS}, .node .value, .node .outcome, .stage-corner`,
+          );
           expect(clients.some(({ name }) => /clients/i.test(name))).toBe(true);
           expect(findOverlaps(clients)).toEqual([]);
           const scrolls = await page.evaluate(
             "document.documentElement.scrollWidth > document.documentElement.clientWidth",
           );
           expect(scrolls).toBe(false);
-          for (const box of await boxesOf(page, ".node .term, .node .word")) {
+          for (const box of await boxesOf(page, ".node .value, .node .outcome, .node .word")) {
             expect(box.x, box.name).toBeGreaterThanOrEqual(0);
             expect(box.x + box.width, box.name).toBeLessThanOrEqual(viewport.width);
           }
@@ -118,7 +123,7 @@ describe("layout", () => {
 async function expectClusterFits(page: Pick<Page, "locator">, frame: Box): Promise<void> {
   const nodes = await boxesOf(page, ".node-button, .node .ring");
   expect(nodes.length).toBeGreaterThanOrEqual(5);
-  const terms = await boxesOf(page, ".node .term");
+  const terms = await boxesOf(page, ".node .value, .node .outcome");
   const statusLabels = await boxesOf(page, ".node .word");
   for (const each of [terms, statusLabels]) expect(findOverlaps(each)).toEqual([]);
   for (const box of [...nodes, ...terms, ...statusLabels]) {
@@ -219,16 +224,18 @@ test("a glossary term shows its definition and source on hover, on focus and on 
   await withScenario(healthy, { ...DESKTOP, hasTouch: true }, async (page) => {
     const term = (name: string) => page.locator("dfn").getByText(name, { exact: true }).first();
     const tooltip = (text: RegExp) => page.getByRole("tooltip").filter({ hasText: text });
-    await term("Quorum").hover();
-    await tooltip(/majority.*§5\.2/).hover();
+    await page.getByRole("button", { name: "Symbols" }).click();
+    await term("InstallSnapshot").hover();
+    await tooltip(/discarded.*§7/).hover();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
     await page.mouse.move(0, 0);
-    await tooltip(/majority/).waitFor({ state: "detached" });
+    await tooltip(/discarded/).waitFor({ state: "detached" });
     await term("AppendEntries").focus();
     await page.keyboard.press("Tab");
     await tooltip(/^RequestVote.*§5\.2/).waitFor();
     await page.keyboard.press("Escape");
     await tooltip(/^RequestVote/).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Symbols" }).tap();
     await term("PreVote").tap();
     await tooltip(/^PreVote.*thesis, §9\.6/).waitFor();
     await page.locator(".wordmark").tap();
@@ -244,20 +251,23 @@ describe("keyboard control", () => {
       await page.keyboard.press("c");
       await page.keyboard.press("Enter");
       const items = page.getByRole("menuitem");
-      for (const name of ["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]) {
-        await page.getByRole("menuitem", { name, exact: true }).waitFor();
-      }
-      await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
+      await items.first().waitFor();
       const focused = () => page.evaluate("document.activeElement.getAttribute('aria-label')");
-      expect(await focused()).toBe("Crash");
+      expect(await focused()).toBe("Inspect");
       await page.keyboard.press("ArrowDown");
-      expect(await focused()).toBe("Restart");
+      expect(await focused()).toBe("More actions");
       await page.keyboard.press("ArrowUp");
       await page.keyboard.press("ArrowUp");
       const names = await items.allTextContents();
       expect(await focused()).toBe(names.at(-1));
       await page.keyboard.press("Home");
-      expect(await focused()).toBe("Crash");
+      expect(await focused()).toBe("Inspect");
+      await page.keyboard.press("ArrowDown");
+      await page.keyboard.press("Enter");
+      await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
+      expect([...names, ...(await items.allTextContents())]).toEqual(
+        expect.arrayContaining(["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]),
+      );
       await page.keyboard.press("Escape");
       expect(await items.count()).toBe(0);
       expect(await focused()).toMatch(/^Node 1,/);
@@ -291,7 +301,7 @@ test("a lost data directory is reported in the cluster diagram, in the inspector
   await withScenario(lostDirectory, DESKTOP, async (page) => {
     const reason = "is excluded: its data directory was lost";
     await page.getByRole("button", { name: new RegExp(`^Node \\d, ${reason}, term`) }).click();
-    await page.keyboard.press("Escape");
+    await page.getByRole("menuitem", { name: "Inspect" }).click();
     await page.getByText(`It ${reason}.`).waitFor();
     await page.locator(".stage .node.gone", { hasText: "excluded: data lost" }).waitFor();
     await page.getByText(/^Node \d is excluded: its data directory was lost$/).waitFor();

@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { showAllEvents } from "./live-page.ts";
 import { findAxeViolations } from "./accessibility.ts";
 import { followLesson } from "./lesson-page.ts";
 import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
@@ -69,13 +70,14 @@ async function leaderName(page: Page): Promise<string> {
 
 /** Seeks to the latest event feed entry that contains `text`. */
 async function goBackTo(page: Page, text: string): Promise<void> {
+  await showAllEvents(page);
   const lines = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
   await lines.filter({ hasText: text }).first().getByTitle("Show this moment").click();
 }
 
-async function clickNodeMenuItem(page: Page, node: string, item: string): Promise<void> {
+async function clickNodeMenuItem(page: Page, node: string, ...items: string[]): Promise<void> {
   await page.getByRole("button", { name: new RegExp(`^${node},`) }).click();
-  await page.getByRole("menuitem", { name: item }).click();
+  for (const name of items) await page.getByRole("menuitem", { name }).click();
 }
 
 test("the static site loads under 300 kB of gzipped code, simulator included, before it shows a leader", async () => {
@@ -108,7 +110,7 @@ test("the simulated cluster serves a write, survives a leader crash and can star
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await expect
       .poll(() => page.getByRole("region", { name: "Result" }).innerText())
-      .toMatch(/fruit = pear\s*revision 2/);
+      .toMatch(/Committed fruit = pear[^]*revision 2/);
     await clickNodeMenuItem(page, first, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));
@@ -187,7 +189,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
       shown = await due.innerText();
     }
     const other = ["Node 1", "Node 2", "Node 3"].find((node) => node !== dead && node !== winner);
-    await clickNodeMenuItem(page, other ?? "", "Time out now");
+    await clickNodeMenuItem(page, other ?? "", "More actions", "Time out now");
     for (let remaining = await requests.count(); remaining > 0; remaining -= 1) {
       await requests.first().click();
       await due.getByRole("button", { name: "drop", exact: true }).click();
@@ -247,10 +249,8 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     const heading = lesson.getByRole("heading", { level: 2 });
     const nextLessonLink = lesson.getByRole("link", { name: "Next lesson" });
     // A first-time visitor is offered the first lesson.
-    const first = page.locator(".first-visit").getByRole("link");
-    const title = await first.innerText();
-    await first.click();
-    await heading.getByText(title).waitFor();
+    await page.getByRole("link", { name: "New to Raft?" }).click();
+    await heading.getByText("Why consensus").waitFor();
     await lesson.getByText("Lesson 1 of").waitFor();
     await lesson.getByRole("list", { name: "Checklist" }).waitFor();
     const controls = page.locator("button, a[href], input, textarea, select, summary");

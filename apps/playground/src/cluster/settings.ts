@@ -4,6 +4,7 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
+  NO_LINK_FAULT,
   createHostFaultTable,
   type HostFaultAction,
   createLinkTable,
@@ -55,7 +56,7 @@ export function createClusterSettings(
         speed: time.speed(),
         frozen: time.frozen(),
         ...(timing !== null && { timing }),
-        links: links.links().flatMap((each) => (each.target === nodeId ? linkToWire(each) : [])),
+        links: linksTo(nodeId, nodeIds(), links.links(), time.extraDelayMs()).map(linkToWire),
         ...hostFaults.of(nodeId),
         clients: clients.faults().map(clientSettingsToWire),
       });
@@ -133,6 +134,23 @@ export function createClusterSettings(
       announceLinks();
     },
   };
+}
+
+/** Returns the faults of a node's incoming links, with the extra delay of the default speed. */
+function linksTo(
+  target: number,
+  nodeIds: readonly number[],
+  links: readonly LinkView[],
+  extraMs: number,
+): readonly LinkView[] {
+  const faulty = links.filter((link) => link.target === target);
+  if (extraMs === 0) return faulty;
+  return nodeIds
+    .filter((source) => source !== target)
+    .map((source) => {
+      const fault = faulty.find((link) => link.source === source) ?? NO_LINK_FAULT;
+      return { ...fault, source, target, delayMs: fault.delayMs + extraMs };
+    });
 }
 
 const configuredLinks = new WeakSet<NodeLink>();

@@ -38,8 +38,8 @@ interface SheetState {
   readonly findingsOpen: boolean;
   /** The finding whose details are shown, or null for the newest one. */
   readonly finding: ClientFinding | null;
-  /** True if the request list replaces the event feed. */
-  readonly requestsOpen: boolean;
+  /** The list below the client form: the story, its detailed events, or all clients' requests. */
+  readonly list: "story" | "events" | "requests";
   /** True if the rules of Raft are shown above the event feed. */
   readonly rulesOpen: boolean;
   /** True while the first screen omits the controls that a newcomer does not need yet. */
@@ -55,7 +55,7 @@ export const openPanelsStore = createStore<SheetState>({
   tab: "log",
   findingsOpen: false,
   finding: null,
-  requestsOpen: false,
+  list: "story",
   rulesOpen: new URLSearchParams(location.search).has("rules"),
   isBrief: true,
 });
@@ -69,11 +69,14 @@ export function showFindings(finding: ClientFinding | null): void {
   openPanelsStore.change({ findingsOpen: true, networkOpen: false, finding });
 }
 
-/** Selects a client, and closes the panels that would hide its inspector. */
-export function inspectClient(clientId: string): void {
-  uiStore.change({ selectedClientId: clientId, selectedNodeId: null });
+/** Selects a node or a client, and closes the panels that would hide its inspector. */
+function inspect(selectedNodeId: number | null, selectedClientId: string | null): void {
+  uiStore.change({ selectedNodeId, selectedClientId });
   openPanelsStore.change({ findingsOpen: false, networkOpen: false, connectOpen: false });
 }
+
+export const inspectNode = (nodeId: number): void => inspect(nodeId, null);
+export const inspectClient = (clientId: string): void => inspect(null, clientId);
 
 // Expose the state as attributes of the root element, so that CSS can change the grid without a
 // React render.

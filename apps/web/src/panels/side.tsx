@@ -4,20 +4,22 @@
  */
 import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
-import { FirstVisitBanner } from "../lessons/first-visit.tsx";
-import { PhoneLegend } from "../stage/legend.tsx";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useDirectedView } from "../state/direction.ts";
+import { IS_IN_IFRAME, SMALL_FRAME_QUERY } from "../state/framed.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { useStore, useTimeline } from "../state/hooks.ts";
+import { useMediaQuery, useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
+import { FormResult } from "./client/client-result.tsx";
+import { useRequestsReset } from "./client/use-requests.ts";
 import { LazyPendingEventsPanel } from "./due/due-panel.tsx";
-import { FeedPanel } from "./feed/feed-panel.tsx";
+import { StoryPanel } from "./feed/story-panel.tsx";
 import { Inspector } from "./inspector/inspector.tsx";
 import { openPanelsStore } from "./sheets.ts";
 
 const ConnectPanel = lazyComponent(() => import("./connect/connect-panel.tsx"));
+const FeedPanel = lazyComponent(() => import("./feed/feed-panel.tsx"));
 const FindingsPanel = lazyComponent(() => import("./findings/findings-panel.tsx"));
 const MachinePanel = lazyComponent(() => import("./client/machine-panel.tsx"));
 const NetworkPanel = lazyComponent(() => import("./network/network-panel.tsx"));
@@ -26,43 +28,39 @@ const RulesPanel = lazyComponent(() => import("../rules/rules-panel.tsx"));
 const Challenges = lazyComponent(() => import("../challenges/challenges.tsx"));
 const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
 
-/** Loads the panel of the lesson or challenge that the URL names. Returns null if it names none. */
+/** Loads the panel of the lesson or challenge that the URL names. Returns null if none is needed. */
 export function preloadGuide(): Promise<unknown> | null {
   if (lessonNavigation.get().shown === "lesson") return Lessons.preload();
   return challengeNavigation.get().shown === "challenge" ? Challenges.preload() : null;
 }
 
 /** Renders the client form that suits the cluster's state machine. */
-function ClientForm() {
+function ClientForm({ hasResult }: { readonly hasResult: boolean }) {
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
-  return isCustom ? <MachinePanel /> : <ClientPanel />;
+  const Form = isCustom ? MachinePanel : ClientPanel;
+  return <Form>{hasResult ? <FormResult /> : null}</Form>;
 }
 
 export function SidePanels() {
-  const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } =
-    useStore(openPanelsStore);
+  const { networkOpen, findingsOpen, connectOpen, list, rulesOpen } = useStore(openPanelsStore);
+  useRequestsReset();
   const isCovered = networkOpen || findingsOpen;
   const { shown } = useStore(lessonNavigation);
   const challenge = useStore(challengeNavigation);
   const view = useDirectedView();
-  // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
+  const isSlide = useMediaQuery(SMALL_FRAME_QUERY) && IS_IN_IFRAME;
+  const showsStory = view === null && list === "story" && !rulesOpen && !isSlide;
+  // The client panel is hidden instead of unmounted, so that it keeps its input.
   const client = (
     <Activity mode={isCovered && view === null ? "hidden" : "visible"}>
-      <ClientForm />
+      <ClientForm hasResult={!showsStory} />
     </Activity>
   );
   const cover = networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null;
   const rules = rulesOpen ? <RulesPanel /> : null;
   return (
     <>
-      {view === null ? <PhoneLegend /> : null}
-      {shown !== "nothing" ? (
-        <Lessons />
-      ) : challenge.shown === "nothing" ? (
-        <FirstVisitBanner />
-      ) : (
-        <Challenges />
-      )}
+      {shown !== "nothing" ? <Lessons /> : challenge.shown === "nothing" ? null : <Challenges />}
       {view === null ? cover : null}
       {client}
       {view === null ? (
@@ -74,7 +72,7 @@ export function SidePanels() {
           ) : shown === "nothing" ? (
             <Inspector />
           ) : null}
-          {requestsOpen ? <RequestsPanel /> : <FeedPanel />}
+          {showsStory ? <StoryPanel /> : list === "requests" ? <RequestsPanel /> : <FeedPanel />}
         </>
       ) : (
         <div className="drawer scrolls">

@@ -26,9 +26,11 @@ const ROLES = {
   "filled, rays": "the leader",
   ring: "a follower; the arc is its election timer",
   "small ring": "a learner",
-  dashed: "a candidate or pre-candidate; the dots inside are its votes",
-  "dotted, ×": "crashed or stopped",
-  "two bars": "paused",
+  dashed: "a candidate or pre-candidate",
+  dotted: "crashed or stopped",
+  faded: "paused",
+  "●●○": "one dot per voter, filled if it has stored the write or granted its vote",
+  "colored link": "a link that a leader or a candidate uses",
   "wall of dots": "a cut link",
 };
 
@@ -37,8 +39,8 @@ const LOGS = {
   dashed: "an uncommitted entry",
   "no-op": "the empty entry with which a leader begins its term",
   "5 voters": "a configuration entry, which lists the members",
-  dot: "matchIndex: the last entry that the leader knows the follower to have",
-  caret: "nextIndex: the entry that the leader sends next",
+  "dot, on hover": "matchIndex: the last entry that the leader knows the follower to have",
+  "caret, on hover": "nextIndex: the entry that the leader sends next",
   probe: "the leader searches for the index at which the logs agree",
 };
 
@@ -49,7 +51,7 @@ const PAUSES = {
 };
 
 const ACTIONS = {
-  "click a node": "opens its menu and its inspector",
+  "click a node": "opens its menu, where Inspect shows its state",
   "click its power button": "crashes or restarts the node",
   "click a client": "opens its faults and its inspector",
   "drag across links": "cuts them",

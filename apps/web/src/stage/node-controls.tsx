@@ -2,13 +2,12 @@
 import { nodeLabel } from "@raftarium/narration";
 import { hasProcess, nodeById } from "@raftarium/observer";
 import { useRef, type CSSProperties } from "react";
-import { openPanelsStore } from "../panels/sheets.ts";
 import { isJsonEqual, useCommands, useTimeline } from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
-import { blockedReasonElementId } from "./node-reason.tsx";
+import { descriptionElementId } from "./outcomes.tsx";
 import type { Popup } from "./use-popup.ts";
 
 /** The menu is not part of the first load. Pointing at a node or focusing it fetches the code. */
@@ -47,8 +46,8 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
   const toggle = () =>
     reportResult(commands.act({ kind: state.isUp ? "crash" : "restart", nodeId }));
   const press = (element: HTMLElement) => {
-    uiStore.change({ selectedNodeId: nodeId, selectedClientId: null });
-    openPanelsStore.change({ findingsOpen: false });
+    // An inspector that is already open follows the clicks.
+    if (uiStore.get().selectedNodeId !== null) uiStore.change({ selectedNodeId: nodeId });
     if (uiStore.get().hammer) return toggle();
     const anchor = element.getBoundingClientRect();
     popup.show(
@@ -65,7 +64,7 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
         className="node-button"
         data-control={`Node ${nodeId}`}
         aria-label={state.label}
-        aria-describedby={blockedReasonElementId(nodeId)}
+        aria-describedby={descriptionElementId(nodeId)}
         aria-haspopup="menu"
         onPointerEnter={prefetchMenu}
         onFocus={prefetchMenu}

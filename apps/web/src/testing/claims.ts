@@ -9,6 +9,8 @@ import type { RaftStatus, GroundTruth } from "@raftarium/simulator/testing";
 export interface SentRequest {
   readonly text: string;
   readonly nodeId: number;
+  /** True if the client retries, so that its response may differ from that to one attempt. */
+  readonly isRetried: boolean;
   response?: { readonly outcome: string; readonly value: string | null };
 }
 
@@ -23,6 +25,10 @@ export interface TrueClusterState {
    * displayed index may be that old.
    */
   readonly recent: ReadonlyMap<number, RaftStatus>;
+  /** True once the nodes have been busy enough to delay their reports. */
+  readonly hasBeenBusy: boolean;
+  /** Returns the last few values of the test's key in a node's store, oldest first. */
+  recentValuesOf(nodeId: number): readonly (string | null)[];
   areConnected(a: number, b: number): boolean;
 }
 
@@ -30,15 +36,15 @@ export interface TrueClusterState {
 type Check = (world: TrueClusterState, nodeId: number, found: readonly string[]) => boolean;
 export type SentenceChecks = readonly (readonly [RegExp, Check])[];
 
-const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
-const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
+export const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
+export const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
   truth.statuses.get(nodeId)!;
 
 /**
  * Returns a check that the ground truth contains a fact. In `template`, `$0` stands for the node id
  * and `$1` for the pattern's first group.
  */
-function fact(template: string): Check {
+export function fact(template: string): Check {
   return ({ truth }, nodeId, found) =>
     truth.facts.has(template.replaceAll(/\$(\d)/g, (_, at) => [nodeId, ...found][Number(at)] + ""));
 }
@@ -52,17 +58,26 @@ const ranPreVote: Check = ({ truth }, nodeId, [term]) =>
   // A sole voter becomes leader within one step, so it is never seen as a pre-candidate.
   truth.facts.has(`${nodeId} is leader in ${term}`);
 
-const wasSent = (outcome?: string): Check => {
-  return ({ requests }, _, [text]) =>
+const wasSent: Check = ({ requests }, _, [text]) =>
+  text!.includes("load") || requests.some((sent) => sent.text === text);
+
+/** A paused node rejects a request after its client has given up, so the logs decide. */
+const wasRejected: Check = ({ requests, truth }, _, [text]) => {
+  const [, value] = text!.split(" = ");
+  const entries = value === undefined ? [] : truth.entriesContaining(value);
+  const tookEffect = entries.some(({ index, term }) => truth.committedTerms.get(index) === term);
+  return (
     text!.includes("load") ||
     requests.some(
-      (sent) =>
-        sent.text === text && (outcome ?? sent.response?.outcome) === sent.response?.outcome,
-    );
+      ({ response, ...sent }) =>
+        sent.text === text &&
+        (sent.isRetried || (response !== undefined && response.outcome !== "ok" && !tookEffect)),
+    )
+  );
 };
 
 /** Accepts a sentence that only repeats an action of the user, or that has nothing to check. */
-const noClaim: Check = () => true;
+export const noClaim: Check = () => true;
 
 export const EVENT_CLAIMS: SentenceChecks = [
   [/^won term (\d+) with the votes? of (.*)$/, hasVotes],
@@ -109,8 +124,11 @@ export const EVENT_CLAIMS: SentenceChecks = [
   [
     /^confirmed leadership for .* with (\d+) follower/,
     (world, nodeId, [count]) =>
-      (Number(count) + 1) * 2 > statusOf(world, nodeId).configuration.voters.length - 1 &&
-      Number(count) < world.truth.statuses.size,
+      // A deposed leader may have learned a larger configuration since it confirmed the read.
+      [statusOf(world, nodeId), world.recent.get(nodeId)].some(
+        (status) =>
+          status !== undefined && (Number(count) + 1) * 2 > status.configuration.voters.length - 1,
+      ) && Number(count) < world.truth.statuses.size,
   ],
   [
     /^confirmed leadership for .*: it is the only voter$/,
@@ -120,7 +138,9 @@ export const EVENT_CLAIMS: SentenceChecks = [
     /^A client asked node (\d+) to (.*?)(?:; node \1 forwarded it to node \d+)*$/,
     ({ requests }, _, [nodeId, text]) =>
       text!.includes("load") ||
-      requests.some((sent) => sent.text === text && sent.nodeId === Number(nodeId)),
+      requests.some(
+        (sent) => sent.text === text && (sent.isRetried || sent.nodeId === Number(nodeId)),
+      ),
   ],
   [
     /^answered (get \w+) after [^:]*: (.*), stale: (.*) is committed$/,
@@ -134,9 +154,11 @@ export const EVENT_CLAIMS: SentenceChecks = [
           (response?.outcome !== "ok" || (response.value ?? "that there is no such key") === read),
       ),
   ],
-  [/^rejected (?!\d)(.*?):/, wasSent("failed")],
-  [/^does not know whether (.*) took effect/, wasSent()],
-  [/^(?:forwarded|proposed) (.*?) (?:to node|again)/, wasSent()],
+  [/open (?:a )?session/, ({ requests }) => requests.some(({ isRetried }) => isRetried)],
+  [/^rejected (?!\d)(.*?):/, wasRejected],
+  [/^does not know whether (.*) took effect/, wasSent],
+  [/^(?:forwarded|proposed) (.*?) (?:to node|again)/, wasSent],
+  [/^The same client asked node \d+ again to (.*?):/, wasSent],
   [/^was killed/, fact("$0 crash")],
   [/^was paused/, fact("$0 pause")],
   [/^was resumed/, fact("$0 resume")],
@@ -181,20 +203,16 @@ const haveRole = (
     world.running.some((n) => n.id === id && n.role === role && n.term === Number(term ?? n.term)),
   );
 
-const checkCounts: Check = (world, _, [running = "", remarks = "", committed]) => {
+/** Checks that the leader keeps a quorum without that many more voters, but not without another. */
+const checkSpares: Check = (world, _, [word]) => {
   const leader = leadersOf(world)[0]!;
-  const [count, of = count] = numbersIn(running);
-  const listed = (label: string) =>
-    numbersIn(new RegExp(`nodes? ([\\d, and]+) ${label}`).exec(remarks)?.[1]).join();
-  const cutOff = world.running.filter(({ id }) => !world.areConnected(id, leader.id));
-  return (
-    count === world.running.length &&
-    of === world.nodeIds.length &&
-    listed("cut off") === cutOff.map(({ id }) => id).join() &&
-    listed("(?:a learner|learners)") === leader.configuration.learners.join() &&
-    Number(committed) <= world.truth.committedTerms.size &&
-    Number(committed) >= Math.min(leader.commitIndex, world.recent.get(leader.id)?.commitIndex ?? 0)
+  const voters = world.running.filter(
+    ({ id }) => leader.configuration.voters.includes(id) && world.areConnected(id, leader.id),
   );
+  const survives = (count: number): boolean =>
+    reachesQuorum({ ...world, running: voters.slice(count) }, leader);
+  const count = ["no", "one", "two", "three", "four"].indexOf(word ?? "no");
+  return survives(count) && (word === undefined || !survives(count + 1));
 };
 
 export const SUMMARY_CLAIMS: SentenceChecks = [
@@ -204,7 +222,19 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     /^Node (\d+) still believes that it leads term (\d+)$/,
     (world, _, [id, term]) => haveRole(world, id, "leader", term),
   ],
-  [/^(All \d+|\d+ of \d+) running(.*), (\d+) entr(?:y|ies) committed$/, checkCounts],
+  [
+    /^Writes succeed(?: on its side| as long as it runs)?(?:, \w+ (\w+) .* may fail)?$/,
+    checkSpares,
+  ],
+  [
+    /^The other side can elect/,
+    (world) => world.running.some((node) => reachesQuorum(world, node)),
+  ],
+  [/^Only node (\d+) can commit$/, (world, _, [id]) => leadersOf(world)[0]?.id === Number(id)],
+  [
+    /^A later term has begun/,
+    (world) => world.running.some(({ term }) => term > leadersOf(world)[0]!.term),
+  ],
   [
     /^Joint consensus: a majority of (.*) and one of (.*)$/,
     (world, _, [before, after]) => {
@@ -230,7 +260,10 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     /^No leader: nodes (.*) share the votes of term (\d+)/,
     (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
   ],
-  [/^No leader$|^The first election timeout/, (world) => leadersOf(world).length === 0],
+  [
+    /^No leader$|^Writes must wait$|^The first election timeout/,
+    (world) => leadersOf(world).length === 0,
+  ],
   [/^Nodes? (.*) running a PreVote$/, (world, _, [ids]) => haveRole(world, ids, "pre-candidate")],
   [
     /^Nodes? (.*) requesting votes in term (\d+)$/,

@@ -1,21 +1,73 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
-import { useEffect, useRef, useState } from "react";
+import { WEB_UI_REQUESTS_KEPT, nodeById } from "@raftarium/observer";
+import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
-import { useCommands, useServices } from "../../state/hooks.ts";
-import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
-
-const REMEMBERED_MAX = 6;
+import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
+import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
+import { createStore } from "../../state/store.ts";
+import { admitRequest, requestTimeoutMs } from "./client-model.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
 
 type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value" | "fence">;
 
+const abortControllers = new Map<string, AbortController>();
+
+export function stopWaiting(requestId: string): void {
+  abortControllers.get(requestId)?.abort();
+}
+
+interface Refusal {
+  readonly message: string;
+  /** The name of the field whose content is invalid, if that is the reason. */
+  readonly field?: string;
+}
+
+/** The reason why the form did not send its last input, or null if it did. */
+export const refusalStore = createStore<Refusal | null>(null);
+
+function setRequests(update: (before: readonly TrackedRequest[]) => readonly TrackedRequest[]) {
+  pageRequests.set(update(pageRequests.get()));
+}
+
+/** Forgets the page's requests when the run is replaced, because they never happened in the new one. */
+export function useRequestsReset(): void {
+  const { simulation } = useServices();
+  useEffect(() => {
+    let seenCount = simulation?.state.get().restartCount;
+    const unsubscribe = simulation?.state.subscribe(() => {
+      const { restartCount } = simulation.state.get();
+      if (restartCount !== seenCount) pageRequests.set([]);
+      seenCount = restartCount;
+    });
+    return () => {
+      unsubscribe?.();
+      refusalStore.set(null);
+      pageRequests.set([]);
+    };
+  }, [simulation]);
+}
+
+/** Holds the form's settings. An endpoint that was removed from the cluster becomes any node. */
+function useRequestSettings() {
+  const [choice, setChoice] = useState<RequestSettings>({
+    nodeId: null,
+    serializable: false,
+    once: false,
+  });
+  const isEndpointGone = useTimeline(
+    (state) => choice.nodeId !== null && nodeById(state.view, choice.nodeId) === undefined,
+  );
+  const settings = isEndpointGone ? { ...choice, nodeId: null } : choice;
+  return [settings, setChoice] as const;
+}
+
 /**
- * Returns this tab's requests, newest first, and functions to send and cancel them.
+ * Returns the state of a client form, and the functions that send its requests.
  *
  * @param sendCustom sends the requests to a custom state machine instead of the key-value store.
  */
@@ -34,23 +86,18 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
       ? { sentAtUs: nowUs, branchId: currentBranchId }
       : { sentAtUs: seekUs, branchId: branches.length + 1 };
   };
-  const [requests, setRequests] = useState<readonly TrackedRequest[]>([]);
-  // The requests of a run that has been replaced never happened in the new one.
+  const [settings, setSettings] = useRequestSettings();
+  const { unavailable } = commands;
   useEffect(() => {
-    let seenCount = simulation?.state.get().restartCount;
-    return simulation?.state.subscribe(() => {
-      const { restartCount } = simulation.state.get();
-      if (restartCount !== seenCount) setRequests([]);
-      seenCount = restartCount;
-    });
-  }, [simulation]);
-  const abortControllers = useRef(new Map<string, AbortController>());
+    // A refusal ends with its reason, such as the display of a past moment.
+    return unavailable === null ? undefined : () => refusalStore.set(null);
+  }, [unavailable]);
 
   const send = async (input: RequestInput) => {
     const { operation, key, value, nodeId, serializable, once, fence } = input;
     const requestId = nextRequestId();
     const stop = new AbortController();
-    abortControllers.current.set(requestId, stop);
+    abortControllers.set(requestId, stop);
     const fields = {
       operation,
       key,
@@ -63,33 +110,58 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     const tracked: TrackedRequest = {
       ...fields,
       ...currentPosition(),
-      startedMs: performance.now(),
       response: null,
       ...(sendCustom && { isCustom: true }),
     };
     setRequests((before) =>
-      [tracked, ...before].filter((other, at) => at < REMEMBERED_MAX || other.response === null),
+      [tracked, ...before].filter(
+        (other, at) => at < WEB_UI_REQUESTS_KEPT || other.response === null,
+      ),
     );
     const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
     const signal = AbortSignal.any([stop.signal, timeout.signal]);
     const request = { ...REQUEST_DEFAULTS, ...fields, once };
     const response = await (sendCustom?.(request, signal) ?? commands.sendRequest(request, signal));
     timeout.end();
-    abortControllers.current.delete(requestId);
+    abortControllers.delete(requestId);
+    // A refusal because of too many pending writes no longer holds.
+    if (refusalStore.get()?.field === undefined) refusalStore.set(null);
     const message = stop.signal.aborted
       ? "you stopped waiting"
       : timeout.signal.aborted
         ? "no answer came in time"
         : response.message;
-    const completed = { ...tracked, response: { ...response, message } };
+    const completed = {
+      ...tracked,
+      respondedAtUs: timeline.recording().lastUs(),
+      response: { ...response, message },
+    };
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
+
+  /** Sends the form's input, unless it is `invalid` or the page cannot take another request. */
+  const submit = (
+    fields: Omit<RequestInput, keyof RequestSettings>,
+    invalid: Refusal | null,
+  ): void => {
+    if (unavailable !== null) return refusalStore.set({ message: unavailable });
+    if (invalid !== null) return refusalStore.set(invalid);
+    const input = { ...fields, ...settings };
+    const admission = admitRequest(input, pageRequests.get());
+    if (admission.kind === "refused") return refusalStore.set(admission);
+    refusalStore.set(null);
+    if (admission.kind === "again") {
+      const { tracked } = admission;
+      return setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]);
+    }
+    if (admission.kind === "giveUp") stopWaiting(admission.tracked.requestId);
+    void send(input);
+  };
   return {
-    requests,
+    settings,
+    setSettings,
+    invalidField: useStore(refusalStore)?.field,
     send,
-    stop: (requestId: string) => abortControllers.current.get(requestId)?.abort(),
-    /** Moves a request to the top of the list. */
-    moveToTop: (tracked: TrackedRequest) =>
-      setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]),
+    submit,
   };
 }

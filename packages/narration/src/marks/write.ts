@@ -1,0 +1,173 @@
+/** Chooses the write that the stage follows, and marks how far it has come on each node. */
+import {
+  customMachineOf,
+  entryAt,
+  hasProcess,
+  leaderOf,
+  proposalsOf,
+  reachesMajority,
+  type ClusterNode,
+  type ClusterView,
+  type EntryView,
+  type ProposalView,
+} from "@raftarium/observer";
+import { tallyOf, type Mark } from "./mark.ts";
+
+export interface FollowedWrite extends Pick<EntryView, "index" | "term"> {
+  readonly key: string | undefined;
+  /** The value of a plain put, or else a phrase such as "entry 7". */
+  readonly name: string;
+  /** `overwritten` means that another entry is committed at the write's index. */
+  readonly state: "pending" | "committed" | "overwritten";
+}
+
+type Command = Pick<EntryView, "index" | "term" | "intent"> & Pick<ProposalView, "fate">;
+
+/** More uncommitted entries than this count as a stream of writes. */
+const PENDING_ENTRIES_MAX = 2;
+
+function latestCommandOf(view: ClusterView, key: string | undefined): Command | undefined {
+  const matches = ({ intent }: Pick<Command, "intent">): boolean =>
+    intent?.writes.some((write) => write.key === (key ?? write.key)) ??
+    customMachineOf(view) !== undefined;
+  const leader = leaderOf(view);
+  // In a stream of writes, the newest is always pending, which would make a working cluster look stuck.
+  if (
+    key === undefined &&
+    leader !== undefined &&
+    leader.lastIndex - leader.commitIndex > PENDING_ENTRIES_MAX &&
+    reachesMajority(view, leader)
+  ) {
+    return leader.entries.findLast(
+      (entry) => entry.index <= leader.commitIndex && entry.kind === "command" && matches(entry),
+    );
+  }
+  const logged = view.nodes
+    .flatMap(
+      ({ entries }) =>
+        entries.findLast((entry) => entry.kind === "command" && matches(entry)) ?? [],
+    )
+    .toSorted((a, b) => a.term - b.term || a.index - b.index)
+    .at(-1);
+  // Only the requests show that the latest write went to a deposed leader, or has left all logs.
+  const request = [...view.requests.values()].findLast(
+    (each) => each.write && proposalsOf(each).length > 0 && matches(each),
+  );
+  const proposal = request && proposalsOf(request).at(-1);
+  if (proposal === undefined) return logged;
+  const { index, term } = proposal;
+  return logged?.term === term && logged.index > index ? logged : { ...request, ...proposal };
+}
+
+function nameOf({ index, intent }: Command): string {
+  const [write, ...others] = intent?.conditional === false ? intent.writes : [];
+  if (write === undefined || others.length > 0) return `entry ${index}`;
+  if (write.deletes) return "the delete";
+  // A bare number would read like a count or a node's id.
+  return write.value !== null && /^\p{L}/u.test(write.value) ? write.value : "the write";
+}
+
+/**
+ * Returns the latest write of a key, or of any key if none is given. Returns null if there is none,
+ * or if the logs in the view no longer show what became of it.
+ */
+export function followedWriteOf(view: ClusterView, key: string | undefined): FollowedWrite | null {
+  const command = latestCommandOf(view, key);
+  if (command === undefined) return null;
+  const { index, term, intent, fate } = command;
+  const decided = view.nodes.filter(({ commitIndex }) => commitIndex >= index);
+  const terms = decided.flatMap((node) => entryAt(node, index)?.term ?? []);
+  if (decided.length > 0 && terms.length === 0 && fate === undefined) return null;
+  const state =
+    terms.length === 0 ? (fate ?? "pending") : terms.includes(term) ? "committed" : "overwritten";
+  return {
+    index,
+    term,
+    state,
+    name: nameOf(command),
+    key: intent?.writes.find(({ scope }) => scope === "one")?.key,
+  };
+}
+
+/** An upper bound on the interval at which a node under load reports its log. */
+const BUSY_REPORT_US_MAX = 500_000;
+
+/** Returns true if the node stopped under load, so that its last entries may not be reported. */
+export function mayHaveUnreportedEntries(view: ClusterView, node: ClusterNode): boolean {
+  const hasHadLoad = view.load !== undefined || view.omittedRequestCount > 0;
+  return (
+    hasHadLoad &&
+    node.health !== "running" &&
+    node.healthAtUs - node.commitAtUs < BUSY_REPORT_US_MAX
+  );
+}
+
+function isInLog(node: ClusterNode, { index, term, state }: FollowedWrite): boolean {
+  const entry = entryAt(node, index);
+  return entry === undefined
+    ? state === "committed" && node.commitIndex >= index
+    : entry.term === term;
+}
+
+function isStored(node: ClusterNode, write: FollowedWrite): boolean {
+  return node.durableIndex >= write.index && isInLog(node, write);
+}
+
+function progressMark(view: ClusterView, leader: ClusterNode, write: FollowedWrite): Mark {
+  const { name, state } = write;
+  const holders = view.nodes.filter((node) => isStored(node, write)).map(({ nodeId }) => nodeId);
+  const tally = tallyOf(view, leader, holders);
+  const { has, needed, half } = tally;
+  const voters = `${half && `${half} `}${has === 1 ? "voter" : "voters"}`;
+  const on = has === holders.length && half === "" ? `on ${has}` : `on ${has} ${voters}`;
+  if (state === "committed") {
+    // A count below the majority would only mean that reports are late, or that members have changed.
+    if (has < needed) return { wordings: [`${name} committed`, "committed"], tone: "yes" };
+    return {
+      wordings: [
+        `${name} committed, stored ${on}`,
+        `committed, stored ${on}`,
+        `committed ${on}`,
+        "committed",
+      ],
+      tally,
+    };
+  }
+  const wait =
+    has >= needed
+      ? "awaits replies"
+      : `${leader.bug === undefined ? "needs" : "a majority is"} ${needed}`;
+  return {
+    wordings: [`${name} stored ${on}, ${wait}`, `stored ${on}, ${wait}`, `${on}, ${wait}`, wait],
+    tally,
+  };
+}
+
+/** Returns what became of a write on a node, or null if there is nothing to say yet. */
+export function writeMarkOf(
+  view: ClusterView,
+  node: ClusterNode,
+  write: FollowedWrite,
+): Mark | null {
+  const { index, term, name, state } = write;
+  if (!isInLog(node, write)) {
+    if (term <= node.term && mayHaveUnreportedEntries(view, node)) return null;
+    const isMissing =
+      state === "committed" && (node.lastIndex < index || entryAt(node, index) !== undefined);
+    return isMissing ? { wordings: [`missed ${name}`, "missed it"], tone: "no" } : null;
+  }
+  if (state === "overwritten")
+    return {
+      wordings: [`${name.includes(" ") ? name : `its ${name}`} cannot commit`, "cannot commit"],
+      tone: "no",
+    };
+  if (node.role === "leader" && hasProcess(node)) return progressMark(view, node, write);
+  if (!isStored(node, write)) return null;
+  const wordings = [`stored ${name}`, "stored"] as const;
+  // This explains why the node still shows the previous value.
+  const isUnapplied = state === "committed" && node.appliedIndex < index;
+  return {
+    wordings: isUnapplied ? [`stored ${name}, not applied yet`, ...wordings] : wordings,
+    tone: "yes",
+  };
+}
