@@ -110,7 +110,7 @@ async function winChallenge(page: Page, show: (ms: number) => Promise<void>): Pr
   await show(4000);
 }
 
-/** Records a leader crash, the next election, and then a challenge. */
+/** Records a write, a leader crash, the next election, and then a challenge. */
 async function recordFailover(playground: Playground, page: Page): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-frames-"));
   const frames: string[] = [];
@@ -128,6 +128,9 @@ async function recordFailover(playground: Playground, page: Page): Promise<void>
     await capture(FRAMES_AROUND);
     const frameUs = ((performance.now() - startMs) * 1000) / frames.splice(0).length;
     await playground.call("SetSpeed", { speed: FRAME_US / frameUs });
+    await page.getByRole("button", { name: "Put", exact: true }).click();
+    const committed = page.getByRole("region", { name: "Result" }).getByText(/Committed/);
+    while ((await committed.count()) === 0) await capture(1);
     await capture(FRAMES_AROUND);
     const { id } = await playground.leader();
     await playground.call("CrashNode", { nodeId: id });
@@ -171,7 +174,7 @@ export function takeTutorialPicture(browser: Browser): Promise<void> {
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await page
       .getByRole("region", { name: "Result" })
-      .getByText(/revision/)
+      .getByText(/Committed/)
       .first()
       .waitFor();
     await saveScreenshot(page, "tutorial");
