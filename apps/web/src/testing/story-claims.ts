@@ -102,7 +102,10 @@ function clusterClaims(title: string): SentenceChecks {
 }
 
 /** Returns the entries that contain a request's value, which the test never uses twice. */
-export function entriesOf({ truth }: TrueClusterState, { subject, write }: RequestLine) {
+export function entriesOf(
+  { truth }: TrueClusterState,
+  { subject, write }: RequestLine,
+): Record<"all" | "committed" | "open", readonly { index: number; term: number }[]> {
   const all = write ? truth.entriesContaining(subject.split(" = ")[1]!) : [];
   const committed = all.filter(({ index, term }) => truth.committedTerms.get(index) === term);
   return { all, committed, open: all.filter(({ index }) => !truth.committedTerms.has(index)) };
