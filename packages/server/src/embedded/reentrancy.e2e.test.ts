@@ -52,6 +52,7 @@ test("a snapshot from apply includes the command", async () => {
 });
 
 test("a query from apply has the effect that it had in 0.4.0, until every member is upgraded", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
   // oxlint-disable-next-line typescript/unbound-method -- the mock passes the receiver
   const { poll } = ReplicaCoordinator.prototype;
   using oldRelease = vi.spyOn(ReplicaCoordinator.prototype, "poll");
@@ -70,6 +71,7 @@ test("a query from apply has the effect that it had in 0.4.0, until every member
   await expect.poll(() => leader.status().switchObstacle, EXPECT_POLL_OPTIONS).toBeNull();
   await leader.propose(5);
   expect(await leader.query()).toEqual([95, 35]);
+  expect(warn).not.toHaveBeenCalled();
 });
 
 test("a single node warns of a clock in apply at the first command, but not of calls to the node", async () => {

@@ -124,11 +124,13 @@ function metadataOf(call: Call, loop: EventLoop): RequestMetadata {
   const headerMs = Number(caller.header(TIMEOUT_HEADER) ?? Number.NaN);
   const name = caller.header(REQUEST_ID_HEADER) ?? "";
   const hasTimeoutHeader = headerMs > 0;
+  // A local call has no deadline, and may come from `apply`, where reading the clock causes a warning.
+  const remainingMs = call.deadlineMs === Infinity ? Infinity : call.deadlineMs - loop.wallMs();
   return {
     // Any client can send this header, so ignore values that are not valid node ids.
     forwardedBy: Number.isSafeInteger(source) && source > 0 ? source : null,
     name: isRequestId(name) ? name : null,
-    clientTimeoutMs: hasTimeoutHeader ? headerMs : call.deadlineMs - loop.wallMs(),
+    clientTimeoutMs: hasTimeoutHeader ? headerMs : remainingMs,
     hasClientTimeout: hasTimeoutHeader,
   };
 }
