@@ -356,6 +356,27 @@ describe("a repair", () => {
     expect(await waiting).toBe(2);
   });
 
+  test("with stopOnTie, a follower's proposal waits for its own timeout, and not the default", async () => {
+    using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
+    const elections = { electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
+    await using cluster = await startCluster({
+      stateMachine: wallet({ bonus: 1 }),
+      timing: { ...SLOW_HOST_TIMING, ...elections, requestTimeoutMs: 1000 },
+      features: { stopOnTie: true },
+    });
+    await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
+    await cluster.crash(3);
+    const follower = cluster.node(2);
+    const tied = new Promise((resolve) => follower.once("tied", resolve));
+    await follower.propose("bonus", { timeoutMs: Infinity });
+    await tied;
+    const waiting = follower.propose("deposit", { timeoutMs: Infinity }).catch(String);
+    const expired = follower.propose("deposit", { timeoutMs: 1500 });
+    await expect(expired).rejects.toMatchObject({ code: "diverged", outcome: "failed" });
+    await cluster.restart(3);
+    expect(await waiting).toBe(2);
+  });
+
   test("resetTime lowers a time that the only voter's clock has frozen", async () => {
     const stateMachine = defineStateMachine({
       name: "clock",

@@ -366,7 +366,8 @@ export class LocalClient {
   #onError(operation: Operation, error: RpcError): void {
     const { state, slot } = operation;
     if (slot !== null && reasonOf(error) === "session-not-open") this.#sessions.remove(slot);
-    const next = state.record({ outcome: outcomeOf(error) ?? "failed", cause: causeOf(error) });
+    const cause = causeOf(error, operation.request.kind);
+    const next = state.record({ outcome: outcomeOf(error) ?? "failed", cause });
     if (next === "give-up") return this.#fail(operation, error);
     if (next === "retry") operation.lastError = error;
     else {
@@ -455,11 +456,13 @@ function errorOfOutcome(outcome: ProposalOutcome<unknown>): RpcError | null {
   }
 }
 
-function causeOf(error: RpcError): FailureCause {
+function causeOf(error: RpcError, kind: RequestKind): FailureCause {
   const { code, details } = error;
   const reason = reasonOf(error);
   if (reason === "session-not-open" || details === ERROR_MESSAGES.answerForgotten)
     return "session-lost";
+  // The handler waits for the end of a tie only until the default timeout, and a proposal's may be longer.
+  if (code === Status.DATA_LOSS && kind === "proposal") return "temporary";
   if (code === Status.UNAVAILABLE) return reason === "removed" ? "permanent" : "temporary";
   return details === ERROR_MESSAGES.tooManyRequests || details === LEARNER_NOT_READY_MESSAGE
     ? "temporary"
