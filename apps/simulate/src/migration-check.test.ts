@@ -1,3 +1,4 @@
+import { runSteps, type VersionedMachine } from "@raftarium/node";
 import { defineStateMachine, encodeValue } from "@raftarium/node/machine";
 import { expect, test } from "vitest";
 import { withMigrationCheck } from "./migration-check.ts";
@@ -36,4 +37,21 @@ test.each([
   ["an item, and copies another one", { jobs: [OPEN, DONE], open: [OPEN] }],
 ])("a migration that drops %s fails", (_, changes) => {
   expect(() => migrateTo(changes)).toThrow("to keep the data in jobs");
+});
+
+test("the trial still notices that the context replaces a default parameter of migrate", () => {
+  const previous = defineStateMachine({ name: "price", initial: () => ({ price: 1 }), apply() {} });
+  const next = defineStateMachine({
+    ...previous,
+    version: 2,
+    previous,
+    migrate: ({ price }, factor: unknown = 100) => ({ price: price * Number(factor) }),
+  });
+  const machine = withMigrationCheck(
+    next as never,
+    undefined,
+  ).create() as unknown as VersionedMachine;
+  machine.versions.begin(1);
+  const migrateAndHash = machine.prepareTrial(2, { index: 1 } as never, true);
+  expect(runSteps(migrateAndHash())).not.toBe(runSteps(migrateAndHash()));
 });
