@@ -29,9 +29,9 @@ function clusterClaims(title: string): SentenceChecks {
   const voted = fact(`$0 voted for ${subjectId} in ${term}`);
   return [
     [/^Node (\d+) won term (\d+)$/, fact("$1 is leader in $2")],
-    [/^Nodes? (.*) voted for it$/, each(voted)],
+    [/^It won with votes from nodes? (.*)$/, each(voted)],
     [
-      /^Nodes? (.*) voted for it, which gave it (\d+) votes$/,
+      /^Nodes? (.*) voted for it, which gave it (\d+) votes(?:, including its own)?$/,
       (world, _, found) =>
         each(voted)(world, 0, found) &&
         world.truth.facts.has(`${subjectId} won ${term} with ${found[1]}`),

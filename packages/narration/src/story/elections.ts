@@ -14,7 +14,7 @@ import type { NodeId, Term } from "@raftarium/raft";
 import { formatTicks } from "../describe-roles.ts";
 import type { ObservationInContext } from "../feed-event.ts";
 import { formatDiagnosis } from "../format-diagnosis.ts";
-import { formatSubject } from "../format.ts";
+import { formatNodes, formatSubject } from "../format.ts";
 import { richText, strong, strongTerm, type TextSpan } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
@@ -93,20 +93,22 @@ export class ElectionLines {
     const votes = why?.kind === "won" ? why.votes : [];
     const voters = votes.filter((voter) => voter !== nodeId);
     const voted = voters.length > 0 && `${formatSubject(voters)} voted for it`;
+    const own = votes.includes(nodeId) ? ", including its own" : "";
+    const won = voted && `It won with votes from ${formatNodes(votes.toSorted((a, b) => a - b))}`;
     const isAlone = votes.length === 1 && voters.length === 0;
     const refusers = node?.election?.preVote === false ? node.election.rejected : [];
     const rivals = [...this.#contenders.keys()].filter((other) => other !== nodeId);
     return this.#close({
       ...this.#undecided(timeUs),
       title: victoryTitle(nodeId, term),
-      summary: sentences(cause?.summary, voted).join(" "),
+      summary: sentences(cause?.summary, won).join(" "),
       steps: sentences(
         cause?.step,
         rivals.length > 0 && `${formatSubject(rivals)} campaigned too`,
         wonPreVote &&
           `A majority granted node ${nodeId} a PreVote, so it requested votes for term ${term}`,
         refusers.length > 0 && `${formatSubject(refusers)} refused`,
-        voted && `${voted}, which gave it ${votes.length} votes`,
+        voted && `${voted}, which gave it ${votes.length} votes${own}`,
         isAlone && "It needed only its own vote",
       ),
       replay: { momentsUs: [...momentsUs, timeUs], waitFromUs },

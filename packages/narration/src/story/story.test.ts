@@ -58,8 +58,9 @@ test("a failover has two lines, and a past moment shows the election as it was t
   expect(story.linesAt(view)[0]?.steps).toEqual([
     "Node 2 stopped hearing from node 1, and its election timer ran out after 6.4 s (320 ms of cluster time).",
     "A majority granted node 2 a PreVote, so it requested votes for term 2.",
-    "Node 3 voted for it, which gave it 2 votes.",
+    "Node 3 voted for it, which gave it 2 votes, including its own.",
   ]);
+  expect(story.linesAt(view)[0]?.summary).toContain("It won with votes from nodes 2 and 3.");
 });
 
 test("other clients' requests are counted in one line, but the page's and a later one are listed", () => {
