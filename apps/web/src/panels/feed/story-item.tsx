@@ -1,6 +1,6 @@
 /** One line of 'What happened': its outcome, which expands to its steps and a replay. */
 import type { ReplayPlan, StoryLine } from "@raftarium/narration";
-import { useId, useState, type ReactNode } from "react";
+import { useEffect, useId, useRef, useState, type ReactNode } from "react";
 import { useServices } from "../../state/hooks.ts";
 import { viewAt } from "../../state/seek.ts";
 import type { Timeline } from "../../state/timeline.ts";
@@ -43,12 +43,17 @@ export function StoryItem({ line, detail, title, figures = "", children }: Story
   const { timeline } = useServices();
   const titleId = useId();
   const [choice, setChoice] = useState<boolean | null>(null);
+  const item = useRef<HTMLLIElement>(null);
+  // The steps of a line at the bottom of the list would otherwise open out of sight.
+  useEffect(() => {
+    if (choice === true) item.current?.scrollIntoView({ block: "nearest" });
+  }, [choice]);
   const isOpen = choice ?? detail === "steps";
   const { steps, summary, note, replay: plan } = line;
   const isSummarized = !isOpen && detail === "summary";
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
   return (
-    <li className="story-line" data-topic={line.topic}>
+    <li ref={item} className="story-line" data-topic={line.topic}>
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
         {steps.length === 0 && plan === undefined && !note ? null : (
