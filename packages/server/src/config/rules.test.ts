@@ -24,3 +24,14 @@ test("a node that listens at another peer's address is rejected, or warned if it
 test("a joining node may listen at the address of the member that it replaces", () => {
   expect(loadAtThirdAddress({ id: 4, join: true }).warnings).toEqual([]);
 });
+
+test("a joining node may list itself under another name than the member that it replaces", () => {
+  const peers = [
+    { id: 1, address: "host-1:7101" },
+    { id: 3, address: "host-3:7101" },
+    { id: 4, address: "alias-of-host-3:7101" },
+  ];
+  const { config, warnings } = loadAtThirdAddress({ id: 4, join: true, peers });
+  expect(() => rejectCopiedFile("node.yaml", config)).not.toThrow();
+  expect(warnings).toEqual([]);
+});
