@@ -86,7 +86,7 @@ test.each([
 ])("a node that %s serves a backup only on explicit request", (_condition, exclusion) => {
   const state = { ...exclusion, read: "refused" };
   const refused = serve(state).open();
-  expect(refused.end.mock.lastCall![0]!.details).toContain("--allow-excluded");
+  expect(refused.end.mock.lastCall![0]!.details).toMatch(/--endpoints .* --allow-excluded/);
   expect(refused.write).not.toHaveBeenCalled();
   expect(serve(state, { "raftarium-allow-excluded": "true" }).open().write).toHaveBeenCalled();
 });

@@ -78,7 +78,8 @@ function whenCurrent(
     const text =
       `cannot take a backup: expected node ${node.basicStatus().id} to be a member, found that it ` +
       "is removed or excluded, so it receives no writes; use another endpoint, or save this " +
-      "node's state with: raftarium client snapshot save --allow-excluded FILE";
+      "node's state by naming only its address: " +
+      "raftarium client --endpoints ADDRESS snapshot save --allow-excluded FILE";
     return done(failed(Status.UNAVAILABLE, text));
   }
   const hasAllItKnows = (): boolean => {
