@@ -175,6 +175,8 @@ test("a node that knows its cluster id is not excluded by a sender that lacks th
 
 test("a restored node ignores a leader that was not restored, and follows one that was", () => {
   const node = member(1, { recovered: recovered(1000, [], { snapshot: restored }) });
+  receive(node, 2, requestVote(1001, [1, 1001]), {});
+  receive(node, 2, append(1001, [0, 0], []), {});
   receive(node, 2, append(1001, [0, 0], [command(1, 1001)]), {});
   expect(node.raft.basicStatus()).toMatchObject({ term: 1000, leaderId: null });
   receive(node, 3, append(1001, [1, 1000], []), { clusterId: 555 });
