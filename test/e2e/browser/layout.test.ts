@@ -78,7 +78,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
       .getAttribute("aria-describedby");
     await expect
       .poll(() => page.locator(`#${descriptionId}`).textContent())
-      .toBe(`fruit = pear; pear committed, stored on ${nodeCount}`);
+      .toBe(
+        `fruit = pear; pear committed, stored on ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
+      );
     await button("Freeze").click();
     const ids = Array.from({ length: nodeCount }, (_, at) => String(at + 1));
     expect(await page.locator(".node .id").allTextContents()).toEqual(ids);

@@ -89,7 +89,7 @@ const MARK_CLAIMS: SentenceChecks = [
       ),
   ],
   [
-    /^(v\d+v) committed(?:, stored on (\d+)(?: (old|new))?(?: voters?)?)?$/,
+    /^(v\d+v) committed(?:, stored on (\d+)(?: (old|new))? (?:node|voter)s?)?$/,
     (world, id, [value, count, half]) =>
       entriesOf(world, value).some(
         (entry) =>
@@ -98,7 +98,7 @@ const MARK_CLAIMS: SentenceChecks = [
       ),
   ],
   [
-    /^(v\d+v) stored on (\d+)(?: (old|new))?(?: voters?)?, (?:needs (\d+)|awaits replies)$/,
+    /^(v\d+v) stored on (\d+)(?: (old|new))? (?:node|voter)s?, (?:needs (\d+)|awaits replies)$/,
     (world, id, [value, count, half, needed]) => {
       const voters = votersOf(world, id, half);
       return (

@@ -51,7 +51,7 @@ function clusterClaims(title: string): SentenceChecks {
       ),
     ],
     [
-      /^Nodes? (.*) (?:is|are) campaigning( in a minority)?$/,
+      /^Nodes? (.*) (?:is|are) campaigning( without a majority)?$/,
       each((world, id, [, minority]) => {
         const own = world.running.find((node) => node.id === id);
         const reached = world.running.filter((node) => world.areConnected(id, node.id));

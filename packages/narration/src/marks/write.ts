@@ -118,8 +118,9 @@ function progressMark(view: ClusterView, leader: ClusterNode, write: FollowedWri
   const holders = view.nodes.filter((node) => isStored(node, write)).map(({ nodeId }) => nodeId);
   const tally = tallyOf(view, leader, holders);
   const { has, needed, half } = tally;
-  const voters = `${half && `${half} `}${has === 1 ? "voter" : "voters"}`;
-  const on = has === holders.length && half === "" ? `on ${has}` : `on ${has} ${voters}`;
+  const noun = has === holders.length && half === "" ? "node" : `${half && `${half} `}voter`;
+  // A bare count would read like a node's id.
+  const on = `on ${has} ${noun}${has === 1 ? "" : "s"}`;
   if (state === "committed") {
     // A count below the majority would only mean that reports are late, or that members have changed.
     if (has < needed) return { wordings: [`${name} committed`, "committed"], tone: "yes" };

@@ -163,6 +163,6 @@ export function withCampaignState(line: StoryLine, view: ClusterView): StoryLine
     const words = `${subject} ${isOne ? "is a candidate" : "are candidates"} for `;
     return { ...line, note, title: [strong(words), strongTerm(term)] };
   }
-  const state = named === viable ? "campaigning" : "campaigning in a minority";
+  const state = named === viable ? "campaigning" : "campaigning without a majority";
   return { ...line, note, title: [strong(`${subject} ${isOne ? "is" : "are"} ${state}`)] };
 }
