@@ -90,7 +90,8 @@ test("an incomplete large request holds the node's request budget until the rest
 
 test("a call ends at its deadline", async () => {
   // The clock is paused, so that the deadline cannot pass before the handler starts.
-  using now = vi.spyOn(Date, "now");
+  const now = vi.spyOn(Date, "now");
+  onTestFinished(() => now.mockRestore());
   now.mockReturnValue(0);
   const { status } = await openCall({ "grpc-timeout": "20m" });
   expect(await status).toBe(Status.DEADLINE_EXCEEDED);
