@@ -1,4 +1,4 @@
-# Runs one million simulator seeds in 100 shards. See docs/internals/simulation.md.
+# Runs one million simulator seeds in 100 shards. See docs/internals/testing.md.
 apiVersion: batch/v1
 kind: Job
 metadata: { name: raftarium-simulation }

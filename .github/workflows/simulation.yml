@@ -1,6 +1,6 @@
 # Runs the simulator, sharded over 20 runners, and the stress test on new seeds every night,
 # together with the nightly tests and the release check.
-# See docs/internals/simulation.md.
+# See docs/internals/testing.md.
 name: Simulation
 
 on:
