@@ -1,4 +1,4 @@
-"""gRPC interceptors that print the RPCs between Raft nodes for `raftarium see` (docs/guides/python-grpc.md)."""
+"""gRPC interceptors that print the RPCs between Raft nodes for `raftarium see` (docs/guides/debug-your-own-raft.md)."""
 import inspect
 import grpc
 

@@ -57,13 +57,13 @@ test("every file that the docs mention exists", () => {
   expect(missing).toEqual([]);
 });
 
-test("docs/guides/custom-state-machine.md lists every method of the StateMachine interface", () => {
+test("docs/reference/state-machines.md lists every method of the StateMachine interface", () => {
   const ports = readFileSync(join(root, "packages/node/src/ports.ts"), "utf8");
   const [, contract = ""] = /^export interface StateMachine<.*?\{$(.*?)^\}$/ms.exec(ports) ?? [];
   const methods = [...contract.matchAll(/^ {2}(\w+)(\?)?\(/gm)].map(
     ([, name, optional]) => `\`${name}\`${optional === undefined ? "" : " (optional)"}`,
   );
-  const document = readFileSync(join(root, "docs/guides/custom-state-machine.md"), "utf8");
+  const document = readFileSync(join(root, "docs/reference/state-machines.md"), "utf8");
   const rows = [...document.matchAll(/^\| (`\w+`(?: \(optional\))?) +\|/gm)].map(
     ([, name]) => name,
   );

@@ -95,7 +95,7 @@ export function createStartCommand(): Command {
     )
     .option(
       "--state-machine <module>",
-      "run your own state machine instead of the key-value store (docs/guides/test-a-state-machine.md)",
+      "run your own state machine instead of the key-value store (docs/reference/state-machines.md)",
     )
     .option(
       "--lease-reads",

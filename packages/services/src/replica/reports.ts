@@ -129,7 +129,7 @@ function warnIfUnverified(replica: Replica, log: Logger): void {
       log.warn(
         {},
         "expected the state machine to have stateHash or to return checksums, found neither, so " +
-          "replicas can differ unnoticed; add stateHash (docs/guides/custom-state-machine.md)",
+          "replicas can differ unnoticed; add stateHash (docs/reference/state-machines.md)",
       );
     },
   };
