@@ -1,5 +1,5 @@
 /** Generates the command reference from the commander definitions that `--help` also prints. */
-import { COMMANDS } from "../../apps/raftarium/src/commands.ts";
+import { COMMANDS, type CommandName } from "../../apps/raftarium/src/commands.ts";
 import { COMMAND_FACTORIES } from "../../apps/raftarium/src/completion.ts";
 import { code, table } from "./markdown.ts";
 
@@ -9,8 +9,6 @@ type Command = ReturnType<typeof COMMAND_FACTORIES.client>;
  * The client subcommands that also exist as top-level commands, and are documented under that name.
  */
 const SHORTCUTS: ReadonlySet<string> = new Set(COMMANDS.map(({ name }) => name));
-
-const linkTo = (name: string): string => `[${code(name)}](#raftarium-${name})`;
 
 /** Converts help text to Markdown on one line, with links to pages and code spans for options. */
 function prose(text: string): string {
@@ -27,9 +25,6 @@ function prose(text: string): string {
 }
 
 type Row = readonly [term: string, meaning: string];
-
-/** Maps each parameter row that the page already has, as JSON, to the command that lists it. */
-type Listed = Map<string, string>;
 
 /** Returns the visible options, except for those that every command has. */
 function ownOptions(command: Command) {
@@ -49,22 +44,6 @@ function parameterRows(command: Command): Row[] {
     ...ownOptions(command).map((option): Row => [
       code(option.flags),
       prose(help.optionDescription(option)),
-    ]),
-  ];
-}
-
-/** Replaces two or more rows that an earlier command also has with one row that refers to it. */
-function withoutRepeats(rows: readonly Row[], name: string, listed: Listed): Row[] {
-  const ownerOf = (row: Row): string => listed.get(JSON.stringify(row)) ?? name;
-  const references = [...new Set(rows.map(ownerOf))]
-    .map((owner) => ({ owner, shared: rows.filter((row) => ownerOf(row) === owner) }))
-    .filter(({ owner, shared }) => owner !== name && shared.length > 1);
-  for (const row of rows) listed.set(JSON.stringify(row), ownerOf(row));
-  return [
-    ...rows.filter((row) => !references.some(({ shared }) => shared.includes(row))),
-    ...references.map(({ owner, shared }): Row => [
-      shared.map(([term]) => term).join(", "),
-      `as for ${owner}`,
     ]),
   ];
 }
@@ -93,35 +72,53 @@ function subcommandSections(command: Command): string[] {
   ]);
 }
 
-/** Returns the table of the paragraph "Exit codes" in a command's help, if it has one. */
-function exitCodeTables(command: Command): string[] {
-  let help = "";
-  command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-  const [, condition = "", list] = /^Exit codes(.*):\n((?: .*\n?)+)/m.exec(help) ?? [];
-  if (list === undefined) return [];
-  const rows = [...list.matchAll(/^ +(\d+) +(.*(?:\n {4,}\D.*)*)/gm)].map(
-    ([, exitCode = "", meaning = ""]) => [exitCode, prose(meaning)],
-  );
-  return [table([prose(`exit code${condition}`), "meaning"], rows)];
+/** Returns the definition of a command. That of a shortcut has `client` as its parent. */
+function definitionOf(name: CommandName): Command {
+  // `raftarium completion` has its own definition, which covers all commands.
+  const subcommands = name === "completion" ? [] : COMMAND_FACTORIES.client().commands;
+  return subcommands.find((each) => each.name() === name) ?? COMMAND_FACTORIES[name]();
 }
 
-export function commandSections(): string {
-  const subcommands = COMMAND_FACTORIES.client().commands;
-  const listed: Listed = new Map();
+export function overviewTable(): string {
+  const rows = COMMANDS.map(({ name, usage, description }) => [
+    code(`${name} ${usage}`),
+    description,
+  ]);
+  return table(["command", "purpose"], rows);
+}
+
+/** Returns a table of the paragraphs "Exit codes" in the commands' help. */
+export function exitCodeTable(): string {
+  const rows = COMMANDS.flatMap(({ name }) => {
+    let help = "";
+    definitionOf(name)
+      .configureOutput({ writeOut: (text) => (help += text) })
+      .outputHelp();
+    const [, condition = "", list = ""] = /^Exit codes(.*):\n((?: .*\n?)+)/m.exec(help) ?? [];
+    return [...list.matchAll(/^ +(\d+) +(.*(?:\n {4,}\D.*)*)/gm)].map(
+      ([, exitCode = "", meaning = ""], index) => [
+        index === 0 ? code(name) + prose(condition) : "",
+        exitCode,
+        prose(meaning),
+      ],
+    );
+  });
+  return table(["command", "code", "meaning"], rows);
+}
+
+/** Returns a section with the options of each command. Only the manual's website has them. */
+export function optionSections(): string {
   return COMMANDS.flatMap(({ name }) => {
-    // `raftarium completion` has its own definition, which covers all commands.
-    const subcommand = subcommands.find((each) => each.name() === name && name !== "completion");
-    const command = subcommand ?? COMMAND_FACTORIES[name]();
-    const rows = withoutRepeats(parameterRows(command), linkTo(name), listed);
+    const command = definitionOf(name);
+    const rows = parameterRows(command);
     const description = prose(command.description()).replace(/\.?$/, ".");
     return [
       `## raftarium ${name}`,
       code(`raftarium ${name} ${command.usage()}`),
-      subcommand === undefined
+      command.parent === null
         ? description
         : `${description} The options of [\`raftarium client\`](#raftarium-client) also apply.`,
       ...(rows.length === 0 ? [] : [table(["parameter", "meaning"], rows)]),
-      ...exitCodeTables(command),
       ...subcommandSections(command),
     ];
   }).join("\n\n");

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { limitsTable, servicesTable } from "./api.ts";
-import { commandSections } from "./commands.ts";
+import { exitCodeTable, overviewTable } from "./commands.ts";
 import { configurationTable } from "./configuration.ts";
 import { exportSections } from "./libraries.ts";
 import { fillPage } from "./markdown.ts";
@@ -14,7 +14,7 @@ const root = join(import.meta.dirname, "../..");
 /** Maps each page to its generated parts, by the names in the page's markers. */
 async function generateParts(): Promise<Record<string, Record<string, string>>> {
   return {
-    "commands.md": { commands: commandSections() },
+    "commands.md": { commands: overviewTable(), "exit codes": exitCodeTable() },
     "configuration.md": { keys: configurationTable() },
     "api.md": { services: servicesTable(), limits: limitsTable() },
     "metrics.md": await metricsTables(),

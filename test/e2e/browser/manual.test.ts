@@ -16,18 +16,18 @@ test("the help links to the manual, which has navigation, search and a link back
   await page.getByRole("complementary").getByRole("link", { name: "Tutorial" }).click();
   // Links between pages use the anchors that GitHub generates.
   await page.locator('h2[id="3-crash-the-leader"]').waitFor();
-  await page
-    .getByRole("main")
-    .getByRole("link", { name: "configuration file", exact: true })
-    .click();
-  await page.waitForURL(`${site.url}manual/reference/configuration.html`);
-  await page.getByRole("heading", { level: 1, name: /^Configuration/ }).waitFor();
+  await page.getByRole("main").getByRole("link", { name: "etcd v3 API" }).click();
+  await page.waitForURL(`${site.url}manual/reference/api.html`);
+
+  // The build adds the options, which commands.md leaves to `--help`.
+  await page.getByRole("complementary").getByRole("link", { name: "Commands" }).click();
+  await page.getByRole("cell", { name: "--probe-key <key>" }).waitFor();
   expect(await page.getByRole("main").textContent()).not.toContain("<!--");
 
   await page.getByRole("button", { name: /Search/ }).click();
   await page.getByRole("searchbox").fill("Jepsen histories");
   await page.getByRole("link", { name: /> Jepsen histories$/ }).click();
-  await page.waitForURL(`${site.url}manual/guides/check-a-history.html#jepsen-histories`);
+  await page.waitForURL(`${site.url}manual/reference/file-formats.html#jepsen-histories`);
 
   await page.getByRole("link", { name: "Playground", exact: true }).click();
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();

@@ -2,7 +2,7 @@
  * Builds the manual's website with VitePress. The generator is installed on demand in a temporary
  * directory, because a dependency of the workspace would slow down the first `pnpm dev`.
  */
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import {
   cpSync,
   globSync,
@@ -69,6 +69,13 @@ function installGenerator(project: string): void {
   throw new GeneratorUnavailableError(`expected to install VitePress, got: ${reason}`);
 }
 
+/** Returns the text that only the website adds to a page, because its readers may lack `--help`. */
+function appendixOf(file: string): string {
+  if (file !== "docs/reference/commands.md") return "";
+  const generator = join(ROOT, "tools/docs/print-options.ts");
+  return execFileSync(process.execPath, [generator], { encoding: "utf8" });
+}
+
 function writePages(directory: string, sourceUrl: string | null): void {
   const write = (path: string, content: string | Buffer): void => {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
@@ -81,7 +88,12 @@ function writePages(directory: string, sourceUrl: string | null): void {
     write(
       sitePathOf(file),
       isPage
-        ? rewriteLinks(file, withoutComments(content.toString()), published, sourceUrl)
+        ? rewriteLinks(
+            file,
+            withoutComments(content.toString()) + appendixOf(file),
+            published,
+            sourceUrl,
+          )
         : content,
     );
   }
