@@ -150,5 +150,5 @@ test("when a majority lost its data, no node is replaced and recovery advice is 
   expect(calls).toEqual([]);
   expect(emitted).toHaveLength(2);
   expect(messages).toEqual([2, 3].map((lost) => expect.stringContaining(`Node ${lost} can't be`)));
-  expect(messages[0]).toContain("docs/guides/recovery.md");
+  expect(messages[0]).toContain("docs/guides/backup.md");
 });
