@@ -51,14 +51,12 @@ process.exitCode = await runCommand(async () => {
     .description(
       "Install a release in a temporary folder, and write its record to test/release/records.",
     )
-    .argument("<commit>", "the release's tag or commit");
+    .argument("<commit>", "the release's commit");
   parseArguments(command, process.argv.slice(2));
   const [name] = command.args;
   const commit = WORKING_TREE.run("git", "rev-parse", "--revs-only", `${name}^{commit}`);
   if (commit === "")
-    command.error(
-      `expected a tag or a commit, got ${name}; in a shallow clone, run git fetch --unshallow --tags`,
-    );
+    command.error(`expected a commit, got ${name}; in a shallow clone, run git fetch --unshallow`);
   const scratch = mkdtempSync(join(tmpdir(), "raftarium-record-"));
   try {
     const checkout = install(commit, join(scratch, "checkout"));
