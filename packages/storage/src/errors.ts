@@ -2,7 +2,7 @@
 import type { DiskError } from "./disk.ts";
 import { DURABLE_FILE } from "./file-names.ts";
 
-/** Classifies a storage error. The package's README lists the remedy for each code. */
+/** Classifies a storage error. */
 export type StorageErrorCode =
   /**
    * Data that was durable has been corrupted, in the WAL (CORRUPT_LOG) or in a snapshot
