@@ -10,6 +10,8 @@ type Command = ReturnType<typeof COMMAND_FACTORIES.client>;
  */
 const SHORTCUTS: ReadonlySet<string> = new Set(COMMANDS.map(({ name }) => name));
 
+const CLIENT_COMMANDS = COMMAND_FACTORIES.client().commands;
+
 /** Converts help text to Markdown on one line, with links to pages and code spans for options. */
 function prose(text: string): string {
   return text
@@ -75,8 +77,8 @@ function subcommandSections(command: Command): string[] {
 /** Returns the definition of a command. That of a shortcut has `client` as its parent. */
 function definitionOf(name: CommandName): Command {
   // `raftarium completion` has its own definition, which covers all commands.
-  const subcommands = name === "completion" ? [] : COMMAND_FACTORIES.client().commands;
-  return subcommands.find((each) => each.name() === name) ?? COMMAND_FACTORIES[name]();
+  const shortcut = CLIENT_COMMANDS.find((each) => each.name() === name && name !== "completion");
+  return shortcut ?? COMMAND_FACTORIES[name]();
 }
 
 export function overviewTable(): string {

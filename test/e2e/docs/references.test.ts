@@ -64,11 +64,10 @@ test("docs/reference/state-machines.md lists every method of the StateMachine in
     ([, name, optional]) => `\`${name}\`${optional === undefined ? "" : " (optional)"}`,
   );
   const document = readFileSync(join(root, "docs/reference/state-machines.md"), "utf8");
-  const rows = [...document.matchAll(/^\| (`\w+`(?: \(optional\))?) +\|/gm)].map(
-    ([, name]) => name,
-  );
+  const [, section = ""] = /^## The StateMachine interface$(.*?)^#/ms.exec(document) ?? [];
+  const listed = [...section.matchAll(/^- (`\w+`(?: \(optional\))?) /gm)].map(([, name]) => name);
   expect(methods).toContain("`apply`");
-  expect(rows).toEqual(methods);
+  expect(listed).toEqual(methods);
 });
 
 test("the docs show commands only in fenced sh blocks, where they are tested", () => {
