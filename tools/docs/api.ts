@@ -1,4 +1,4 @@
-/** Generates the tables of the client API's methods and limits from the server's own definitions. */
+/** Generates the client API's lists of methods and limits from the server's own definitions. */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
 import { TURN_MS_MAX } from "../../packages/grpc/src/admission/admission-queue.ts";
@@ -48,19 +48,16 @@ function callerOf(method: DescMethod): string {
   return reader === writer ? reader! : `${reader} to list, ${writer} to change`;
 }
 
-export function servicesTable(): string {
+export function servicesList(): string {
   const services = CLIENT_SERVICES.toSorted((a, b) => a.typeName.localeCompare(b.typeName, "en"));
-  const rows = services.flatMap(({ typeName, methods }) =>
-    [...new Set(methods.map(callerOf))].map((caller, index) => [
-      index === 0 ? code(typeName) : "",
-      methods
-        .filter((method) => callerOf(method) === caller)
-        .map(({ name }) => name)
-        .join(", "),
-      caller,
-    ]),
-  );
-  return table(["service", "methods", "caller, with auth enabled"], rows);
+  const lines = services.flatMap(({ typeName, methods }) => [
+    `- ${code(typeName)}`,
+    ...[...new Set(methods.map(callerOf))].map((caller) => {
+      const names = methods.filter((method) => callerOf(method) === caller).map(({ name }) => name);
+      return `  - ${names.join(", ")} (${caller})`;
+    }),
+  ]);
+  return lines.join("\n");
 }
 
 const setting = (path: string): string => `${defaultOf(path)} (${code(path)})`;

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
-import { limitsTable, servicesTable } from "./api.ts";
+import { limitsTable, servicesList } from "./api.ts";
 import { exitCodeTable, overviewTable } from "./commands.ts";
 import { configurationTable } from "./configuration.ts";
 import { exportSections } from "./libraries.ts";
@@ -16,7 +16,7 @@ async function generateParts(): Promise<Record<string, Record<string, string>>> 
   return {
     "commands.md": { commands: overviewTable(), "exit codes": exitCodeTable() },
     "configuration.md": { keys: configurationTable() },
-    "api.md": { services: servicesTable(), limits: limitsTable() },
+    "api.md": { services: servicesList(), limits: limitsTable() },
     "metrics.md": await metricsTables(),
     "libraries.md": { exports: exportSections(join(root, "apps/raftarium/libraries")) },
   };
