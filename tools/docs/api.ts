@@ -139,7 +139,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   [
     "memory for building and sorting responses",
     setting("limits.responseBytesMax"),
-    `${EXHAUSTED}; a txn's writes still take effect, with the outcome \`unknown\``,
+    `${EXHAUSTED}; a txn still writes (outcome \`unknown\`)`,
   ],
   [
     "unread responses of a connection",
