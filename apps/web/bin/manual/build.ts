@@ -82,6 +82,7 @@ function writePages(directory: string, sourceUrl: string | null): void {
     writeFileSync(join(directory, path), content);
   };
   const published = new Set(globSync(PUBLISHED_FILES, { cwd: ROOT }));
+  const pathOf = (file: string): string | null => (published.has(file) ? sitePathOf(file) : null);
   for (const file of published) {
     const content = readFileSync(join(ROOT, file));
     const isPage = file.endsWith(".md");
@@ -91,7 +92,7 @@ function writePages(directory: string, sourceUrl: string | null): void {
         ? rewriteLinks(
             file,
             withoutComments(content.toString()) + appendixOf(file),
-            published,
+            pathOf,
             sourceUrl,
           )
         : content,

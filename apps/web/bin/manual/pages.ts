@@ -28,13 +28,14 @@ export function sitePathOf(file: string): string {
 }
 
 /**
- * Rewrites the relative links of `file` for the website. A link to a file that is not published
- * points to `sourceUrl`, or becomes plain text if that is null.
+ * Rewrites the relative links of `file` for a copy of the manual. `pathOf` returns a file's path in
+ * that copy, or null if it is left out. A link to such a file points to `sourceUrl`, or becomes
+ * plain text if that is null.
  */
 export function rewriteLinks(
   file: string,
   markdown: string,
-  published: ReadonlySet<string>,
+  pathOf: (file: string) => string | null,
   sourceUrl: string | null,
 ): string {
   return markdown.replaceAll(CODE_OR_LINK, (match, image: string, text: string, link?: string) => {
@@ -42,8 +43,9 @@ export function rewriteLinks(
     const [path = "", anchor] = link.split("#");
     const target = posix.join(posix.dirname(file), path);
     const suffix = anchor === undefined ? "" : `#${anchor}`;
-    if (published.has(target)) {
-      const relative = posix.relative(posix.dirname(sitePathOf(file)), sitePathOf(target));
+    const published = pathOf(target);
+    if (published !== null) {
+      const relative = posix.relative(posix.dirname(pathOf(file) ?? file), published);
       return `${image}[${text}](./${relative}${suffix})`;
     }
     return sourceUrl === null ? text : `[${text}](${new URL(target, sourceUrl).href}${suffix})`;
