@@ -143,10 +143,6 @@ export class Driver {
     return this.effects.slice(before);
   }
 
-  get writesPending(): number {
-    return this.tickets.length;
-  }
-
   /** Ticks until the election timer fires. */
   timeOut(): Effect[] {
     const { electionElapsedTicks, electionTimeoutTicks } = this.raft.status();

@@ -95,8 +95,6 @@ export type StartupResult =
       readonly outsider: ClientIdentity | null;
     };
 
-export type { FindingKind };
-
 export interface DrillFinding {
   readonly kind: FindingKind;
   readonly severity: "failure" | "warning";

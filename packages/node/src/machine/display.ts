@@ -9,19 +9,19 @@ const CHARACTERS_MAX = 120;
  * Formats a value on one line, such as `{add: 2}`. It stops reading the value at the limit, so large
  * and circular values are safe.
  */
-export function formatValue(value: unknown, charactersMax = CHARACTERS_MAX): string {
+export function formatValue(value: unknown): string {
   let text = "";
-  for (const piece of piecesOf(value, charactersMax)) {
+  for (const piece of piecesOf(value)) {
     text += piece;
-    if (text.length <= charactersMax) continue;
-    text = `${text.slice(0, charactersMax)}…`;
+    if (text.length <= CHARACTERS_MAX) continue;
+    text = `${text.slice(0, CHARACTERS_MAX)}…`;
     break;
   }
   return escapeControlCharacters(text);
 }
 
-function* piecesOf(value: unknown, charactersMax: number): Generator<string, undefined> {
-  if (typeof value === "string") return void (yield JSON.stringify(value.slice(0, charactersMax)));
+function* piecesOf(value: unknown): Generator<string, undefined> {
+  if (typeof value === "string") return void (yield JSON.stringify(value.slice(0, CHARACTERS_MAX)));
   if (!isObject(value))
     return void (yield `${String(value)}${typeof value === "bigint" ? "n" : ""}`);
   const kind = objectKindOrNull(value);
@@ -34,11 +34,11 @@ function* piecesOf(value: unknown, charactersMax: number): Generator<string, und
     yield separator;
     separator = ", ";
     if (kind === "map") {
-      yield* piecesOf(key, charactersMax);
+      yield* piecesOf(key);
       yield " => ";
     } else if (typeof key === "string")
       yield `${/^[\w$]+$/.test(key) ? key : JSON.stringify(key)}: `;
-    yield* piecesOf(item, charactersMax);
+    yield* piecesOf(item);
   }
   yield kind === "array" ? "]" : "}";
 }
