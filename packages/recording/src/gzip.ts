@@ -3,6 +3,7 @@
  * section 2.3.1.1). A reader can find each member without decompressing the earlier ones, while
  * other programs see the concatenated members as one ordinary gzip file.
  */
+import { concatenateBytes } from "@raftarium/bytes";
 import { TEXT_BYTES_MAX, FILE_TOO_LARGE_MESSAGE } from "@raftarium/protocol/file-text";
 
 const HEADER_BYTES = 10;
@@ -41,13 +42,7 @@ export async function transformBytes(
       bytesMax === TEXT_BYTES_MAX ? FILE_TOO_LARGE_MESSAGE : `got more than ${bytesMax} bytes`,
     );
   }
-  const whole = new Uint8Array(count);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
+  return concatenateBytes(parts);
 }
 
 export async function compressText(text: string): Promise<Uint8Array<ArrayBuffer>> {

@@ -2,8 +2,8 @@
  * Checks the contents of snapshots when they are written and restored, instead of waiting for a
  * client to read a difference.
  */
+import { concatenateBytes } from "@raftarium/bytes";
 import type { StateMachine } from "@raftarium/node";
-import { concatenateBytes } from "../checks/divergence.ts";
 import { diffSnapshots } from "../checks/state-diff.ts";
 import type { NodeCauseMonitor } from "./monitor.ts";
 

@@ -1,7 +1,7 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
+import { concatenateBytes } from "@raftarium/bytes";
 import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
 import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
-import { concatenateBytes } from "../checks/divergence.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { createVirtualHost, formatThrownValue } from "./machine.ts";

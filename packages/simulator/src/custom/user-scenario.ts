@@ -1,8 +1,8 @@
 /** Runs a user's state machine under a `ReplicaChecker`, with a rolling upgrade if there are two releases. */
+import { concatenateBytes } from "@raftarium/bytes";
 import { runSteps, type StateMachine, type VersionedMachine } from "@raftarium/node";
 import type { CustomMachineHost } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
-import { concatenateBytes } from "../checks/divergence.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import { redeploy, type MachineScenario, type ReplicaProcess } from "./hosted-machine.ts";
 import { EPOCH_MS, createVirtualHost, type SimulatedStateMachine } from "./machine.ts";

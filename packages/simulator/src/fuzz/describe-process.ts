@@ -1,6 +1,6 @@
 /** Describes a process's state for comparisons and violation reports. */
+import { concatenateBytes } from "@raftarium/bytes";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { concatenateBytes } from "../checks/divergence.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import type { RunningNode } from "../environment/process-ports.ts";
 
