@@ -1,5 +1,6 @@
 /** Formats a drill's report for people: the table, the findings in full, and the verdict. */
 import { styleText } from "node:util";
+import { formatCountWithNoun } from "@raftarium/drill";
 import { sanitizeOutput } from "@raftarium/system";
 import type { DrillProblem } from "../process/hooks.ts";
 import type { UsageProfile, Scenario } from "../scenarios/index.ts";
@@ -39,10 +40,6 @@ export function escapeForDisplay(text: string): string {
 
 export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
-}
-
-function countOf(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** Wraps a text that begins at column `indent`, and indents its further lines as far. */
@@ -211,8 +208,8 @@ function formatVerdict(report: DrillReport, style: TextStyle): string {
   const rowCount = (status: ScenarioRow["status"]) =>
     report.rows.filter((row) => row.status === status).length;
   const counts = [
-    countOf(failureCount, "failure"),
-    countOf(findings.length - failureCount, "warning"),
+    formatCountWithNoun(failureCount, "failure"),
+    formatCountWithNoun(findings.length - failureCount, "warning"),
     ...(allowedCount > 0 ? [`${allowedCount} allowed`] : []),
     `${rowCount("ok")} ok`,
     ...(rowCount("not-exercised") > 0 ? [`${rowCount("not-exercised")} not exercised`] : []),
