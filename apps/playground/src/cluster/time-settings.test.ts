@@ -2,10 +2,11 @@
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import type { ObservationBody } from "@raftarium/observer";
 import { health, nodeView } from "@raftarium/observer/testing";
+import { PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { expect, onTestFinished, test } from "vitest";
 import { nowUs } from "../base/clock.ts";
 import { ObservationStream } from "../observations/observation-stream.ts";
-import { PLAYGROUND_USER_AGENT_SUFFIX, createTimeSettings } from "./time-settings.ts";
+import { createTimeSettings } from "./time-settings.ts";
 
 const SLOW = 0.05;
 
@@ -37,7 +38,7 @@ function start(isSpeedDefault: boolean) {
 test("a program's lease switches the default speed to real time, until the user sets a speed", async () => {
   const { time, stream, elect, takeLease } = start(true);
   await elect();
-  await takeLease(`Alice ${PLAYGROUND_USER_AGENT_SUFFIX}`);
+  await takeLease(`Alice ${PLAYGROUND_AGENT}`);
   expect(time.speed()).toBe(SLOW);
   await takeLease("grpc-go/1.0");
   expect(time.speed()).toBe(1);

@@ -6,7 +6,7 @@
  */
 import { speedText } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
-import { PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
+import { isProgram } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "../commands/types.ts";
 import { openPanelsStore } from "../panels/sheets.ts";
 import type { Timeline } from "../state/timeline.ts";
@@ -46,8 +46,7 @@ export function trackClusterSpeed(timeline: Timeline, commands: ClusterCommands)
     }
     slowSpeed = unchosenSlowSpeed(view);
     expectsProgram ||= openPanelsStore.get().connectOpen;
-    const hasProgram =
-      view.clients?.some(({ agent }) => !agent.endsWith(PLAYGROUND_AGENT)) === true;
+    const hasProgram = view.clients?.some(isProgram) === true;
     const shouldSwitch = slowSpeed !== null && expectsProgram && hasProgram;
     if (shouldSwitch && !isSwitching) reportResult(commands.setSpeed(1));
     isSwitching = slowSpeed !== null && (isSwitching || shouldSwitch);

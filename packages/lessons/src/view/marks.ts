@@ -124,9 +124,6 @@ export function votes({ view }: Moment): readonly StageMark[] {
   return inTerm.filter(hasProcess).flatMap((node) => {
     if (node.role === "pre-candidate")
       return nodeMark(node.nodeId, "timed out", "asks for PreVotes");
-    // A candidate counts its own vote only once that is durable.
-    if (node.role === "candidate" && node.votesGranted.length === 0)
-      return nodeMark(node.nodeId, "voted for itself");
     const mark = electionMarkOf(view, node);
     return mark === null ? [] : nodeMark(node.nodeId, mark.wordings[0], "", mark.tone);
   });

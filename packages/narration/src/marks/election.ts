@@ -12,8 +12,7 @@ import { tallyOf, type Mark } from "./mark.ts";
 
 type NodeNamer = (nodeId: NodeId) => string;
 
-function candidateMark(view: ClusterView, node: ClusterNode): Mark | null {
-  if (node.votesGranted.length === 0) return null;
+function candidateMark(view: ClusterView, node: ClusterNode): Mark {
   const tally = tallyOf(view, node, node.votesGranted);
   const { has, needed, half } = tally;
   const votes = `${has} ${node.role === "candidate" ? "vote" : "pre-vote"}${has === 1 ? "" : "s"}`;
@@ -86,8 +85,10 @@ export function electionMarkOf(
 ): Mark | null {
   const { nodeId, role, term, votedFor } = node;
   if (role === "leader") return winnerMark(view, node, nameOf);
-  if (isCampaigning(node)) return candidateMark(view, node);
-  if (votedFor === nodeId) return { wordings: ["voted for itself"] };
+  if (isCampaigning(node) && node.votesGranted.length > 0) return candidateMark(view, node);
+  if (role === "pre-candidate") return null;
+  // A candidate counts its own vote only once that is durable.
+  if (role === "candidate" || votedFor === nodeId) return { wordings: ["voted for itself"] };
   if (votedFor !== null) return { wordings: [`voted for ${nameOf(votedFor)}`], tone: "yes" };
   const [refusal = null] = view.nodes
     .filter(({ election }) => election?.term === term && !election.preVote)

@@ -52,7 +52,7 @@ export function formatRow(key: string, value: string | null): string {
   return value === null ? `no ${key}` : `${key} = ${value}`;
 }
 
-function nodeWithHighest(
+export function nodeWithHighest(
   { nodes }: ClusterView,
   index: "commitIndex" | "appliedIndex",
 ): ClusterNode {

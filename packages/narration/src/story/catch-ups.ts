@@ -2,6 +2,7 @@
 import { canDeliver, committedIndex, entryAt, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
+import { nodeWithHighest } from "../marks/outcomes.ts";
 import { richText, strong } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
@@ -20,8 +21,9 @@ export class CatchUpLines {
     if (body.kind === "links-changed") {
       const view = viewBefore();
       for (const node of view.nodes) {
-        const wasCutOff = !canDeliver(view, furthestOf(view).nodeId, node.nodeId, "append");
-        if (wasCutOff) this.#openIfBehind(node, view, timeUs);
+        const sourceId = nodeWithHighest(view, "commitIndex").nodeId;
+        if (!canDeliver(view, sourceId, node.nodeId, "append"))
+          this.#openIfBehind(node, view, timeUs);
       }
     } else if (body.kind === "health-changed") {
       const view = viewBefore();
@@ -56,15 +58,12 @@ export class CatchUpLines {
 
   #openIfBehind(node: ClusterNode, view: ClusterView, fromUs: number): void {
     const targetIndex = committedIndex(view);
-    const [own, committed] = [entryAt(node, targetIndex), entryAt(furthestOf(view), targetIndex)];
+    const own = entryAt(node, targetIndex);
+    const committed = entryAt(nodeWithHighest(view, "commitIndex"), targetIndex);
     const conflicts = own !== undefined && committed !== undefined && own.term !== committed.term;
     if (node.lastIndex < targetIndex || conflicts)
       this.#open.set(node.nodeId, { targetIndex, fromUs });
   }
-}
-
-function furthestOf({ nodes }: ClusterView): ClusterNode {
-  return nodes.reduce((best, node) => (node.commitIndex > best.commitIndex ? node : best));
 }
 
 /** Returns the applied index that an observation reports, or 0. */

@@ -1,6 +1,6 @@
 /** Gives each committed membership change a line. A learner's promotion continues its line. */
 import { mostUpToDateNode, type ClusterView, type Observation } from "@raftarium/observer";
-import type { Configuration, LogIndex, NodeId } from "@raftarium/raft";
+import { membersOf, type Configuration, type LogIndex, type NodeId } from "@raftarium/raft";
 import { capitalized, formatMembers, formatNodes } from "../format.ts";
 import { strong } from "../spans.ts";
 import type { StoryLine } from "./line.ts";
@@ -57,10 +57,6 @@ export class MembershipLines {
     this.#joining = learners.length > 0 && changes.length === 1 ? { line, learners } : null;
     return line;
   }
-}
-
-function membersOf({ voters, learners }: Configuration): readonly NodeId[] {
-  return [...voters, ...learners];
 }
 
 function without(nodeIds: readonly NodeId[], others: readonly NodeId[]): readonly NodeId[] {
