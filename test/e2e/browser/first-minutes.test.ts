@@ -15,6 +15,24 @@ test("the stores of five nodes fit a laptop's screen", async () => {
   expect(await stores.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
 });
 
+test("the log and the list show a crash in the same render as the stage", async () => {
+  await page.getByRole("tab", { name: "Log" }).click();
+  await page.evaluate(`{
+    const shows = (selector) => document.querySelector(selector).textContent.includes("crashed");
+    window.firstRender = new Promise((resolve) => {
+      new MutationObserver(() => {
+        const shown = [".stage", ".log-scroll", ".story-panel"].map(shows);
+        if (shown.includes(true)) resolve(shown);
+      }).observe(document.body, { subtree: true, childList: true, characterData: true });
+    });
+    undefined;
+  }`);
+  await button("Crash the leader").click();
+  expect(await page.evaluate("firstRender")).toEqual([true, true, true]);
+  await button("Heal all").click();
+  await page.getByRole("button", { name: "Heal all", disabled: true }).waitFor();
+});
+
 test("a drag that ends below the stage cuts the links that it crossed", async () => {
   const [stage, top] = [
     await page.locator(".stage").boundingBox(),

@@ -6,12 +6,9 @@ import {
   type NodeOutcome,
 } from "@raftarium/narration";
 import { hasProcess, type ClusterView } from "@raftarium/observer";
-import { isJsonEqual, useTimeline } from "../state/hooks.ts";
+import { isJsonEqual, useThrottledTimeline } from "../state/hooks.ts";
 import { isThirdPartyCluster, nodeName } from "../state/node-names.ts";
 import { pageKeyIn } from "../state/page-requests.ts";
-
-/** The update interval under load, when faster updates would be unreadable and expensive. */
-const BUSY_US = 1_000_000;
 
 export function outcomesOf(view: ClusterView): readonly NodeOutcome[] {
   if (!isThirdPartyCluster()) return nodeOutcomesOf(view, pageKeyIn(view));
@@ -23,20 +20,7 @@ export function outcomesOf(view: ClusterView): readonly NodeOutcome[] {
 
 /** Returns the outcomes of the displayed moment. Under load, only a new status appears at once. */
 export function useOutcomes(): readonly NodeOutcome[] {
-  return useTimeline(
-    ({ view, busy, nowUs }) => ({
-      outcomes: outcomesOf(view),
-      busyPeriod:
-        busy &&
-        [
-          Math.floor(nowUs / BUSY_US),
-          ...view.nodes.map(({ role, health }) => role + health),
-        ].join(),
-    }),
-    (shown, next) =>
-      (next.busyPeriod !== false && next.busyPeriod === shown.busyPeriod) ||
-      isJsonEqual(shown.outcomes, next.outcomes),
-  ).outcomes;
+  return useThrottledTimeline(({ view }) => outcomesOf(view), isJsonEqual);
 }
 
 export function descriptionElementId(nodeId: number): string {

@@ -75,7 +75,7 @@ function clusterClaims(title: string): SentenceChecks {
     [/^Node (\d+) (?:crashed|was killed)/, fact("$1 crash")],
     [/^Node (\d+) was paused/, fact("$1 pause")],
     [/^Node (\d+) was resumed/, fact("$1 resume")],
-    [/^Node (\d+) (?:was )?restarted/, fact("$1 restart")],
+    [/^Node (\d+) (?:(?:was )?restarted|began to restart)/, fact("$1 restart")],
     [
       /^Node (\d+) caught up to entry (\d+)$/,
       each(({ truth }, id, [, index]) => truth.statuses.get(id)!.appliedIndex >= Number(index)),

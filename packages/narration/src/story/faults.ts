@@ -24,7 +24,7 @@ const KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "invariant-violated",
 ]);
 
-/** Returns the verb for a change of health, or null if the change is part of starting. */
+/** Returns the verb for a change of health, or null if the change needs no line. */
 function healthVerb(before: ClusterNode, health: Health): string | null {
   if (before.healthAtUs === 0 || before.health === health) return null;
   switch (health) {
@@ -38,9 +38,8 @@ function healthVerb(before: ClusterNode, health: Health): string | null {
     case "silent":
       return "stopped responding";
     case "starting":
-      return "restarted";
+      return "began to restart";
     case "running":
-      if (before.health === "starting") return null;
       if (before.health === "silent") return "responds again";
       return before.health === "paused" ? "was resumed" : "restarted";
   }
@@ -49,6 +48,8 @@ function healthVerb(before: ClusterNode, health: Health): string | null {
 export class FaultLines {
   #count = 0;
   #lastKey = "";
+  /** The line of each node's latest restart, which is revised once the node runs. */
+  readonly #restarts = new Map<number, StoryLine>();
 
   take(observation: Observation, viewBefore: () => ClusterView): StoryLine | null {
     const { nodeId, timeUs: atUs, body } = observation;
@@ -82,6 +83,10 @@ export class FaultLines {
     const verb = node === undefined ? null : healthVerb(node, body.health);
     if (verb === null) return null;
     const role = node?.role === "leader" && node.health === "running" ? " as the leader" : "";
-    return { ...line, steps, title: richText`${strong(`Node ${nodeId} ${verb}`)}${role}` };
+    const title = richText`${strong(`Node ${nodeId} ${verb}`)}${role}`;
+    if (body.health === "starting") this.#restarts.set(nodeId, { ...line, steps });
+    if (node?.health !== "starting" || body.health !== "running") return { ...line, steps, title };
+    const restart = this.#restarts.get(nodeId);
+    return restart === undefined ? null : { ...restart, title };
   }
 }

@@ -107,3 +107,9 @@ test("the leaders and crashes of a period that is not replayed come from its tap
     "Node 3 won term 1",
   ]);
 });
+
+test("a restart has one line, which says 'restarted' only once the node runs", () => {
+  const { titlesAt } = storyOf([2, killed], [2, health("starting")], [2, health("running")]);
+  expect(titlesAt(-2)[0]).toBe("Node 2 began to restart");
+  expect(titlesAt(-1)).toEqual(["Node 2 restarted", ...titlesAt(-3)]);
+});

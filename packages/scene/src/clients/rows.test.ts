@@ -61,3 +61,12 @@ test("a client that made few calls keeps its row after an outage", () => {
     { clientId: "pid-1", state: "connected to node 1" },
   ]);
 });
+
+test.each([
+  [[3, 3], "2 requests waiting at node 3"],
+  [[1, 3, 3], "3 requests waiting"],
+])("a row names a node only if all of its requests wait there: %j", (nodeIds, state) => {
+  const put = { kind: "request-started", description: "k=v", write: true } as const;
+  const puts = nodeIds.map((nodeId, at) => [nodeId, { ...put, requestId: `${at}` }] as const);
+  expect(programRows(...puts)).toMatchObject([{ state }]);
+});
