@@ -50,13 +50,13 @@ describe("cluster summary", () => {
 
   test("the summary of a healthy cluster names the leader and has a separate span for the term", () => {
     const view = cluster([F, F, { role: "leader", commitIndex: 15 }, F, F]);
-    expect(sentence(view)).toBe("Node 3 leads term 1. Writes succeed, and two nodes may fail.");
+    expect(sentence(view)).toBe("Node 3 leads term 1. Writes succeed, even if two nodes fail.");
     expect(clusterSummaryOf(view).flatMap((span) => span.term ?? [])).toEqual([1]);
   });
 
   test("the summary says when no more nodes may fail", () => {
     const view = cluster([{ role: "leader", commitIndex: 1 }, F, { health: "crashed" }]);
-    expect(sentence(view)).toBe("Node 1 leads term 1. Writes succeed, but no more nodes may fail.");
+    expect(sentence(view)).toBe("Node 1 leads term 1. Writes succeed, with no node to spare.");
   });
 
   test("the summary does not count a partitioned node", () => {
@@ -67,7 +67,7 @@ describe("cluster summary", () => {
         [2, 3],
       ],
     );
-    expect(sentence(view)).toContain("Writes succeed on its side, but no more nodes may fail.");
+    expect(sentence(view)).toContain("Writes succeed on its side, with no node to spare.");
   });
 
   test("the summary says when the leader cannot reach a majority", () => {
@@ -81,7 +81,7 @@ describe("cluster summary", () => {
       configuration: configured([1, 2], { learners: [3] }).configuration,
     };
     expect(sentence(cluster([leader, F, { ...F, role: "learner" }]))).toContain(
-      "but no voters may fail",
+      "with no voter to spare",
     );
   });
 
@@ -89,7 +89,7 @@ describe("cluster summary", () => {
     const leader: Given = { role: "leader", term: 2, commitIndex: 3 };
     const lost: Given = { exclusion: "forgotten" };
     expect(sentence(cluster([leader, lost, F]))).toBe(
-      "Node 1 leads term 2. Writes succeed, but no more nodes may fail.",
+      "Node 1 leads term 2. Writes succeed, with no node to spare.",
     );
     expect(sentence(cluster([leader, lost, { health: "crashed" }]))).toBe(
       "Node 1 still leads term 2, but cannot commit without a majority.",

@@ -17,7 +17,7 @@ function captioned(count: number, size: Size, value = "pear"): Stage {
     behindCount: 12,
     row: { key: "fruit", value, isStale: true },
     mark: {
-      wordings: ["2 pre-votes, needs 5", "2 pre-votes"],
+      wordings: ["2 PreVotes, needs 5", "2 PreVotes"],
       tally: { has: 2, of: count, needed: 5, half: "" },
     },
   }));
@@ -50,7 +50,7 @@ test("no line is dropped for up to nine nodes on a laptop, or five on a phone", 
           .toSorted((a, b) => a.y - b.y)
           .map((line) => line.text)
           .join();
-        expect(text, `${count} nodes at ${size.width}`).toMatch(/behind,fruit = pear.*2 pre-votes/);
+        expect(text, `${count} nodes at ${size.width}`).toMatch(/behind,fruit = pear.*2 PreVotes/);
       }
     }
   }

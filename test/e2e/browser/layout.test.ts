@@ -95,7 +95,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
   },
 );
 
-test("among nine partitioned nodes, each pre-candidate shows its pre-votes, and no menu covers the inspector or a node", async () => {
+test("among nine partitioned nodes, each pre-candidate shows its PreVotes, and no menu covers the inspector or a node", async () => {
   await simulate(9);
   await button("Partition").click();
   await page.getByLabel("Speed").selectOption("1");
@@ -103,7 +103,7 @@ test("among nine partitioned nodes, each pre-candidate shows its pre-votes, and 
   await expect.poll(() => page.getByRole("button", { name: /pre-candidate/ }).count()).toBe(4);
   await button("Freeze").click();
   await expect
-    .poll(() => page.locator(".node .outcome", { hasText: /^\d pre-vote/ }).count())
+    .poll(() => page.locator(".node .outcome", { hasText: /^\d PreVote/ }).count())
     .toBe(4);
   await expectCleanLayout("campaigning");
   await page.locator(".node-button").first().click();

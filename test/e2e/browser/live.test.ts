@@ -27,14 +27,14 @@ const LEADER = /^Node \d+, leader, term \d+, running$/;
 async function send(button: "Put" | "Get", title: string): Promise<string> {
   await clientForm().getByRole("button", { name: button }).click();
   await clientResult().getByText(title).waitFor();
-  await clientResult().getByText("revision").waitFor();
+  await clientResult().getByText("took").waitFor();
   return (await clientResult().textContent()) ?? "";
 }
 
 async function put(key: string, value: string): Promise<void> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
   await clientForm().getByLabel("Value", { exact: true }).fill(value);
-  expect(await send("Put", `Committed ${key} = ${value}`)).toMatch(/revision \d+/);
+  expect(await send("Put", `Committed ${key} = ${value}`)).toMatch(/took \d/);
 }
 
 async function get(key: string): Promise<string> {

@@ -39,12 +39,14 @@ describe("panels on a simulated cluster", () => {
   test("the client panel shows the results of a put, a get and a delete", async () => {
     await expectResult(/^Press Put/);
     await sendRequest("Put", "fruit", "pear");
-    await expectResult(/^✓ Committed fruit = pear Node \d appended it.*A majority.*revision 2, \d/);
+    await expectResult(/^✓ Committed fruit = pear Node \d appended it.*A majority.*Replay took \d/);
+    await page.getByTitle("revision 2").waitFor();
     await page.getByText(/^Now click node \d, the leader/).waitFor();
     await sendRequest("Get", "fruit");
     await expectResult(/^✓ Read fruit = pear Node \d responded.*revision 2/);
     await sendRequest("Delete", "fruit");
-    await expectResult(/^✓ Committed delete fruit Node.*revision 3/);
+    await expectResult(/^✓ Committed delete fruit Node.*took/);
+    await page.getByTitle("revision 3").waitFor();
     await sendRequest("Get", "fruit");
     await expectResult(/^✓ Read fruit: no such key/);
     expect(await story().getByRole("listitem").count(), "four requests and one election").toBe(5);
@@ -100,7 +102,7 @@ describe("panels on a simulated cluster", () => {
     const rows = page.getByRole("row", { name: /^\/segment/ });
     for (const name of ["a", "b"]) {
       await sendRequest("Put", keyOf(name), yaml + name);
-      await expectResult(new RegExp(`n${name} Node.*revision`));
+      await expectResult(new RegExp(`n${name} Node.*took`));
     }
     await expect.poll(() => rows.count()).toBe(2);
     expect(await copyFrom(rows.locator(".value > span", { hasText: /na$/ }))).toBe(`${yaml}a`);
@@ -116,7 +118,7 @@ describe("panels on a simulated cluster", () => {
   test("HTML in keys and values is rendered as text", async () => {
     const value = "<img src=x onerror=document.title='broken'>";
     await sendRequest("Put", "<b id=evil>", value);
-    await expectResult(/^✓ Committed <b id=evil> = <img.*revision/);
+    await expectResult(/^✓ Committed <b id=evil> = <img.*took/);
     await page.getByRole("tab", { name: "Store" }).click();
     await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
     await expect.poll(eventFeedText).toContain(value);

@@ -41,7 +41,7 @@ const statusLine = () => page.locator(".sentence").textContent();
 
 test("the web UI reports that the playground is unreachable and rejects actions", async () => {
   await put();
-  await expect.poll(result).toMatch(/revision \d+/);
+  await expect.poll(result).toMatch(/took \d/);
   await playground.close();
   await expect.poll(statusLine).toContain("The playground does not answer");
   await put();
@@ -55,11 +55,11 @@ test("the web UI reconnects to a new playground on the same port and discards th
   playground = await startStablePlayground([...ARGUMENTS, "--port", port]);
   await expect
     .poll(statusLine)
-    .toMatch(/^Node \d leads term \d+\. Writes succeed, and one node may fail/);
+    .toMatch(/^Node \d leads term \d+\. Writes succeed, even if one node fails/);
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("Committed fruit = pear");
   await put();
-  await expect.poll(result).toMatch(/revision \d+/);
+  await expect.poll(result).toMatch(/took \d/);
   await expect.poll(() => feed.textContent()).toContain("Committed fruit = pear");
   expect(errors).toEqual([]);
 });

@@ -110,7 +110,7 @@ test("the simulated cluster serves a write, survives a leader crash and can star
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await expect
       .poll(() => page.getByRole("region", { name: "Result" }).innerText())
-      .toMatch(/Committed fruit = pear[^]*revision 2/);
+      .toMatch(/Committed fruit = pear[^]*took/);
     await clickNodeMenuItem(page, first, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));

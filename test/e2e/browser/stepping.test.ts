@@ -115,7 +115,7 @@ test("neither requests nor election timers time out while time is frozen", async
   await expect.poll(() => performance.now() - frozenMs).toBeGreaterThan(2400);
   await playground.call("SetTiming");
   await button("Unfreeze").click();
-  await clientResult().getByText("revision").waitFor();
+  await clientResult().getByText("took").waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
 });
 

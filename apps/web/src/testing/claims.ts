@@ -223,7 +223,7 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     (world, _, [id, term]) => haveRole(world, id, "leader", term),
   ],
   [
-    /^Writes succeed(?: on its side| as long as it runs)?(?:, \w+ (\w+) .* may fail)?$/,
+    /^Writes succeed(?: on its side| as long as it runs)?(?:, (?:even if|with) (\w+) .* (?:fails?|to spare))?$/,
     checkSpares,
   ],
   [

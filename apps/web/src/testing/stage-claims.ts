@@ -114,12 +114,12 @@ const MARK_CLAIMS: SentenceChecks = [
     },
   ],
   [
-    /^(\d+) (pre-)?votes?(?: of (old|new) voters)?, needs (\d+)$/,
-    (world, id, [count, pre = "", half, needed]) => {
+    /^(\d+) (PreVote|vote)s?(?: of (old|new) voters)?, needs (\d+)$/,
+    (world, id, [count, noun, half, needed]) => {
       const { role, votesGranted } = statusOf(world, id);
       const voters = votersOf(world, id, half);
       return (
-        role === `${pre}candidate` &&
+        role === (noun === "vote" ? "candidate" : "pre-candidate") &&
         votesGranted.filter((voter) => voters.includes(voter)).length === Number(count) &&
         Number(needed) === majorityOf(voters)
       );

@@ -36,6 +36,19 @@ function clusterClaims(title: string): SentenceChecks {
         each(voted)(world, 0, found) &&
         world.truth.facts.has(`${subjectId} won ${term} with ${found[1]}`),
     ],
+    [/^Nodes? (.*) voted for it too$/, each(voted)],
+    [
+      /^Terms? (\d+)(?: to (\d+))? had no winner in time(?:: nodes (.*) split the vote)?$/,
+      ({ truth: { facts } }, _, [first, last = first, rivals]) => {
+        // The facts are in the order of time. A paused candidate may still win an old term later.
+        const won = [...facts].flatMap((known) => numbersIn(/is leader in (\d+)/.exec(known)?.[1]));
+        return (
+          Number(last) + 1 === term &&
+          won.slice(0, won.indexOf(term)).every((other) => other < Number(first) || other > term) &&
+          numbersIn(rivals).every((id) => facts.has(`${id} voted for ${id} in ${last}`))
+        );
+      },
+    ],
     [/^It needed only its own vote$/, fact(`${subjectId} proposed voter ${subjectId}`)],
     [/^Nodes? (.*) refused$/, each((...args) => !voted(...args))],
     [/stopped hearing from node (\d+)/, someFact((_, [id]) => `^${subjectId} follows ${id} `)],

@@ -7,7 +7,7 @@ import {
   type ClusterView,
   type RefusedVote,
 } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { NodeId, Term } from "@raftarium/raft";
 import { tallyOf, type Mark } from "./mark.ts";
 
 type NodeNamer = (nodeId: NodeId) => string;
@@ -15,19 +15,21 @@ type NodeNamer = (nodeId: NodeId) => string;
 function candidateMark(view: ClusterView, node: ClusterNode): Mark {
   const tally = tallyOf(view, node, node.votesGranted);
   const { has, needed, half } = tally;
-  const votes = `${has} ${node.role === "candidate" ? "vote" : "pre-vote"}${has === 1 ? "" : "s"}`;
+  const votes = `${has} ${node.role === "candidate" ? "vote" : "PreVote"}${has === 1 ? "" : "s"}`;
   return { wordings: [`${votes}${half && ` of ${half} voters`}, needs ${needed}`, votes], tally };
+}
+
+/** Returns the nodes that still remember their vote for a candidate in a term. */
+export function knownVotersOf(view: ClusterView, candidateId: NodeId, term: Term): NodeId[] {
+  return view.nodes
+    .filter((node) => node.term === term && node.votedFor === candidateId)
+    .map(({ nodeId }) => nodeId);
 }
 
 function winnerMark(view: ClusterView, leader: ClusterNode, nameOf: NodeNamer): Mark {
   // The winner stops counting at a majority, and a voter forgets its vote in the next term.
-  const voters = view.nodes
-    .filter(
-      ({ nodeId, term, votedFor }) =>
-        leader.votesGranted.includes(nodeId) ||
-        (term === leader.term && votedFor === leader.nodeId),
-    )
-    .map(({ nodeId }) => nodeId);
+  const votes = [...leader.votesGranted, ...knownVotersOf(view, leader.nodeId, leader.term)];
+  const voters = view.nodes.map(({ nodeId }) => nodeId).filter((id) => votes.includes(id));
   const { has, needed } = tallyOf(view, leader, voters);
   if (has < needed || voters.length === 1) return { wordings: ["elected"], tone: "yes" };
   return { wordings: [`elected by ${formatList(voters.map(nameOf))}`, "elected"], tone: "yes" };
@@ -55,7 +57,7 @@ function responseMark(voterId: NodeId, candidate: ClusterNode, nameOf: NodeNamer
     isCampaigning(candidate) &&
     election.granted.includes(voterId)
   ) {
-    return { wordings: [`would vote for ${name}`, `pre-vote: ${name}`] };
+    return { wordings: [`would vote for ${name}`, `PreVote: ${name}`] };
   }
   if (election?.rejected.includes(voterId) !== true) return null;
   const refusal = election.refusals.find(({ from }) => from === voterId);

@@ -15,6 +15,7 @@ import { formatTicks } from "../describe-roles.ts";
 import type { ObservationInContext } from "../feed-event.ts";
 import { formatDiagnosis } from "../format-diagnosis.ts";
 import { formatNodes, formatSubject } from "../format.ts";
+import { knownVotersOf } from "../marks/election.ts";
 import { richText, strong, strongTerm, type TextSpan } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
@@ -43,6 +44,9 @@ export class ElectionLines {
   readonly #campaigns = new Map<NodeId, Campaign>();
   /** The nodes that have campaigned in the open election, and whether each follows a leader again. */
   readonly #contenders = new Map<NodeId, boolean>();
+  /** The candidates of each term that has begun since the latest victory. */
+  readonly #candidates = new Map<Term, Set<NodeId>>();
+  #wonTerm = 0;
 
   take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
     if (body.kind !== "role-changed") return null;
@@ -65,6 +69,8 @@ export class ElectionLines {
       momentsUs: [...(round?.momentsUs ?? []), timeUs],
       waitFromUs: round?.waitFromUs ?? node?.timer?.atUs,
     });
+    if (body.role === "candidate" && body.term > this.#wonTerm)
+      this.#candidates.set(body.term, new Set(this.#candidates.get(body.term)).add(nodeId));
     const isNew = !this.#contenders.has(nodeId);
     this.#contenders.set(nodeId, false);
     return isNew || wonPreVote ? this.#undecided(timeUs) : null;
@@ -98,13 +104,18 @@ export class ElectionLines {
     const isAlone = votes.length === 1 && voters.length === 0;
     const refusers = node?.election?.preVote === false ? node.election.rejected : [];
     const rivals = [...this.#contenders.keys()].filter((other) => other !== nodeId);
+    const skipped = this.#formatSkippedTerms(term);
+    this.#candidates.clear();
+    this.#wonTerm = Math.max(this.#wonTerm, term);
     return this.#close({
       ...this.#undecided(timeUs),
       title: victoryTitle(nodeId, term),
-      summary: sentences(cause?.summary, won).join(" "),
+      summary: sentences(cause?.summary, skipped, won).join(" "),
+      ...(won && { victory: { nodeId, term, votes } }),
       steps: sentences(
         cause?.step,
         rivals.length > 0 && `${formatSubject(rivals)} campaigned too`,
+        skipped,
         wonPreVote &&
           `A majority granted node ${nodeId} a PreVote, so it requested votes for term ${term}`,
         refusers.length > 0 && `${formatSubject(refusers)} refused`,
@@ -113,6 +124,16 @@ export class ElectionLines {
       ),
       replay: { momentsUs: [...momentsUs, timeUs], waitFromUs },
     });
+  }
+
+  /** Explains why the winner's term does not directly follow that of the previous leader. */
+  #formatSkippedTerms(wonTerm: Term): string | null {
+    const [first, last] = [Math.min(...this.#candidates.keys()), wonTerm - 1];
+    if (first > last) return null;
+    if (first < last) return `Terms ${first} to ${last} had no winner in time`;
+    const rivals = [...this.#candidates.get(last)!].toSorted((a, b) => a - b);
+    const split = rivals.length > 1 ? `: ${formatNodes(rivals)} split the vote` : "";
+    return `Term ${last} had no winner in time${split}`;
   }
 
   #close(line: StoryLine): StoryLine {
@@ -145,6 +166,16 @@ function causeOf(change: Change): Cause {
     default:
       return {};
   }
+}
+
+/** Adds the voters that the winner did not wait for, because the stage names them too. */
+export function withLateVotes(line: StoryLine, view: ClusterView): StoryLine {
+  if (line.victory === undefined) return line;
+  const { nodeId, term, votes } = line.victory;
+  const late = knownVotersOf(view, nodeId, term).filter((voter) => !votes.includes(voter));
+  if (late.length === 0) return line;
+  const step = `${formatSubject(late)} voted for it too.`;
+  return { ...line, summary: `${line.summary} ${step}`, steps: [...line.steps, step] };
 }
 
 /** Rewrites the line of an open election to say who campaigns in this view, and what it lacks. */

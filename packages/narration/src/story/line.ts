@@ -1,4 +1,5 @@
 /** Defines the lines of the story, each of which tells one thing that happened. */
+import type { NodeId, Term } from "@raftarium/raft";
 import type { TextSpan } from "../spans.ts";
 
 /** The part of a run that a line's replay shows. */
@@ -30,6 +31,12 @@ export interface StoryLine {
   readonly steps: readonly string[];
   /** Explains an outcome that is open or surprising. It is shown even if the steps are collapsed. */
   readonly note?: string;
+  /** The winner of an election, and the votes that it had counted when it won. */
+  readonly victory?: {
+    readonly nodeId: NodeId;
+    readonly term: Term;
+    readonly votes: readonly NodeId[];
+  };
   readonly replay?: ReplayPlan;
 }
 

@@ -113,3 +113,17 @@ test("a restart has one line, which says 'restarted' only once the node runs", (
   expect(titlesAt(-2)[0]).toBe("Node 2 began to restart");
   expect(titlesAt(-1)).toEqual(["Node 2 restarted", ...titlesAt(-3)]);
 });
+
+test("a victory explains the term that a split vote used up, and names a late voter", () => {
+  const { story, view } = storyOf(
+    [3, role("candidate", 2)],
+    [2, role("candidate", 2)],
+    [2, role("candidate", 3)],
+    [2, role("leader", 3, { why: { kind: "won", votes: [2, 3] } })],
+    [1, role("follower", 3, { votedFor: 2 })],
+  );
+  expect(story.linesAt(view)[0]?.summary).toBe(
+    "Term 2 had no winner in time: nodes 2 and 3 split the vote. " +
+      "It won with votes from nodes 2 and 3. Node 1 voted for it too.",
+  );
+});

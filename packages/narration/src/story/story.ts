@@ -9,7 +9,7 @@ import { EMPTY_TAPE, isFromWebUi } from "@raftarium/observer";
 import { isDescribedWithLease } from "../describe-requests.ts";
 import { strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";
-import { ElectionLines, victoryTitle, withCampaignState } from "./elections.ts";
+import { ElectionLines, victoryTitle, withCampaignState, withLateVotes } from "./elections.ts";
 import { FaultLines } from "./faults.ts";
 import type { StoryLine } from "./line.ts";
 import { LoadLines } from "./load.ts";
@@ -58,7 +58,9 @@ export class Story {
   linesAt(view: ClusterView): readonly StoryLine[] {
     return [...this.#revisions.values()]
       .flatMap((all) => all.findLast(({ sinceUs }) => sinceUs <= view.timeUs)?.line ?? [])
-      .map((line) => (line.topic === "campaign" ? withCampaignState(line, view) : line))
+      .map((line) =>
+        line.topic === "campaign" ? withCampaignState(line, view) : withLateVotes(line, view),
+      )
       .toReversed()
       .toSorted((a, b) => b.atUs - a.atUs);
   }

@@ -39,7 +39,7 @@ test("an isolated leader shows what its write needs, and the other side shows it
   const winnerId = sim.run(2).leaderId;
   expect(said(winnerId)).toBe(`fruit = pear; elected by ${a} and ${b}`);
   expect(said(a + b - winnerId)).toBe(`fruit = pear; voted for ${winnerId}`);
-  expect(said(leaderId)).toContain("1 pre-vote, needs 2; 1 entry behind");
+  expect(said(leaderId)).toContain("1 PreVote, needs 2; 1 entry behind");
 });
 
 test("a voter says why it refused a candidate", () => {

@@ -3,10 +3,11 @@ import { labelOf } from "@raftarium/bytes";
 import type { RequestLine } from "@raftarium/narration";
 import { proposalsOf, type ClusterView } from "@raftarium/observer";
 import { memo } from "react";
-import { combineResults } from "../../commands/types.ts";
+import { combineResults, type ClientResponse } from "../../commands/types.ts";
 import { useCommands } from "../../state/hooks.ts";
 import { responseAt, type TrackedRequest } from "../../state/page-requests.ts";
 import { Button, TextButton } from "../../ui/button.tsx";
+import { GlossaryText } from "../../ui/glossary-text.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { StoryItem, type StoryDetail } from "../feed/story-item.tsx";
@@ -45,6 +46,13 @@ const ReturnedValue = memo(function ReturnedValue({
     </code>
   );
 });
+
+/** A write has its revision only in a tooltip, because it would be mistaken for its log index. */
+function Figures({ response, write }: Readonly<{ response: ClientResponse; write: boolean }>) {
+  const details = formatResponseDetails(response);
+  const all = response.revision === null ? details : `revision ${response.revision}, ${details}`;
+  return write ? <span title={all}>{details}</span> : <GlossaryText>{all}</GlossaryText>;
+}
 
 interface RequestItemProps {
   readonly line: RequestLine;
@@ -87,7 +95,7 @@ export function RequestItem(props: RequestItemProps) {
     <StoryItem
       line={line}
       detail={detail}
-      figures={isOk ? formatResponseDetails(response) : ""}
+      figures={isOk ? <Figures response={response} write={line.write} /> : null}
       title={
         <>
           <span className="symbol" aria-hidden="true">

@@ -34,12 +34,12 @@ interface StoryItemProps {
   /** Replaces the line's title. */
   readonly title?: ReactNode;
   /** Figures that follow the steps. */
-  readonly figures?: string;
+  readonly figures?: ReactNode;
   /** Controls that stay visible when the steps are collapsed. */
   readonly children?: ReactNode;
 }
 
-export function StoryItem({ line, detail, title, figures = "", children }: StoryItemProps) {
+export function StoryItem({ line, detail, title, figures = null, children }: StoryItemProps) {
   const { timeline } = useServices();
   const titleId = useId();
   const [choice, setChoice] = useState<boolean | null>(null);
@@ -84,7 +84,7 @@ export function StoryItem({ line, detail, title, figures = "", children }: Story
         </p>
       ) : null}
       {children}
-      {(isOpen || isSummarized) && (plan !== undefined || figures !== "") ? (
+      {(isOpen || isSummarized) && (plan !== undefined || figures !== null) ? (
         <p className="afterword" aria-live="off">
           {plan === undefined ? null : (
             <TextButton
@@ -94,10 +94,7 @@ export function StoryItem({ line, detail, title, figures = "", children }: Story
               Replay
             </TextButton>
           )}{" "}
-          <span>
-            <GlossaryText>{figures}</GlossaryText>
-          </span>{" "}
-          <MomentButton atUs={line.atUs} />
+          <span>{figures}</span> <MomentButton atUs={line.atUs} />
         </p>
       ) : null}
     </li>

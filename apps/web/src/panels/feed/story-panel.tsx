@@ -3,6 +3,7 @@ import { reportedAccountOf, requestLineOf } from "@raftarium/narration";
 import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
 import { customMachineOf, isFromWebUi, leaderOf } from "@raftarium/observer";
 import { memo, useEffect, useRef, useState } from "react";
+import { FirstLessonOffer } from "../../lessons/lesson-link.tsx";
 import {
   useCommands,
   useMediaQuery,
@@ -59,6 +60,7 @@ export function StoryPanel() {
   const lines: readonly (StoryLine | RequestLine)[] = [...requests, ...story.linesAt(view)]
     .filter(({ id }) => id !== resultKey)
     .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || b.atUs - a.atUs);
+  const pinned = [resultKey && "request", lines.some(isPinned) && "write"].filter(Boolean);
   const lastVictory = lines.find(({ summary }) => summary !== undefined);
   const leader = leaderOf(view);
   const invitesCrash =
@@ -72,11 +74,15 @@ export function StoryPanel() {
         What happened
       </h2>
       <div className="scrolls" ref={scroller}>
+        {pinned.length > 0 ? (
+          <p className="pinned">Pinned: your latest {pinned.join(" and ")}</p>
+        ) : null}
         <Result {...shown} detail={isPhone ? "summary" : "steps"}>
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
               {customMachineOf(view) === undefined ? "Press Put" : "Propose a command"}, and watch
-              the leader replicate it.
+              the leader replicate it.{" "}
+              <FirstLessonOffer>Or learn Raft step by step.</FirstLessonOffer>
             </p>
           ) : null}
         </Result>
