@@ -144,11 +144,13 @@ function drawLeaseMaintenance(pen: Pen, mark: ClientRequestMark, { text, ground 
   }
 }
 
-function drawRequest(pen: Pen, mark: ClientRequestMark, palette: Palette): void {
+function drawRequest(pen: Pen, mark: ClientRequestMark, palette: Palette, drawn: Set<Lane>): void {
   if (mark.isLeaseMaintenance && (mark.back === null || mark.succeeded))
     return drawLeaseMaintenance(pen, mark, palette);
   const { route, onward, out, on, back, opacity, succeeded } = mark;
-  drawRoute(pen, route, out, palette, opacity);
+  // Under load, many requests share a route, and stroking it for each of them is expensive.
+  if (!drawn.has(route)) drawRoute(pen, route, out, palette, opacity);
+  if (out === 1 && opacity === 1) drawn.add(route);
   const isOnward = onward !== null && out === 1;
   if (isOnward) drawRoute(pen, onward, on, palette, opacity);
   if (back === null) {
@@ -173,7 +175,8 @@ export function drawClientMotion(
   { requests, watchEvents }: ClientMotion,
   palette: Palette,
 ): void {
-  for (const mark of requests) drawRequest(pen, mark, palette);
+  const drawn = new Set<Lane>();
+  for (const mark of requests) drawRequest(pen, mark, palette, drawn);
   for (const mark of watchEvents) drawWatchEvent(pen, mark, palette);
 }
 
