@@ -74,7 +74,7 @@ test.each<[ObservationBody, string]>([
   ],
   [
     { kind: "votes-changed", term: 4, preVote: true, granted: [], rejected: [2, 3] },
-    "counted PreVotes for term 4: none granted, rejected by 2 and 3",
+    "counted pre-votes for term 4: none granted, rejected by 2 and 3",
   ],
   [
     appended({ ...entry(7, 3, "·"), kind: "no-op" }, entry(8, 3, "k=v")),

@@ -6,7 +6,7 @@ import { richText, strongTerm } from "./spans.ts";
 
 export const detailDescribers: ObservationDescribers = {
   "votes-changed"({ nodeId, body: { term, preVote, granted, rejected } }) {
-    const votes = preVote ? "PreVotes" : "votes";
+    const votes = preVote ? "pre-votes" : "votes";
     const grants = granted.length === 0 ? "none granted" : `granted by ${formatList(granted)}`;
     const rejections = rejected.length === 0 ? "" : `, rejected by ${formatList(rejected)}`;
     return traceOnlyEvent(

@@ -11,7 +11,8 @@ import type { CaptionLine, Layout, NodeMark, Stage } from "./types.ts";
 /** The distance between the centers of a tally's dots, as a fraction of the font size. */
 export const DOT_PITCH = 0.75;
 /** How far a line may move sideways to avoid an obstacle, as a fraction of its width. */
-const SHIFTS = [0, 0.08, -0.08, 0.16, -0.16, 0.25, -0.25, 0.4, -0.4, 0.6, -0.6];
+const NEAR_SHIFTS = [0, 0.08, -0.08, 0.16, -0.16];
+const SHIFTS = [...NEAR_SHIFTS, 0.25, -0.25, 0.4, -0.4, 0.6, -0.6];
 const TONE_SIGNS = { yes: "✓ ", no: "✗ " };
 
 type Wording = Pick<CaptionLine, "text" | "tally" | "isWarning">;
@@ -115,7 +116,9 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
     for (const wording of wordingsOf(part, node, outcome).slice(isBrief ? -1 : 0)) {
       const centered = lineOf(layout, node, part, wording);
       const y = centered.y + rows.indexOf(part) * LINE_HEIGHT;
-      for (const shift of node.textAnchor === "middle" ? SHIFTS : [0]) {
+      // A tally that moves far lands on a link, where its dots look like messages.
+      const shifts = wording.tally === undefined ? SHIFTS : NEAR_SHIFTS;
+      for (const shift of node.textAnchor === "middle" ? shifts : [0]) {
         const line = { ...centered, x: centered.x + shift * centered.width, y };
         const box = lineBox(line);
         if (!isInsideDrawing(layout, box) || taken.some((other) => overlapArea(box, other) > 0))

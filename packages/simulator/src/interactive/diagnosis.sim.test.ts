@@ -144,7 +144,7 @@ describe("elections", () => {
       .until(() => (sim.node(b).election?.rejected.length ?? 0) === 3);
     const [c = 0, d = 0, e = 0] = sim.ids.slice(2);
     expect(sim.diagnoseNode(b)).toBe(
-      `Node ${b} asked for pre-votes; nodes ${c}, ${d} and ${e} refused, because they follow node ${a}`,
+      `Node ${b} asked for PreVotes; nodes ${c}, ${d} and ${e} refused, because they follow node ${a}`,
     );
   });
 

@@ -42,7 +42,7 @@ export function StoryPanel() {
   const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
   const isLive = useTimeline((state) => state.live);
   const canAct = useCommands().unavailable === null && isLive && view.nodes.length > 0;
-  // On a phone, the steps of the result would run behind the bottom bar.
+  // On a phone, the steps or a heading would push the result behind the bottom bar.
   const isPhone = useMediaQuery("(max-width: 860px)");
   const [showsAll, setShowsAll] = useState(false);
   const scroller = useRef<HTMLDivElement>(null);
@@ -74,7 +74,7 @@ export function StoryPanel() {
         What happened
       </h2>
       <div className="scrolls" ref={scroller}>
-        {pinned.length > 0 ? (
+        {pinned.length > 0 && !isPhone ? (
           <p className="pinned">Pinned: your latest {pinned.join(" and ")}</p>
         ) : null}
         <Result {...shown} detail={isPhone ? "summary" : "steps"}>
