@@ -4,10 +4,9 @@
  */
 import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";
-import { useServices, useStore } from "../state/hooks.ts";
+import { useServices } from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
-import { lessonNavigation, lessonUrl, openLesson } from "../state/lesson-navigation.ts";
-import { isLessonFinished } from "./completion.ts";
+import { lessonUrl, openLesson } from "../state/lesson-navigation.ts";
 import { loadLessonRun } from "./run.ts";
 
 interface LessonLinkProps {
@@ -39,18 +38,5 @@ export function LessonLink({ name, className, isCurrent = false, children }: Les
     >
       {children}
     </a>
-  );
-}
-
-const FIRST_LESSON = "why-consensus";
-
-/** Offers the first lesson until the user has finished it. */
-export function FirstLessonOffer({ children }: Pick<LessonLinkProps, "children">) {
-  const { name } = useStore(lessonNavigation);
-  if (name !== null || isLessonFinished(FIRST_LESSON)) return null;
-  return (
-    <LessonLink name={FIRST_LESSON} className="status-button first-lesson">
-      {children}
-    </LessonLink>
   );
 }

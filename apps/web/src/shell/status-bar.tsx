@@ -3,8 +3,10 @@
  * result of the safety checks. It also offers the first lesson and "Connect your program".
  */
 import { commonLinkFault } from "@raftarium/scene";
-import { FirstLessonOffer } from "../lessons/lesson-link.tsx";
+import { isLessonFinished } from "../lessons/completion.ts";
+import { LessonLink } from "../lessons/lesson-link.tsx";
 import { openPanelsStore } from "../panels/sheets.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { parseSeededRun } from "../sources/seeded-run.ts";
 import type { CopyOrigin, Simulation } from "../sources/simulation.ts";
@@ -57,6 +59,19 @@ function SourceLabel() {
   );
 }
 
+const FIRST_LESSON = "why-consensus";
+
+/** Offers the first lesson until the user has finished it. */
+function FirstLessonOffer() {
+  const { name } = useStore(lessonNavigation);
+  if (name !== null || isLessonFinished(FIRST_LESSON)) return null;
+  return (
+    <LessonLink name={FIRST_LESSON} className="status-button first-lesson">
+      New to Raft?<span className="visually-hidden"> Lesson 1: Why consensus</span>
+    </LessonLink>
+  );
+}
+
 function ConnectButton() {
   const { connectOpen, networkOpen, findingsOpen } = useStore(openPanelsStore);
   const isShown = connectOpen && !networkOpen && !findingsOpen;
@@ -83,9 +98,7 @@ export function StatusBar() {
   return (
     <footer className="status-bar">
       <p>
-        <FirstLessonOffer>
-          New to Raft?<span className="visually-hidden"> Lesson 1: Why consensus</span>
-        </FirstLessonOffer>
+        <FirstLessonOffer />
         <ConnectButton />
       </p>
       <span>

@@ -3,7 +3,6 @@ import { reportedAccountOf, requestLineOf } from "@raftarium/narration";
 import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
 import { customMachineOf, isFromWebUi, leaderOf } from "@raftarium/observer";
 import { memo, useEffect, useRef, useState } from "react";
-import { FirstLessonOffer } from "../../lessons/lesson-link.tsx";
 import {
   useCommands,
   useMediaQuery,
@@ -81,8 +80,7 @@ export function StoryPanel() {
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
               {customMachineOf(view) === undefined ? "Press Put" : "Propose a command"}, and watch
-              the leader replicate it.{" "}
-              <FirstLessonOffer>Or learn Raft step by step.</FirstLessonOffer>
+              the leader replicate it.
             </p>
           ) : null}
         </Result>
