@@ -256,12 +256,7 @@ export function LogGrid() {
             width: nameWidth + columns * cellWidth,
           }}
         >
-          <HeaderRow
-            left={left}
-            visibleRange={visibleRange}
-            commitIndex={table.commitIndex ?? 0}
-            cellWidth={cellWidth}
-          />
+          <HeaderRow left={left} visibleRange={visibleRange} commitIndex={table.commitIndex ?? 0} />
           <CommitLine
             table={table}
             visibleRange={visibleRange}
