@@ -1,7 +1,7 @@
 /**
  * A custom state machine with named counters. A command is a line of text, such as `add apples 3`.
  * Its result is the new value, or a line that begins with `cannot`. A query is a counter's name,
- * and returns its value. See docs/guides/custom-state-machine.md.
+ * and returns its value. See docs/reference/state-machines.md.
  */
 import type { Applied, StateMachine } from "../../../packages/node/src/ports.ts";
 
