@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { limitsTable, servicesList } from "./api.ts";
-import { exitCodeTable, overviewTable } from "./commands.ts";
+import { overviewTable } from "./commands.ts";
 import { configurationTable } from "./configuration.ts";
 import { exportSections } from "./libraries.ts";
 import { fillPage } from "./markdown.ts";
@@ -14,7 +14,7 @@ const root = join(import.meta.dirname, "../..");
 /** Maps each page to its generated parts, by the names in the page's markers. */
 async function generateParts(): Promise<Record<string, Record<string, string>>> {
   return {
-    "commands.md": { commands: overviewTable(), "exit codes": exitCodeTable() },
+    "commands.md": { commands: overviewTable() },
     "configuration.md": { keys: configurationTable() },
     "api.md": { services: servicesList(), limits: limitsTable() },
     "metrics.md": await metricsTables(),
