@@ -1,4 +1,4 @@
-# Runs one million simulator seeds in 100 shards. See docs/internals/testing.md.
+# Runs one million simulator seeds in 100 shards. See apps/simulate/README.md.
 apiVersion: batch/v1
 kind: Job
 metadata: { name: raftarium-simulation }

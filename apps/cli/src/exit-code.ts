@@ -1,4 +1,4 @@
-/** The exit codes of `raft-client`. They are documented in the README. */
+/** The exit codes of `raft-client`, which its `--help` lists. */
 
 export const EXIT_CODE = {
   ok: 0,
