@@ -136,7 +136,7 @@ export async function compare(
         }
         const row = rowOf(workload, results);
         rows.push(row);
-        for (const line of describeRow(row)) log(line);
+        for (const line of [...describeRow(row), ...describeRatios(results)]) log(line);
       }
     }
   }
@@ -145,7 +145,7 @@ export async function compare(
 
 const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
 
-const RATIOS = {
+export const RATIOS = {
   throughput: ({ operationsPerSecond }: Measurement) => operationsPerSecond,
   p50: ({ p50Ms }: Measurement) => p50Ms,
   p99: ({ p99Ms }: Measurement) => p99Ms,
@@ -190,18 +190,25 @@ function meanOf(rounds: readonly Measurement[]): Measurement {
   };
 }
 
-function describeRow({ operation, target, clients, results, intervals }: ComparisonRow): string[] {
+function describeRow({ operation, target, clients, results }: ComparisonRow): string[] {
   const where = target === "all" ? "sending to all nodes" : "sending to the leader";
-  const ratios = Object.entries(intervals ?? {}).map(
-    ([name, ratio]) => `${name} ${formatRatio(ratio)}`,
-  );
   return [
     `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
     ...Object.entries(results).map(
       ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasurement(measured)}`,
     ),
-    ...(intervals === null ? [] : [`  ratio       ${ratios.join(", ")}`]),
   ];
+}
+
+/** Describes the ratios of the first cluster to each of the others. */
+function describeRatios(results: ReadonlyMap<BenchCluster, readonly Measurement[]>): string[] {
+  const [ours = []] = results.values();
+  return [...results].slice(1).map(([{ name }, theirs]) => {
+    const ratios = Object.entries(RATIOS).map(
+      ([figure, of]) => `${figure} ${formatRatio(ratioOf(ours.map(of), theirs.map(of)))}`,
+    );
+    return `  ratio to ${name}: ${ratios.join(", ")}`;
+  });
 }
 
 function describeMeasurement(measured: Measurement): string {

@@ -1,12 +1,13 @@
 /**
- * `pnpm bench`: benchmarks three durable node processes under load. With `--against etcd` it also
- * runs three etcd processes in alternating rounds and prints the ratios.
+ * `pnpm bench`: benchmarks three durable node processes under load. With `--against etcd` and
+ * `--baseline`, it also runs etcd and other checkouts in alternating rounds and prints the ratios.
  */
 import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { startCluster } from "../../test/e2e/processes/cluster.ts";
+import { startCluster, type TestCluster } from "../../test/e2e/processes/cluster.ts";
+import { commitOf, loadBaselines } from "./baseline.ts";
 import { combineRuns, readRun, type SavedRun } from "./combine.ts";
 import { benchCore } from "./core.ts";
 import {
@@ -36,9 +37,10 @@ import { measureTls } from "./tls.ts";
 
 const HELP = `usage: pnpm bench [options]
 
-Measures the throughput and latency of three durable nodes.
+Measures the throughput, latency and CPU time per request of three durable nodes.
 
   --against etcd     also measure three etcd processes in the same run, and print the ratios
+  --baseline DIR     also measure the installed checkout in DIR, such as the previous release (repeatable)
   --clients LIST     numbers of concurrent clients (default 1,64,1000)
   --operations LIST  operations to measure: put, get (default put,get)
   --at LIST          where to send requests: all (round-robin), leader (default all,leader)
@@ -70,12 +72,13 @@ Other options:
   --only TEXT        run only the cases of --many-watches, --history or --stalls whose name contains TEXT
   --json             print one JSON document on standard output
   --save FILE        write that document to FILE
-  --combine FILE...  print the ranges over saved runs against etcd, and measure nothing`;
+  --combine FILE...  print the ranges over saved comparisons, and measure nothing`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: process.argv.includes("--combine"),
   options: {
     against: { type: "string" },
+    baseline: { type: "string", multiple: true, default: [] },
     clients: { type: "string", default: "1,64,1000" },
     at: { type: "string", default: "all,leader" },
     operations: { type: "string", default: "put,get" },
@@ -163,15 +166,25 @@ async function measure(): Promise<unknown> {
   }
 }
 
-/** Runs the benchmarks that use a three-node cluster, and an etcd cluster if requested. */
+/** Runs the benchmarks that use a three-node cluster, and the clusters to compare it with. */
 async function measureCluster(directory: string, peer: string | null): Promise<unknown> {
-  const ours = await startCluster(3, { log: { level: "warn" } }, join(directory, "raftarium"));
+  const baselines = await loadBaselines(values.baseline);
+  const settings = { log: { level: "warn" } };
+  const ours = await startCluster(3, settings, join(directory, "raftarium"));
+  const others: TestCluster[] = [];
   let etcd: EtcdCluster | null = null;
   try {
     if (values.memory) return await measureMemory(ours, log);
     if (values.followers) return await measureFollowers(ours, log);
     if (values.against === "etcd") etcd = await startEtcd(join(directory, "etcd"), 3);
-    const clusters = benchClusters(ours, etcd);
+    const clusters = [...benchClusters(ours, etcd)];
+    const commits: Record<string, string> = { raftarium: commitOf(import.meta.dirname) };
+    for (const { name, commit, startCluster: start } of baselines) {
+      const other = await start(3, settings, join(directory, name));
+      others.push(other);
+      clusters.push({ ...benchClusters(other, null)[0]!, name });
+      commits[name] = commit;
+    }
     if (values.idle) return await measureIdle(clusters, log);
     if (values.large) return await measureLargeStore(clusters, log);
     const client = await createLoadClient(join(process.cwd(), ".raftarium"));
@@ -181,17 +194,17 @@ async function measureCluster(directory: string, peer: string | null): Promise<u
       return await measureLargeValues(clusters, client, termOf, log);
     }
     const startedAt = new Date().toISOString();
-    const setup = { ...comparisonOptions(), host: HOST, peer, client: client.description };
+    const setup = { ...comparisonOptions(), host: HOST, peer, commits, client: client.description };
     const peakMb: Record<string, number[]> = {};
     const rows = await compare(clusters, client, setup, log);
     for (const { name, members } of clusters) {
       peakMb[name] = (await members()).map(({ pid }) => Math.round(residentMb(pid, "VmHWM")));
       log(`peak memory of ${name}: ${peakMb[name].join(", ")} MB`);
     }
-    const run: SavedRun = { startedAt, setup, rows, peakMb };
-    return { ...run, failover: values["no-failover"] ? null : await measureFailover(ours, log) };
+    const failover = values["no-failover"] ? null : await measureFailover(ours, log);
+    return { startedAt, setup, rows, peakMb, failover } satisfies SavedRun;
   } finally {
-    await ours.close();
+    for (const cluster of [ours, ...others]) await cluster.close();
     await etcd?.close();
   }
 }
