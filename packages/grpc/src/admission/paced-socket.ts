@@ -13,6 +13,13 @@ import { Http1Slicer, Http2Slicer, type Slicer } from "./slices.ts";
 const SLICE_MS = 4;
 /** Writes of up to this total size are joined, which costs less than passing on each of them. */
 const JOINED_BYTES_MAX = 64 * 1024;
+/**
+ * node:http2 writes a response's trailers up to this many turns of the event loop after its message.
+ * Holding the message until then saves both sides a system call.
+ */
+const HELD_TURNS_MAX = 3;
+/** A smaller write cannot be a response's headers and message, so nothing is expected after it. */
+const HELD_BYTES_MIN = 26;
 
 type Done = (error?: Error | null) => void;
 
@@ -25,12 +32,18 @@ export class PacedSocket extends Duplex {
   #unread: Buffer | null = null;
   /** True while the server has paused this stream and has not taken the last slice. */
   #isBlocked = false;
+  readonly #hasTrailers: boolean;
+  /** The written chunks that the socket has not been given. */
+  #held: Buffer[] = [];
+  #heldBytes = 0;
+  #flushTimer: NodeJS.Immediate | undefined;
 
   constructor(socket: Duplex, queue: AdmissionQueue, protocol: "http1" | "http2") {
     super({ allowHalfOpen: false, readableHighWaterMark: 1 });
     this.#socket = socket;
     this.#queue = queue;
     this.#slicer = protocol === "http1" ? new Http1Slicer() : new Http2Slicer();
+    this.#hasTrailers = protocol === "http2";
     this.#peer = connectionIdentityOf(socket).peer;
     inheritIdentity(this, socket);
     socket.on("data", (bytes: Buffer) => {
@@ -87,15 +100,36 @@ export class PacedSocket extends Duplex {
   }
 
   override _writev(writes: { chunk: Buffer }[], done: Done): void {
-    const socket = this.#socket;
-    const chunks = writes.map(({ chunk }) => chunk);
+    for (const { chunk } of writes) this.#held.push(chunk);
+    this.#heldBytes += this.writableLength;
+    const mayHold =
+      this.#hasTrailers &&
+      this.writableLength >= HELD_BYTES_MIN &&
+      this.#heldBytes <= JOINED_BYTES_MAX &&
+      // A client that does not read must still cause backpressure.
+      this.#socket.writableLength === 0;
     // A failed write closes the socket, which closes this stream.
-    const onWritten = (): void => done();
-    if (this.writableLength <= JOINED_BYTES_MAX) {
-      socket.write(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks), onWritten);
-      return;
-    }
+    if (!mayHold) return this.#flush(() => done());
+    if (this.#flushTimer === undefined) this.#flushAfter(HELD_TURNS_MAX);
+    done();
+  }
+
+  readonly #flushAfter = (turns: number): void => {
+    if (turns === 0) this.#flush();
+    else this.#flushTimer = setImmediate(this.#flushAfter, turns - 1);
+  };
+
+  #flush(onWritten?: () => void): void {
+    if (this.#held.length === 0) return;
+    const socket = this.#socket;
+    const isJoined = this.#held.length > 1 && this.#heldBytes <= JOINED_BYTES_MAX;
+    const chunks = isJoined ? [Buffer.concat(this.#held)] : this.#held;
+    this.#held = [];
+    this.#heldBytes = 0;
+    clearImmediate(this.#flushTimer);
+    this.#flushTimer = undefined;
     const last = chunks.pop();
+    if (chunks.length === 0) return void socket.write(last, onWritten);
     socket.cork();
     for (const chunk of chunks) socket.write(chunk);
     socket.write(last, onWritten);
@@ -103,10 +137,12 @@ export class PacedSocket extends Duplex {
   }
 
   override _final(done: Done): void {
+    this.#flush();
     this.#socket.end(() => done());
   }
 
   override _destroy(error: Error | null, done: Done): void {
+    this.#flush();
     this.#socket.destroy();
     done(error);
   }
