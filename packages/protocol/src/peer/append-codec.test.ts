@@ -1,6 +1,6 @@
 /**
- * Tests that the hand-written AppendEntries codec either matches the generated code or returns
- * null.
+ * Tests that the hand-written AppendEntries and ReadIndex codec either matches the generated code
+ * or returns null.
  */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
@@ -15,7 +15,12 @@ import { envelope, messages } from "../testing/arbitraries.ts";
 import { WireReader, WireWriter } from "../base/wire.ts";
 
 const appendEnvelope = envelope(
-  fc.oneof(messages["append-entries"], messages["append-entries-response"]),
+  fc.oneof(
+    messages["append-entries"],
+    messages["append-entries-response"],
+    messages["read-index"],
+    messages["read-index-response"],
+  ),
 );
 
 const encodeWithGenerated = (value: Envelope): Uint8Array =>
@@ -81,7 +86,9 @@ test("decodeAppendFrame matches the generated code or returns null for corrupted
 });
 
 describe("fallback to the generated code", () => {
-  const others = Object.entries(messages).filter(([type]) => !type.startsWith("append-entries"));
+  const others = Object.entries(messages).filter(
+    ([type]) => !/^(append-entries|read-index)/.test(type),
+  );
 
   test.each(others)("the append codec returns null for a %s message", (_type, message) => {
     fc.assert(

@@ -1,10 +1,11 @@
 /**
- * A hand-written codec for AppendEntries frames and their responses. They are the hot path, because
- * a leader encodes every entry once per peer. The bytes are identical to those of the generated
- * code, which handles all other messages.
+ * A hand-written codec for AppendEntries and ReadIndex frames and their responses. They are the hot
+ * path of writes and reads. The bytes are identical to those of the generated code, which handles
+ * all other messages.
  */
 import { knob } from "@raftarium/bytes";
 import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
+import type { Message } from "@raftarium/raft";
 import type { Envelope } from "./envelope.ts";
 import { EntryKind as WireKind } from "../gen/raftarium/raft/v1/raft_pb.ts";
 import { WireReader, WireWriter, lengthTag, numberFields, varintTag } from "../base/wire.ts";
@@ -12,12 +13,15 @@ import { WireReader, WireWriter, lengthTag, numberFields, varintTag } from "../b
 const ENVELOPE = lengthTag(2);
 const APPEND = lengthTag(12);
 const RESPONSE = lengthTag(13);
+const READ_INDEX = lengthTag(17);
+const READ_INDEX_RESPONSE = lengthTag(18);
 const ENTRY = lengthTag(4);
 const DATA = lengthTag(4);
 
 const ENVELOPE_NUMBERS = numberFields(1, 2, 3, 4, 5);
 const APPEND_NUMBERS = numberFields(1, 2, 3, 5, 6);
 const RESPONSE_NUMBERS = numberFields(1, 2, 3, 4, 5, 6, 7, 8, 9);
+const READ_INDEX_NUMBERS = numberFields(1, 2, 3);
 
 /**
  * Scratch arrays for the message being decoded, indexed by field number. They are reused because
@@ -26,6 +30,7 @@ const RESPONSE_NUMBERS = numberFields(1, 2, 3, 4, 5, 6, 7, 8, 9);
 const ENVELOPE_VALUES = new Float64Array(10);
 const APPEND_VALUES = new Float64Array(10);
 const RESPONSE_VALUES = new Float64Array(10);
+const READ_INDEX_VALUES = new Float64Array(10);
 
 const KIND_NUMBERS: Readonly<Record<EntryKind, number>> = {
   command: WireKind.COMMAND,
@@ -41,7 +46,7 @@ const FRAME_BYTES_MAX = 160;
 const ZERO_COPY_BYTES_MIN = knob("appendEncoder.zeroCopyBytesMin", 64 * 1024, [20, 500]);
 
 /**
- * Encodes an AppendEntries request or response. Returns null for other messages, and for invalid
+ * Encodes one of these requests or responses. Returns null for other messages, and for invalid
  * values so that the generic encoder reports the error.
  */
 export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> | null {
@@ -69,6 +74,12 @@ function writeFrame(envelope: Envelope, sharedBytesMin: number): WireWriter | nu
   } else if (message.type === "append-entries-response" && message.diskFull === undefined) {
     writer = writeResponse(message);
     writer.message(13, 0);
+  } else if (message.type === "read-index" || message.type === "read-index-response") {
+    writer = new WireWriter(FRAME_BYTES_MAX);
+    if (message.type === "read-index-response") writer.number(3, message.index);
+    writer.number(2, message.requestId);
+    writer.number(1, message.term);
+    writer.message(message.type === "read-index" ? 17 : 18, 0);
   } else return null;
   writer.number(5, envelope.sentAtUs);
   writer.number(4, envelope.sequence);
@@ -80,7 +91,7 @@ function writeFrame(envelope: Envelope, sharedBytesMin: number): WireWriter | nu
 }
 
 /**
- * Decodes an AppendEntries request or response. Returns null for any other, uncommon or malformed
+ * Decodes one of these requests or responses. Returns null for any other, uncommon or malformed
  * frame, which the generated code then handles.
  */
 export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
@@ -89,8 +100,8 @@ export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
   if (reader.varint() !== ENVELOPE || reader.lengthEnd(end) !== end) return null;
   const values = ENVELOPE_VALUES.fill(0);
   const tag = reader.numbers(end, ENVELOPE_NUMBERS, values);
-  if (tag !== APPEND && tag !== RESPONSE) return null;
-  const message = tag === APPEND ? readAppend(reader, end) : readResponse(reader, end);
+  const message = readMessage(tag, reader, end);
+  if (message === null) return null;
   // Fall back to the generated decoder if another message follows, because in protobuf the last
   // member of a oneof wins.
   if (reader.numbers(end, ENVELOPE_NUMBERS, values) !== 0 || !reader.ok) return null;
@@ -102,6 +113,17 @@ export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
     sentAtUs: values[5]!,
     message,
   };
+}
+
+function readMessage(tag: number, reader: WireReader, parentEnd: number): Message | null {
+  if (tag === APPEND) return readAppend(reader, parentEnd);
+  if (tag === RESPONSE) return readResponse(reader, parentEnd);
+  if (tag !== READ_INDEX && tag !== READ_INDEX_RESPONSE) return null;
+  const values = READ_INDEX_VALUES.fill(0);
+  if (reader.numbers(reader.lengthEnd(parentEnd), READ_INDEX_NUMBERS, values) !== 0) return null;
+  return tag === READ_INDEX
+    ? { type: "read-index", term: values[1]!, requestId: values[2]! }
+    : { type: "read-index-response", term: values[1]!, requestId: values[2]!, index: values[3]! };
 }
 
 function writeAppend(message: AppendEntries, sharedBytesMin: number): WireWriter {
