@@ -1,7 +1,7 @@
 /** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
 import { FaultyDisk, monitorLock, openDisk } from "@raftarium/disk";
-import { openStorage, type Disk, type OpenedStorage } from "@raftarium/storage";
+import { openStorage, type Disk, type OpenedStorage, type StorageError } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 import { hasFounders } from "./founders.ts";
@@ -48,7 +48,10 @@ export async function openDataDirectory(
     onFatal: (error) => onFatal(new Error(error.message, { cause: error })),
   }).catch((error: unknown) => {
     opened.unlock();
-    throw error;
+    // Storage reports plain objects, but a program that embeds a node expects an Error.
+    throw error instanceof Error
+      ? error
+      : Object.assign(new Error((error as StorageError).message), error);
   }))!;
   if (storage.torn !== null)
     log.warn(

@@ -148,6 +148,9 @@ describe("a single node", () => {
       /id: expected a whole number .* got 1n\n.*Did you mean dataDir/,
     );
     await node.stop();
+    const foreign = startNode({ ...taken, cluster: "other", stateMachine: counter });
+    await expect(foreign).rejects.toBeInstanceOf(Error);
+    await expect(foreign).rejects.toHaveProperty("code", "FOREIGN_DATA");
     await expect(startNode(taken)).rejects.toThrow("custom:counter");
     await (await startNode(free)).stop();
     await (await startNode({ ...taken, stateMachine: counter })).stop();
