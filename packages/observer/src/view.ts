@@ -188,6 +188,8 @@ export interface ProposalView {
   readonly settledAtUs?: number;
   /** The leader that committed the entry, and its quorum. Omitted if they were not reported. */
   readonly commit?: CommitQuorum & { readonly leaderId: NodeId; readonly term: Term };
+  /** The index of a later leader's own entry, whose commit included this one (section 5.4.2). */
+  readonly committedWithIndex?: LogIndex;
   /** True if an entry of a later term is committed before `index`, so this one cannot commit. */
   readonly isSuperseded?: true;
 }

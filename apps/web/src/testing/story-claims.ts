@@ -124,6 +124,17 @@ export function entriesOf(
   return { all, committed, open: all.filter(({ index }) => !truth.committedTerms.has(index)) };
 }
 
+function isCommittedIndirectly(committed: ReturnType<typeof entriesOf>["committed"]): Check {
+  return (...args) => {
+    const [, at, ownTerm] = args[2].map(Number);
+    return (
+      committed.some(({ index, term }) => index < at! && term < ownTerm!) &&
+      args[0].truth.committedTerms.get(at!) === ownTerm &&
+      fact("$1 is leader in $3")(...args)
+    );
+  };
+}
+
 function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChecks {
   const { truth } = world;
   const { all, committed, open } = entriesOf(world, line);
@@ -167,6 +178,10 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
     [
       /^Node (\d+) committed it as the leader of term (\d+)$/,
       (...args) => commits.length > 0 && fact("$1 is leader in $2")(...args),
+    ],
+    [
+      /^Node (\d+) committed it by committing entry (\d+), from its own term (\d+)$/,
+      isCommittedIndirectly(committed),
     ],
     [
       /^Entry (\d+) was committed$/,

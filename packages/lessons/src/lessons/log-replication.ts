@@ -33,8 +33,7 @@ export const logReplicationLesson: Lesson = {
       view: {
         shows: "both",
         cells: "writes",
-        marks: [copiesOf("pear")],
-        evidence: [note("leader", "appended it")],
+        evidence: [copiesOf("pear"), note("leader", "appended it")],
       },
       tasks: [put("fruit", "pear")],
       until: all(

@@ -137,7 +137,8 @@ function stepsOf(view: ClusterView, request: RequestView): Sentences {
   return attempts.toSpliced(position, 0, [forwarding]).flat();
 }
 
-function commitSteps(view: ClusterView, { index, term, commit }: ProposalView): Sentences {
+function commitSteps(view: ClusterView, proposal: ProposalView): Sentences {
+  const { index, term, commit, committedWithIndex } = proposal;
   if (commit === undefined) return [`Entry ${index} was committed`];
   const { leaderId, acknowledgedBy, voters, votersOutgoing } = commit;
   const count = formatVoterCounts(acknowledgedBy, [voters, votersOutgoing]);
@@ -150,7 +151,9 @@ function commitSteps(view: ClusterView, { index, term, commit }: ProposalView): 
   return [
     acknowledgedBy.length > 0 &&
       `${isMajority ? "A majority" : `Only ${count}`} stored it: ${formatNodes(acknowledgedBy.toSorted((a, b) => a - b))}`,
-    `Node ${leaderId} committed it${commit.term === term ? "" : ` as the leader of term ${commit.term}`}`,
+    committedWithIndex !== undefined
+      ? `Node ${leaderId} committed it by committing entry ${committedWithIndex}, from its own term ${commit.term}`
+      : `Node ${leaderId} committed it${commit.term === term ? "" : ` as the leader of term ${commit.term}`}`,
     later.length > 0 && `${formatSubject(later)} stored it too`,
   ];
 }

@@ -38,7 +38,14 @@ export function settleProposal(
   // Under load the view may lack the entry. A later entry of its term implies it (Log Matching).
   if ((entry?.term ?? lastCommittedTerm) === term) {
     const commit = quorum && { ...quorum, leaderId: node.nodeId, term: node.term };
-    return { ...proposal, fate: "committed", settledAtUs, ...(commit && { commit }) };
+    const isIndirect = commit?.term === lastCommittedTerm && lastCommittedTerm !== term;
+    return {
+      ...proposal,
+      fate: "committed",
+      settledAtUs,
+      ...(commit && { commit }),
+      ...(isIndirect && { committedWithIndex: node.commitIndex }),
+    };
   }
   if (entry === undefined && !isSuperseded) return proposal;
   return { ...proposal, fate: "overwritten", settledAtUs };

@@ -86,7 +86,8 @@ export function StoryPanel() {
         </Result>
         {invitesCrash && leader !== undefined ? (
           <p className="invitation">
-            Now click node {leader.nodeId}, the leader, and crash it. Does the write survive?
+            Now click node {leader.nodeId}, the leader, and crash it. Then press Get: did the write
+            survive?
           </p>
         ) : null}
         {view.nodes.length === 0 ? <NoClusterData /> : null}

@@ -26,16 +26,23 @@ describe("log table", () => {
     expect(table.rows.map((row) => row.status)).toEqual(["leader", "follower"]);
   });
 
-  test("a log row counts the committed entries that it lacks, including those that conflict", () => {
+  test("a log row says which committed entries are missing, in conflict or not applied", () => {
     const committed = [...entries(1, 2), ...entries(3, 4).map((each) => ({ ...each, term: 9 }))];
     const view = clusterOf([
       { role: "leader", entries: committed, commitIndex: 3 },
-      { entries: committed.slice(0, 3), commitIndex: 2 },
+      { entries: committed.slice(0, 3), commitIndex: 2, leaderId: 1 },
       { entries: entries(1, 1), commitIndex: 1 },
       { entries: entries(1, 5), commitIndex: 2 },
+      { entries: committed.slice(0, 3), commitIndex: 2, appliedIndex: 2, leaderId: null },
     ]);
     const remarks = logTableOf(view).rows.map(({ remark }) => remark);
-    expect(remarks).toEqual(["not committed", "", "2 entries behind", "1 entry behind"]);
+    expect(remarks).toEqual([
+      "not committed",
+      "",
+      "2 entries behind",
+      "entry 3 conflicts",
+      "entry 3 not applied yet",
+    ]);
   });
 
   test("a log row shows the replication state only while probing or sending a snapshot", () => {
