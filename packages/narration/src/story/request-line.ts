@@ -206,7 +206,7 @@ function explain(
       }
       return [
         proposals.length === 0
-          ? "It was seen in no log, so it may or may not take effect"
+          ? "It was seen in no log, but it may still take effect"
           : retry || "Another attempt may or may not take effect",
       ];
   }

@@ -309,7 +309,7 @@ describe("logs", () => {
       .put(a)
       .until(() => ![0, a].includes(sim.leaderId));
     expect(sim.diagnoseRequest()).toBe(
-      `Node ${sim.leaderId} leads now, and puts another entry at index ${index}`,
+      `Node ${sim.leaderId} leads now, and does not have this entry at index ${index}`,
     );
   });
 
