@@ -27,7 +27,9 @@ const LEADER = /^Node \d+, leader, term \d+, running$/;
 async function send(button: "Put" | "Get", title: string): Promise<string> {
   await clientForm().getByRole("button", { name: button }).click();
   await clientResult().getByText(title).waitFor();
-  await clientResult().getByText("took").waitFor();
+  await clientResult()
+    .getByText(button === "Get" ? "revision" : "took")
+    .waitFor();
   return (await clientResult().textContent()) ?? "";
 }
 
@@ -35,6 +37,9 @@ async function put(key: string, value: string): Promise<void> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
   await clientForm().getByLabel("Value", { exact: true }).fill(value);
   expect(await send("Put", `Committed ${key} = ${value}`)).toMatch(/took \d/);
+  await clientResult()
+    .getByTitle(/^revision \d+, /)
+    .waitFor();
 }
 
 async function get(key: string): Promise<string> {

@@ -103,6 +103,10 @@ describe("panels on a simulated cluster", () => {
     for (const name of ["a", "b"]) {
       await sendRequest("Put", keyOf(name), yaml + name);
       await expectResult(new RegExp(`n${name} Node.*took`));
+      await page
+        .getByRole("region", { name: "Result" })
+        .getByTitle(/^revision \d+, /)
+        .waitFor();
     }
     await expect.poll(() => rows.count()).toBe(2);
     expect(await copyFrom(rows.locator(".value > span", { hasText: /na$/ }))).toBe(`${yaml}a`);
@@ -119,6 +123,10 @@ describe("panels on a simulated cluster", () => {
     const value = "<img src=x onerror=document.title='broken'>";
     await sendRequest("Put", "<b id=evil>", value);
     await expectResult(/^✓ Committed <b id=evil> = <img.*took/);
+    await page
+      .getByRole("region", { name: "Result" })
+      .getByTitle(/^revision \d+, /)
+      .waitFor();
     await page.getByRole("tab", { name: "Store" }).click();
     await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
     await expect.poll(eventFeedText).toContain(value);

@@ -70,6 +70,10 @@ test("the web UI works behind a proxy at an allowed origin when opened from a cr
   expect(page.url()).toBe(`http://127.0.0.1:${port}/`);
   await page.getByRole("button", { name: "Put" }).click();
   await page.getByRole("region", { name: "Result" }).getByText("took").waitFor();
+  await page
+    .getByRole("region", { name: "Result" })
+    .getByTitle(/^revision \d+, /)
+    .waitFor();
 
   // If the user is viewing a past time, the web UI must keep showing that time when the proxy drops
   // the connection.

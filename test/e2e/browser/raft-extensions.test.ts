@@ -50,6 +50,9 @@ test("an exactly-once write is retried across a leader crash and applied only on
   await page.getByLabel("Key", { exact: true }).fill("once");
   await page.getByRole("button", { name: "Put", exact: true }).click();
   await expect.poll(() => clientResult().innerText()).toMatch(/session \d+, took [\d.]+ m?s/);
+  await clientResult()
+    .getByTitle(/^revision \d+, /)
+    .waitFor();
   // Make the write's first attempt fail: pause the followers, then crash the leader before resuming
   // them.
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);

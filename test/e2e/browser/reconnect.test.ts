@@ -42,6 +42,10 @@ const statusLine = () => page.locator(".sentence").textContent();
 test("the web UI reports that the playground is unreachable and rejects actions", async () => {
   await put();
   await expect.poll(result).toMatch(/took \d/);
+  await page
+    .getByRole("region", { name: "Result" })
+    .getByTitle(/^revision \d+, /)
+    .waitFor();
   await playground.close();
   await expect.poll(statusLine).toContain("The playground does not answer");
   await put();
@@ -60,6 +64,10 @@ test("the web UI reconnects to a new playground on the same port and discards th
   expect(await feed.textContent()).not.toContain("Committed fruit = pear");
   await put();
   await expect.poll(result).toMatch(/took \d/);
+  await page
+    .getByRole("region", { name: "Result" })
+    .getByTitle(/^revision \d+, /)
+    .waitFor();
   await expect.poll(() => feed.textContent()).toContain("Committed fruit = pear");
   expect(errors).toEqual([]);
 });

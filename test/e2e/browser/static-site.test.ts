@@ -111,6 +111,10 @@ test("the simulated cluster serves a write, survives a leader crash and can star
     await expect
       .poll(() => page.getByRole("region", { name: "Result" }).innerText())
       .toMatch(/Committed fruit = pear[^]*took/);
+    await page
+      .getByRole("region", { name: "Result" })
+      .getByTitle(/^revision 2, /)
+      .waitFor();
     await clickNodeMenuItem(page, first, "Crash");
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));

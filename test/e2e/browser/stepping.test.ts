@@ -116,6 +116,9 @@ test("neither requests nor election timers time out while time is frozen", async
   await playground.call("SetTiming");
   await button("Unfreeze").click();
   await clientResult().getByText("took").waitFor();
+  await clientResult()
+    .getByTitle(/^revision \d+, /)
+    .waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
 });
 

@@ -152,7 +152,7 @@ test("a long value is shortened to its label", () => {
   expect(text).toMatch(/v…#[\da-f]{8}…v+$/);
 });
 
-test("response details list the revision, session and duration", () => {
+test("response details list the session, attempts and duration", () => {
   expect(formatResponseDetails(response)).toBe("took 0.41 s");
   expect(formatResponseDetails({ ...response, once: { session: 7, attempts: 2 } })).toBe(
     "session 7, sent 2 times, took 0.41 s",
