@@ -64,7 +64,7 @@ export function corruptSnapshot(file: string, offset: number, reason: string): S
 export function wrongOwnerError(file: string, expected: string, found: string): StorageError {
   const message =
     `cannot open the data directory: expected files of ${expected}, but ${file} belongs to ${found}; ` +
-    "give each node a data directory of its own";
+    "give each node a data directory of its own, or restore the cluster's name if you changed it";
   return { code: "FOREIGN_DATA", file, offset: 0, message };
 }
 

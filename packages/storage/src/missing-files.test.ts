@@ -63,7 +63,8 @@ describe("foreign and unknown files", () => {
       ...foreign,
       message:
         'cannot open the data directory: expected files of node 4 of cluster "demo", ' +
-        'but log-0000000001 belongs to node 3 of cluster "demo"; give each node a data directory of its own',
+        'but log-0000000001 belongs to node 3 of cluster "demo"; ' +
+        "give each node a data directory of its own, or restore the cluster's name if you changed it",
     });
     const other = new StorageFixture();
     const storage = other.open({ nodeId: 4 });
