@@ -15,7 +15,8 @@ const SLICE_MS = 4;
 const JOINED_BYTES_MAX = 64 * 1024;
 /**
  * node:http2 writes a response's trailers up to this many turns of the event loop after its message.
- * Holding the message until then saves both sides a system call.
+ * Holding the message until then saves both sides a system call. A stream's message waits as long,
+ * although no trailers follow it.
  */
 const HELD_TURNS_MAX = 3;
 /** A smaller write cannot be a response's headers and message, so nothing is expected after it. */
