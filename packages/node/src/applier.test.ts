@@ -19,14 +19,16 @@ function entriesFrom(first: number, count: number): Entry[] {
 }
 
 /** Submits batches of the given sizes all at once and returns the indexes applied in each turn. */
-function turnsOf(...batches: readonly number[]): number[][] {
+function turnsOf(batches: readonly number[], commandUs = 0): number[][] {
+  let nowUs = 0;
   const tasks: (() => void)[] = [];
   const turns: number[][] = [[]];
   const ports = {
-    scheduler: { nowUs: () => 0, defer: (task: () => void) => void tasks.push(task) },
+    scheduler: { nowUs: () => nowUs, defer: (task: () => void) => void tasks.push(task) },
     machine: {
       apply(_command: Uint8Array, index: number) {
         turns.at(-1)?.push(index);
+        nowUs += commandUs;
         return { result: null, changes: [] };
       },
     },
@@ -55,18 +57,24 @@ function turnsOf(...batches: readonly number[]): number[][] {
 const lengths = (turns: number[][]): number[] => turns.map((turn) => turn.length);
 
 test("the applier applies a small batch in one turn and spreads a large batch over four", () => {
-  expect(lengths(turnsOf(1))).toEqual([1]);
-  expect(lengths(turnsOf(16))).toEqual([16]);
-  expect(lengths(turnsOf(40))).toEqual([16, 16, 8]);
-  expect(lengths(turnsOf(64))).toEqual([16, 16, 16, 16]);
-  expect(lengths(turnsOf(402))).toEqual([101, 101, 101, 99]);
+  expect(lengths(turnsOf([1]))).toEqual([1]);
+  expect(lengths(turnsOf([16]))).toEqual([16]);
+  expect(lengths(turnsOf([40]))).toEqual([16, 16, 8]);
+  expect(lengths(turnsOf([64]))).toEqual([16, 16, 16, 16]);
+  expect(lengths(turnsOf([402]))).toEqual([101, 101, 101, 99]);
 });
 
 test("the applier applies at most 256 entries per turn", () => {
-  const replay = turnsOf(5000);
+  const replay = turnsOf([5000]);
   expect(Math.max(...lengths(replay))).toBe(256);
-  const many = turnsOf(1000, ...Array.from({ length: 100 }, () => 15));
+  const many = turnsOf([1000, ...Array.from({ length: 100 }, () => 15)]);
   expect(Math.max(...lengths(many))).toBeLessThanOrEqual(256);
+});
+
+test("the applier ends a turn once its commands have taken 10 ms, also across queued batches", () => {
+  expect(lengths(turnsOf([10], 3000))).toEqual([4, 4, 2]);
+  expect(lengths(turnsOf([5, 1, 2, 3], 3000))).toEqual([4, 4, 3]);
+  expect(lengths(turnsOf([3], 50_000))).toEqual([1, 1, 1]);
 });
 
 test("the applier skips a replaced snapshot and the entries queued after it", () => {
