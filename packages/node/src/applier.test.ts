@@ -71,9 +71,10 @@ test("the applier applies at most 256 entries per turn", () => {
   expect(Math.max(...lengths(many))).toBeLessThanOrEqual(256);
 });
 
-test("the applier ends a turn once its commands have taken 10 ms, also across queued batches", () => {
+test("the applier ends a turn once its commands have taken 10 ms, also across batches", () => {
   expect(lengths(turnsOf([10], 3000))).toEqual([4, 4, 2]);
   expect(lengths(turnsOf([5, 1, 2, 3], 3000))).toEqual([4, 4, 3]);
+  expect(lengths(turnsOf([1, 1, 1, 1, 1, 1], 3000))).toEqual([4, 2]);
   expect(lengths(turnsOf([3], 50_000))).toEqual([1, 1, 1]);
 });
 
