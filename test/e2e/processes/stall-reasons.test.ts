@@ -52,6 +52,6 @@ test("the web UI explains a slow disk, an isolated leader and a lost quorum", as
   await playground.call("CrashNode", { nodeId: first });
   await playground.call("CrashNode", { nodeId: second });
   // The web UI shows this explanation only after the leader has stepped down.
-  await waitForExplanation(leader, "Only 1 of 3 voters is running; a quorum is 2");
+  await waitForExplanation(leader, "1 of 3 voters is running; a quorum is 2");
   expect(await playground.violations()).toEqual([]);
 });

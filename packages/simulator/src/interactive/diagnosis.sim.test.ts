@@ -107,7 +107,7 @@ describe("missing quorum", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0, c = 0, d = 0] = sim.ids;
     sim.begin(...[a, b, c].map((nodeId) => ({ kind: "crash", nodeId }) as const)).run(2);
-    expect(sim.diagnoseNode(d)).toBe("Only 2 of 5 voters are running; a quorum is 3");
+    expect(sim.diagnoseNode(d)).toBe("2 of 5 voters are running; a quorum is 3");
     expect(sim.diagnoseNode(a)).toBe(`Node ${a} does not run`);
   });
 
