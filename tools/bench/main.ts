@@ -72,7 +72,8 @@ Other options:
   --only TEXT        run only the cases of --many-watches, --history or --stalls whose name contains TEXT
   --json             print one JSON document on standard output
   --save FILE        write that document to FILE
-  --combine FILE...  print the ranges over saved comparisons, and measure nothing`;
+  --combine FILE...  print the ranges over saved comparisons, and measure nothing
+  --help             print this help`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: process.argv.includes("--combine"),
