@@ -52,6 +52,18 @@ describe("panels on a simulated cluster", () => {
     expect(await story().getByRole("listitem").count(), "four requests and one election").toBe(5);
   });
 
+  test("typing replaces a field's text after Tab, and extends it after a click", async () => {
+    const key = clientForm().getByRole("textbox", { name: "Key" });
+    const value = clientForm().getByRole("textbox", { name: "Value" });
+    await value.fill("pear");
+    await key.fill("fig");
+    await page.keyboard.press("Tab");
+    await page.keyboard.type("plum");
+    await key.click();
+    await page.keyboard.type("s");
+    expect([await key.inputValue(), await value.inputValue()]).toEqual(["figs", "plum"]);
+  });
+
   test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
     const leaderId = await displayedLeaderId();
     const follower = leaderId === "1" ? "2" : "1";
