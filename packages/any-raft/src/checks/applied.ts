@@ -1,4 +1,5 @@
 /** Checks that all nodes apply the same commands in order (State Machine Safety, section 5.4.3). */
+import { INVARIANTS } from "@raftarium/checker";
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { richText } from "@raftarium/narration";
@@ -17,7 +18,7 @@ export interface AppliedCommand {
 }
 
 export type ApplyProblem = ViolationExplanation &
-  Pick<Finding, "kind" | "nodeIds" | "source"> & { readonly isIndirect?: boolean };
+  Pick<Finding, "kind" | "nodeIds" | "promise" | "source"> & { readonly isIndirect?: boolean };
 
 /** Matches the complaint of MIT's tester, whose last number is the index that it did not expect. */
 const OUT_OF_ORDER = /(?:apply out of order|apply error: expected index)\b.*\b(\d+)\s*$/;
@@ -36,9 +37,10 @@ const CAUSE = {
 
 function problemOf(
   { nodeId, source }: AppliedCommand,
+  promise: string,
   sentence: Finding["sentence"],
 ): ApplyProblem {
-  return { kind: "promise", nodeIds: [nodeId], source, sentence, steps: [], ...CAUSE };
+  return { kind: "promise", nodeIds: [nodeId], promise, source, sentence, steps: [], ...CAUSE };
 }
 
 export class AppliedCommands {
@@ -73,6 +75,7 @@ export class AppliedCommands {
     const after = `after ${last?.isSnapshot === true ? "a snapshot through " : ""}index ${last?.index}`;
     const problem = problemOf(
       applied,
+      "A node applies each committed entry once, in log order.",
       richText`${naming.Node(nodeId)} applies index ${index} ${last === undefined ? "first, without a snapshot" : after}.`,
     );
     // In the lab of 2021, CondInstallSnapshot may refuse a snapshot that was sent on applyCh.
@@ -96,6 +99,9 @@ export class AppliedCommands {
     if (before.command === command) return null;
     const other = naming.node(before.nodeId);
     const sentence = richText`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command ?? ""}.`;
-    return { ...problemOf(applied, sentence), isIndirect: true };
+    return {
+      ...problemOf(applied, INVARIANTS["state-machine safety"], sentence),
+      isIndirect: true,
+    };
   }
 }

@@ -19,6 +19,10 @@ test("applying different commands at one index, or one index twice, violates sta
     "state-machine safety: Node 2 applies x=2 at index 1, where node 0 has applied x=1.",
     "state-machine safety: Node 0 applies index 1 after index 1.",
   ]);
+  expect(cluster.runs[0]?.findings.map(({ promise }) => promise)).toEqual([
+    "No two nodes apply different commands at the same index.",
+    "A node applies each committed entry once, in log order.",
+  ]);
 });
 
 test("a stale read violates linearizability", () => {

@@ -139,7 +139,7 @@ export function explainMissingEntry(
       ? richText`without index ${index}, which was`
       : richText`with an entry of ${plainTerm(foundTerm)} at index ${index}, but an entry of ${plainTerm(committedTerm)} was`;
   const leads = richText`${naming.Node(leaderId)} leads ${plainTerm(leaderTerm)} ${found}`;
-  const voters = invalidVotes.map(({ nodeId }) => nodeId);
+  const voters = [...new Set(invalidVotes.map(({ nodeId }) => nodeId))].toSorted((a, b) => a - b);
   const although =
     voters.length === 0
       ? ""

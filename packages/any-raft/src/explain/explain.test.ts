@@ -36,6 +36,14 @@ test("a leader that lacks a committed entry is explained by the invalid vote tha
   ]);
 });
 
+test("a voter that grants a repeated request is named once, in the order of the nodes", () => {
+  const cluster = new PrintedCluster(5);
+  cluster.elect(4, 1, [2, 3]);
+  cluster.replicate(4, [[1, "x=1"]], [2, 3]);
+  cluster.elect(0, 2, [3, 2, 3]);
+  expect(spansToText(findings(cluster)[0]!.sentence)).toContain("Nodes 2 and 3 voted for it");
+});
+
 test("committing an entry of an earlier term by counting replicas points to Figure 8", () => {
   const cluster = new PrintedCluster(5);
   cluster.elect(0, 1, [1, 2]);
