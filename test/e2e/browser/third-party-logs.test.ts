@@ -51,6 +51,7 @@ test("a dropped third-party log opens at the invariant violation and explains it
   // Nodes keep the ids that the third-party program uses, and the web UI offers no actions on them.
   await page.getByRole("button", { name: /^Node 0, / }).waitFor();
   expect(await page.getByRole("button", { name: /^Node 3, / }).count()).toBe(0);
+  expect(await page.getByRole("button", { name: /^Link between 0 and 2,/ }).count()).toBe(1);
   for (const word of ["process", "disk", "Crash", "Freeze", "Put"]) {
     expect(await page.getByText(word, { exact: false }).count(), word).toBe(0);
   }

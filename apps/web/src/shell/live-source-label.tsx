@@ -44,12 +44,12 @@ export default function LiveSourceLabel() {
     );
   }
   const explained =
-    "Each machine has its own clock. What happened on different nodes within less than this may have " +
-    "happened the other way round; but no message is shown to arrive before it was sent.";
+    "Each host has its own clock. Events on different nodes that are closer together than this may have " +
+    "happened in the other order, but a message never appears to arrive before it was sent.";
   return (
     <>
       <strong>Attached nodes</strong>
-      <span title={explained}>, order sure from {uncertainty} on</span>
+      <span title={explained}>, clock uncertainty {uncertainty}</span>
     </>
   );
 }

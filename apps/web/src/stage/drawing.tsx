@@ -16,6 +16,7 @@ import {
   type Palette,
   type Stage,
 } from "@raftarium/scene";
+import { nodeName } from "../state/node-names.ts";
 import { moveFocus } from "../ui/menu.tsx";
 import { ClientColumn } from "./clients.tsx";
 import { SceneMark } from "./scene-mark.tsx";
@@ -23,8 +24,8 @@ import { SceneMark } from "./scene-mark.tsx";
 function describeLink({ a, b, cutAb, cutBa, labels }: LinkMark): string {
   const parts = labels.map((label) => label.text);
   if (cutAb && cutBa) parts.unshift("cut");
-  else if (cutAb) parts.unshift(`cut from ${a} to ${b}`);
-  else if (cutBa) parts.unshift(`cut from ${b} to ${a}`);
+  else if (cutAb) parts.unshift(`cut from ${nodeName(a)} to ${nodeName(b)}`);
+  else if (cutBa) parts.unshift(`cut from ${nodeName(b)} to ${nodeName(a)}`);
   return parts.length === 0 ? "connected" : parts.join("; ");
 }
 
@@ -50,7 +51,7 @@ function Link({ mark, palette, isTabStop, onOpen }: LinkProps) {
         role="button"
         tabIndex={isTabStop ? 0 : -1}
         aria-haspopup="dialog"
-        aria-label={`Link between ${a} and ${b}, ${describeLink(mark)}`}
+        aria-label={`Link between ${nodeName(a)} and ${nodeName(b)}, ${describeLink(mark)}`}
         onClick={(event) => onOpen(mark, event.currentTarget)}
         onKeyDown={(event) => {
           if (event.key !== "Enter" && event.key !== " ") return;
