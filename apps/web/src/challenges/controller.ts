@@ -11,12 +11,12 @@ import type {
 } from "@raftarium/lessons/challenges";
 import type { RuleDecision } from "@raftarium/lessons/rules";
 import { messageOf } from "../commands/types.ts";
-import type { Simulation } from "../sources/simulation.ts";
-import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
+import type { Simulation } from "../state/simulation.ts";
+import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
-import { createStore } from "../state/store.ts";
+import { createStore } from "../base/store.ts";
 import { uiStore } from "../state/ui.ts";
-import { wait } from "../state/wait.ts";
+import { wait } from "../base/wait.ts";
 import { recordSolved } from "./progress.ts";
 
 /** The source of the displayed actions: the learner, the built-in solution or a link. */

@@ -1,7 +1,7 @@
 /** Lets a student answer that an exercise is impossible, and records answers for a problem set. */
 import { feasibilityOf } from "@raftarium/lessons/challenges";
 import { useEffect, useState } from "react";
-import { IMPOSSIBLE, openSet, recordAnswer, setPageLink } from "../questions/sets.ts";
+import { IMPOSSIBLE, openSet, recordAnswer, setPageLink } from "./problem-sets.ts";
 import { showError } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
 import type { ChallengeController, ChallengeWin } from "./controller.ts";

@@ -1,7 +1,7 @@
 /** Lists the moves of a challenge: the learner's own, which can be undone, or those of a replay. */
 import { leaderOf } from "@raftarium/observer";
 import { useEffect } from "react";
-import type { Simulation } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
 import type { ChallengeController } from "./controller.ts";

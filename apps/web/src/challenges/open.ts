@@ -2,10 +2,11 @@
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import type { SavedSession } from "@raftarium/simulator/cluster";
 import { messageOf } from "../commands/types.ts";
-import { openSet } from "../questions/sets.ts";
+import { openSet } from "./problem-sets.ts";
 import type { SharedRun } from "../sources/simulation-url.ts";
-import { whenReady, type Simulation } from "../sources/simulation.ts";
-import { createStore } from "../state/store.ts";
+import { whenReady } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
+import { createStore } from "../base/store.ts";
 import { ChallengeController } from "./controller.ts";
 import { decodeExercise, decodeSolution } from "./links.ts";
 

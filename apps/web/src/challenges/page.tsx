@@ -8,9 +8,9 @@ import {
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { useEffect, useMemo, useRef } from "react";
 import { useStageView } from "../directed/directed-stage.tsx";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { writeClipboard } from "../share/clipboard.ts";
-import type { Simulation } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
 import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
 import { showError, showNotice } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";

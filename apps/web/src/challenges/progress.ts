@@ -1,5 +1,5 @@
 /** Remembers in this browser which challenges are solved, and with how few actions. */
-import { readLocalStorage, writeLocalStorage } from "../state/browser-storage.ts";
+import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 
 const keyOf = (name: string): string => `raftarium.challenge.${name}`;
 

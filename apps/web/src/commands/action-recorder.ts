@@ -1,7 +1,7 @@
 /** Records the user's actions with their cluster times, so that they can be replayed. */
 import type { ClusterAction, TimedAction } from "@raftarium/faults";
 import type { ClusterCommands } from "./types.ts";
-import { createStore } from "../state/store.ts";
+import { createStore } from "../base/store.ts";
 
 type ActionRecorder = ReturnType<typeof createActionRecorder>;
 

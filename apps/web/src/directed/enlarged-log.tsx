@@ -1,5 +1,5 @@
 /** The playground's logs, enlarged to take the stage. */
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { useThrottledView } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { LogStage } from "./log-stage.tsx";

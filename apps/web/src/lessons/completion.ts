@@ -1,5 +1,5 @@
 /** Remembers in this browser which lessons the user has finished. */
-import { readLocalStorage, writeLocalStorage } from "../state/browser-storage.ts";
+import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 
 const keyOf = (name: string): string => `raftarium.lesson.${name}`;
 

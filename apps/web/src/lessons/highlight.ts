@@ -4,7 +4,7 @@
  */
 import type { UiControl } from "@raftarium/lessons";
 import { useLayoutEffect, useRef, type RefObject } from "react";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { fillClientForm } from "../state/client-form.ts";
 import { directionStore } from "../state/direction.ts";
 

@@ -8,7 +8,7 @@ import type { ClusterView } from "@raftarium/observer";
 import type { ClusterCommands } from "../commands/types.ts";
 import { submitViaClientForm } from "../state/client-form.ts";
 import type { Timeline } from "../state/timeline.ts";
-import { wait } from "../state/wait.ts";
+import { wait } from "../base/wait.ts";
 
 /**
  * How long to wait for an observation after a lesson's scripted action, before assuming that the

@@ -9,8 +9,9 @@ import {
 } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
 import { isReload } from "../sources/saved-run.ts";
-import { whenReady, type Simulation } from "../sources/simulation.ts";
-import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
+import { whenReady } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
+import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { viewAt } from "../state/seek.ts";
 import type { LessonCluster } from "./moves.ts";
 

@@ -13,8 +13,9 @@ import {
 import { customMachineOf, type ClusterView } from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
-import { whenReady, type Simulation } from "../sources/simulation.ts";
-import { wait } from "../state/wait.ts";
+import { whenReady } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
+import { wait } from "../base/wait.ts";
 import { executeMove, executeMoves, latestClusterView, type LessonCluster } from "./moves.ts";
 
 const POLL_MS = 50;

@@ -1,7 +1,7 @@
 /** On narrow screens, this bar's buttons open panels as bottom sheets over the cluster diagram. */
 import { Button } from "../ui/button.tsx";
 import { useStore } from "../state/hooks.ts";
-import { openPanelsStore, useTabs } from "./sheets.ts";
+import { openPanelsStore, useTabs } from "../state/open-panels.ts";
 
 export function SheetBar() {
   const { logOpen, tapeOpen, tab } = useStore(openPanelsStore);

@@ -10,7 +10,7 @@ import {
 } from "@raftarium/lessons/questions";
 import { useCallback, useEffect, useRef, useState } from "react";
 import { CreatedLink, Field } from "../challenges/fields.tsx";
-import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
+import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { showError, showNotice } from "../state/ui.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { Board } from "./board.tsx";
@@ -26,7 +26,7 @@ import {
   saveDraftSet,
   solveQuery,
   type ProblemSet,
-} from "./sets.ts";
+} from "../challenges/problem-sets.ts";
 import { useResult } from "./use-result.ts";
 
 const FORM_KEY = "raftarium.question";

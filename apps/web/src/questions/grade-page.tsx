@@ -11,7 +11,7 @@ import {
   readHandIns,
   type GradedHandIn,
 } from "./hand-ins.ts";
-import { linkTo } from "./sets.ts";
+import { linkTo } from "../challenges/problem-sets.ts";
 
 function Mark({ grade }: { readonly grade: boolean | null }) {
   const [label, symbol] =

@@ -2,8 +2,8 @@
 import { fail } from "@raftarium/lessons/questions";
 import { csvFormatRows, dsvFormat, range } from "d3";
 import { messageOf } from "../commands/types.ts";
-import type { Simulation } from "../sources/simulation.ts";
-import { codeOf, gradeAnswers, openSet } from "./sets.ts";
+import type { Simulation } from "../state/simulation.ts";
+import { codeOf, gradeAnswers, openSet } from "../challenges/problem-sets.ts";
 
 export interface HandIn {
   /** The text beside the link. */

@@ -12,7 +12,7 @@ import { Composer } from "./composer.tsx";
 import { GradePage } from "./grade-page.tsx";
 import { QuestionCard } from "./question.tsx";
 import { SetPage } from "./set-page.tsx";
-import { openSet, solveQuery } from "./sets.ts";
+import { openSet, solveQuery } from "../challenges/problem-sets.ts";
 import { useItem } from "./use-item.ts";
 import { useResult } from "./use-result.ts";
 

@@ -18,7 +18,7 @@ import {
   type OpenSet,
   type SetItem,
   type Submission,
-} from "./sets.ts";
+} from "../challenges/problem-sets.ts";
 import { useItem } from "./use-item.ts";
 import { useResult } from "./use-result.ts";
 

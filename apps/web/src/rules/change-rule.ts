@@ -1,7 +1,7 @@
 /** Removes a rule from the displayed simulation, or restores it. */
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
-import type { Simulation } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { showNotice } from "../state/ui.ts";
 

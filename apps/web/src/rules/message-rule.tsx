@@ -2,7 +2,7 @@
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import type { MessageFlight } from "@raftarium/observer";
 import "./rules.css";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { TextButton } from "../ui/button.tsx";
 import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
 

@@ -7,7 +7,7 @@ import { messageText } from "@raftarium/narration";
 import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
 import { useEffect, useRef } from "react";
 import "./rules.css";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { showError, uiStore } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";

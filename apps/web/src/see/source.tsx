@@ -1,7 +1,7 @@
 /** The `ObservationSource` for the output of a third-party Raft implementation. */
 import { formatMappings, parseMappings, type NameMappings } from "@raftarium/any-raft";
 import { recordedCommands } from "../commands/types.ts";
-import type { ObservationSource } from "../sources/source.ts";
+import type { ObservationSource } from "../state/source.ts";
 import { OutputController, type InitialSelection } from "./output-controller.ts";
 import { OutputPage } from "./page.tsx";
 import { outputFromUrls, type ProgramOutput } from "./program-output.ts";

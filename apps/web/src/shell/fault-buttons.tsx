@@ -4,7 +4,7 @@ import { combineResults } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
-import { CrashLeaderButton } from "./crash-leader.tsx";
+import { CrashLeaderButton } from "../ui/crash-leader.tsx";
 import { reportResult } from "../ui/notices.tsx";
 
 function Partition() {

@@ -1,15 +1,15 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
 import { EXTRA_DELAY_MS } from "@raftarium/faults";
 import { showAllControls } from "../panels/first-screen.ts";
-import { inspectClient, openPanelsStore } from "../panels/sheets.ts";
+import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
-import type { Simulation } from "../sources/simulation.ts";
+import type { Simulation } from "../state/simulation.ts";
 import { chooseTheme, contrastQuery, uiStore } from "../state/ui.ts";
 import { MenuButton, type OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
-import { IS_STATIC_BUILD, RealClusterLink } from "./real-cluster-link.tsx";
+import { IS_STATIC_BUILD, RealClusterLink } from "../ui/real-cluster-link.tsx";
 
 interface Item extends MenuItem {
   readonly run: () => void;

@@ -5,11 +5,11 @@
 import { commonLinkFault } from "@raftarium/scene";
 import { isLessonFinished } from "../lessons/completion.ts";
 import { LessonLink } from "../lessons/lesson-link.tsx";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { parseSeededRun } from "../sources/seeded-run.ts";
-import type { CopyOrigin, Simulation } from "../sources/simulation.ts";
+import type { CopyOrigin, Simulation } from "../state/simulation.ts";
 import { Button } from "../ui/button.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { InvariantStatus } from "./invariant-status.tsx";

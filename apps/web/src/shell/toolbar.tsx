@@ -5,7 +5,7 @@
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { StepButton } from "../panels/due/step-button.tsx";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
 import { useCommands, useStore, useTimeline } from "../state/hooks.ts";

@@ -5,7 +5,7 @@
 import type { Observation } from "@raftarium/observer";
 import { createUiRecording, type UiRecording } from "../state/recording.ts";
 import type { Timeline } from "../state/timeline.ts";
-import { wait } from "../state/wait.ts";
+import { wait } from "../base/wait.ts";
 
 /** The position in the playground's recording at which the stream started. */
 export interface StreamStart {

@@ -8,7 +8,7 @@ import { speedText } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "../commands/types.ts";
-import { openPanelsStore } from "../panels/sheets.ts";
+import { openPanelsStore } from "../state/open-panels.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { dismissNotice, showNotice, uiStore, type Notice } from "../state/ui.ts";
 import { reportResult } from "../ui/notices.tsx";

@@ -6,7 +6,7 @@
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { recordedCommands } from "../commands/types.ts";
-import type { ObservationSource } from "./source.ts";
+import type { ObservationSource } from "../state/source.ts";
 import { showNotice } from "../state/ui.ts";
 
 export interface SeededRun {

@@ -1,7 +1,7 @@
 /** The context menu of a node in the cluster drawing. Its second page has the rarer actions. */
 import { nodeById } from "@raftarium/observer";
 import { useState } from "react";
-import { inspectNode } from "../panels/sheets.ts";
+import { inspectNode } from "../state/open-panels.ts";
 import { directionStore } from "../state/direction.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { reportResult } from "../ui/notices.tsx";

@@ -23,7 +23,7 @@ import {
 } from "react";
 import { reportResult } from "../ui/notices.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { inspectClient } from "../panels/sheets.ts";
+import { inspectClient } from "../state/open-panels.ts";
 import { withoutSymbols } from "../state/direction.ts";
 import { uiStore } from "../state/ui.ts";
 import {

@@ -1,6 +1,6 @@
 /** Navigation state of the challenges. It is kept apart from their content, which loads lazily. */
 import { lessonNavigation } from "./lesson-navigation.ts";
-import { createStore } from "./store.ts";
+import { createStore } from "../base/store.ts";
 
 export interface ChallengeNavigation {
   readonly shown: "nothing" | "list" | "challenge" | "editor";

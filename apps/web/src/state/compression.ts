@@ -4,7 +4,7 @@
  */
 import type { Chunk, ClusterView } from "@raftarium/observer";
 import { compressChunk, type CompressedChunk } from "@raftarium/recording";
-import { wait } from "./wait.ts";
+import { wait } from "../base/wait.ts";
 
 /**
  * Messages to the compression worker, in this order: the chunk's keyframe (its initial cluster

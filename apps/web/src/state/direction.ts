@@ -3,7 +3,7 @@ import type { StageSymbol, StageView } from "@raftarium/lessons";
 import type { ClusterNode, ClusterView } from "@raftarium/observer";
 import { useLayoutEffect, type ReactNode } from "react";
 import { useSelector } from "./hooks.ts";
-import { createStore } from "./store.ts";
+import { createStore } from "../base/store.ts";
 
 interface Direction {
   /** The declared view, or null in the playground. */

@@ -2,7 +2,7 @@
  * Navigation state of the lessons. It is kept apart from the lesson content, which loads lazily.
  */
 import { isSlide } from "./framed.ts";
-import { createStore } from "./store.ts";
+import { createStore } from "../base/store.ts";
 
 export interface LessonNavigation {
   readonly shown: "nothing" | "list" | "lesson";

@@ -2,7 +2,7 @@
 import type { ClientRequest } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
 import type { ClientResponse } from "../commands/types.ts";
-import { createStore } from "./store.ts";
+import { createStore } from "../base/store.ts";
 
 export interface TrackedRequest extends Omit<ClientRequest, "once" | "timeoutMs"> {
   /** The response, or null while the request is pending. */

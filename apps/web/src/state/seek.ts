@@ -2,7 +2,7 @@
 import type { ClusterView } from "@raftarium/observer";
 import type { FeedLine } from "@raftarium/narration";
 import type { Timeline } from "./timeline.ts";
-import { wait } from "./wait.ts";
+import { wait } from "../base/wait.ts";
 
 const POLL_MS = 50;
 

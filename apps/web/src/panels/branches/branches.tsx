@@ -8,7 +8,7 @@ import { clusterSummaryOf } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
 import type { CSSProperties } from "react";
 import { RichText } from "../../ui/rich-text.tsx";
-import type { Simulation, SimulationState } from "../../sources/simulation.ts";
+import type { Simulation, SimulationState } from "../../state/simulation.ts";
 import { useServices, useStore } from "../../state/hooks.ts";
 import { BranchComparison } from "./branch-comparison.tsx";
 

@@ -7,7 +7,7 @@ import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts"
 import { nextRequestId } from "../../commands/request-id.ts";
 import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
-import { createStore } from "../../state/store.ts";
+import { createStore } from "../../base/store.ts";
 import { admitRequest, requestTimeoutMs } from "./client-model.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */

@@ -2,7 +2,7 @@
 import { useRef } from "react";
 import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
-import { createStore } from "../../state/store.ts";
+import { createStore } from "../../base/store.ts";
 import { ActionButton } from "../../ui/action-button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { useShortcuts } from "../../ui/shortcuts.ts";

@@ -8,7 +8,7 @@ import { RichText } from "../../ui/rich-text.tsx";
 import { nextEvent, seekTo } from "../../state/seek.ts";
 import { useThrottledView, useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { SeekableEventLine } from "../moment-line.tsx";
-import { openPanelsStore } from "../sheets.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { ListSwitch } from "./list-switch.tsx";
 

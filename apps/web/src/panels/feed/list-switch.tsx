@@ -1,7 +1,7 @@
 /** The link between the story and its detailed events. */
 import { useLayoutEffect } from "react";
 import { TextButton } from "../../ui/button.tsx";
-import { openPanelsStore } from "../sheets.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 
 /** True from a click until the other list has appeared, whose code may have to load first. */
 let isSwitching = false;

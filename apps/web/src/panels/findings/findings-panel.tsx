@@ -4,7 +4,7 @@ import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { Button, CloseButton } from "../../ui/button.tsx";
 import { formatClock, formatDuration } from "../../ui/format.ts";
 import { Panel } from "../../ui/panel.tsx";
-import { openPanelsStore } from "../sheets.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 import { showMoment } from "./link.ts";
 import { clientFindingKey, useFindings } from "./use-findings.ts";
 import "./findings.css";

@@ -2,7 +2,7 @@
 import { useEffect } from "react";
 import { useSelector, useTimeline } from "../../state/hooks.ts";
 import { showNotice } from "../../state/ui.ts";
-import { areFindingsVisible, openPanelsStore, showFindings } from "../sheets.ts";
+import { areFindingsVisible, openPanelsStore, showFindings } from "../../state/open-panels.ts";
 import { clientFindingKey, useFindings } from "./use-findings.ts";
 
 /** The key of the last announced finding. */

@@ -3,7 +3,7 @@ import type { ClientFinding } from "@raftarium/observer";
 import { seekTo } from "../../state/seek.ts";
 import type { Timeline } from "../../state/timeline.ts";
 import { showNotice, uiStore } from "../../state/ui.ts";
-import { openPanelsStore, showFindings } from "../sheets.ts";
+import { openPanelsStore, showFindings } from "../../state/open-panels.ts";
 
 /** Shows a finding at its moment, with its client selected and the program's output beside it. */
 export function showMoment(timeline: Timeline, finding: ClientFinding): void {

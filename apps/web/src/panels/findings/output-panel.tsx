@@ -4,7 +4,7 @@ import { createChunkLoader } from "@raftarium/recording";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useServices, useTimeline } from "../../state/hooks.ts";
 import type { UiRecording } from "../../state/recording.ts";
-import { wait } from "../../state/wait.ts";
+import { wait } from "../../base/wait.ts";
 import { SeekableEventLine } from "../moment-line.tsx";
 import "./findings.css";
 

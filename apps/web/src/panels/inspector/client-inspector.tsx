@@ -12,7 +12,7 @@ import { formatClock } from "../../ui/format.ts";
 import { MenuButton } from "../../ui/menu-button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { inspectClient, showFindings } from "../sheets.ts";
+import { inspectClient, showFindings } from "../../state/open-panels.ts";
 import {
   formatEndpoints,
   formatErrors,

@@ -9,7 +9,7 @@ import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
-import { openPanelsStore } from "../sheets.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 import { AutomationGroup } from "./automation.tsx";
 import { DemoClients } from "./demo-clients.tsx";
 import { SettingsGroup, useActions } from "./fields.tsx";

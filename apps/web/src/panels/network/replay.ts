@@ -1,7 +1,7 @@
 /** Replays recorded actions at their original cluster times. */
 import type { TimedAction } from "@raftarium/faults";
 import type { ClusterCommands } from "../../commands/types.ts";
-import { wait } from "../../state/wait.ts";
+import { wait } from "../../base/wait.ts";
 
 /** The cluster's current speed and whether it is frozen. */
 export interface ClusterSpeed {

@@ -9,7 +9,7 @@ import { useSize } from "../../stage/measure.ts";
 import { isThirdPartyCluster } from "../../state/node-names.ts";
 import { seekTo } from "../../state/seek.ts";
 import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
-import { createStore } from "../../state/store.ts";
+import { createStore } from "../../base/store.ts";
 import { formatClock } from "../../ui/format.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { SheetBar } from "../sheet-bar.tsx";

@@ -2,7 +2,7 @@
  * Labels for the messages that an explanation refers to. A message has the same letter in the time
  * diagram and in the cluster diagram.
  */
-import { createStore } from "../../state/store.ts";
+import { createStore } from "../../base/store.ts";
 
 export interface MessageAnnotations {
   /** Maps the key of a message to the letter that labels the message. */

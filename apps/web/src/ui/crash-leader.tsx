@@ -1,8 +1,8 @@
 /** The 'Crash the leader' button. */
 import { leaderOf } from "@raftarium/observer";
 import { useCommands, useTimeline } from "../state/hooks.ts";
-import { ActionButton } from "../ui/action-button.tsx";
-import { reportResult } from "../ui/notices.tsx";
+import { ActionButton } from "./action-button.tsx";
+import { reportResult } from "./notices.tsx";
 
 export function CrashLeaderButton({ label = "Crash the leader" }: { readonly label?: string }) {
   const commands = useCommands();

@@ -16,15 +16,10 @@ import {
   type Answer,
   type SolvedQuestion,
 } from "@raftarium/lessons/questions";
-import {
-  decodeExercise,
-  decodeSolution,
-  readParameter,
-  withParameter,
-} from "../challenges/links.ts";
+import { decodeExercise, decodeSolution, readParameter, withParameter } from "./links.ts";
 import { URL_LENGTH_MAX } from "../sources/simulation-url.ts";
-import type { Simulation } from "../sources/simulation.ts";
-import { readLocalStorage, writeLocalStorage } from "../state/browser-storage.ts";
+import type { Simulation } from "../state/simulation.ts";
+import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 
 const ITEMS_MAX = 20;
 /** The rest of a link is reserved for the student's answers. */

@@ -1,7 +1,7 @@
 /** Opens a file that the user picked, dropped or pasted. */
 import { decompressedStream } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
-import type { ObservationSource } from "../sources/source.ts";
+import type { ObservationSource } from "../state/source.ts";
 
 /** Matches the start of a recording's first line. */
 const RECORDING_START = /^\s*\{"(raftarium|view|nodeId|chunks)"/;

@@ -1,7 +1,7 @@
 /** The interface of an observation source: a live cluster, a recording or a simulation. */
 import type { ComponentType } from "react";
 import type { ClusterCommands } from "../commands/types.ts";
-import type { Timeline } from "../state/timeline.ts";
+import type { Timeline } from "./timeline.ts";
 
 export interface ObservationSource {
   /** Starts feeding the timeline, and returns a function that stops the source. */

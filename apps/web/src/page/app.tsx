@@ -1,24 +1,24 @@
 /** The root component: a grid that holds the bars, the cluster diagram and the panels. */
-import { BottomPanels } from "./panels/bottom.tsx";
-import { useBriefFirstScreen } from "./panels/first-screen.ts";
-import { SidePanels } from "./panels/side.tsx";
-import { TimelineBar } from "./panels/tape/tape.tsx";
-import { ErrorBoundary, PageArea } from "./ui/error-boundary.tsx";
-import { openPanelsStore } from "./panels/sheets.ts";
-import { directionStore, useDirectedView } from "./state/direction.ts";
-import { IS_IN_IFRAME } from "./state/framed.ts";
-import { lazyComponent } from "./ui/lazy-component.tsx";
-import { Notices } from "./ui/notices.tsx";
-import { StatusBar } from "./shell/status-bar.tsx";
-import { Toolbar } from "./shell/toolbar.tsx";
-import { TopBar } from "./shell/top-bar.tsx";
-import { useSelector, useTimeline } from "./state/hooks.ts";
-import { uiStore } from "./state/ui.ts";
-import { Stage } from "./stage/stage.tsx";
+import { BottomPanels } from "./bottom.tsx";
+import { useBriefFirstScreen } from "../panels/first-screen.ts";
+import { SidePanels } from "./side.tsx";
+import { TimelineBar } from "../panels/tape/tape.tsx";
+import { ErrorBoundary, PageArea } from "../ui/error-boundary.tsx";
+import { openPanelsStore } from "../state/open-panels.ts";
+import { directionStore, useDirectedView } from "../state/direction.ts";
+import { IS_IN_IFRAME } from "../state/framed.ts";
+import { lazyComponent } from "../ui/lazy-component.tsx";
+import { Notices } from "../ui/notices.tsx";
+import { StatusBar } from "../shell/status-bar.tsx";
+import { Toolbar } from "../shell/toolbar.tsx";
+import { TopBar } from "../shell/top-bar.tsx";
+import { useSelector, useTimeline } from "../state/hooks.ts";
+import { uiStore } from "../state/ui.ts";
+import { Stage } from "../stage/stage.tsx";
 
-const Help = lazyComponent(() => import("./shell/help.tsx"));
-const RunningAutopilot = lazyComponent(() => import("./panels/network/running-autopilot.tsx"));
-const EnlargedLog = lazyComponent(() => import("./directed/enlarged-log.tsx"));
+const Help = lazyComponent(() => import("../shell/help.tsx"));
+const RunningAutopilot = lazyComponent(() => import("../panels/network/running-autopilot.tsx"));
+const EnlargedLog = lazyComponent(() => import("../directed/enlarged-log.tsx"));
 
 export function App() {
   const view = useDirectedView();
