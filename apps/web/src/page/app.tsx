@@ -2,7 +2,7 @@
 import { BottomPanels } from "./bottom.tsx";
 import { useBriefFirstScreen } from "../panels/first-screen.ts";
 import { SidePanels } from "./side.tsx";
-import { TimelineBar } from "../panels/tape/tape.tsx";
+import { TimelineBar } from "../panels/history/history-bar.tsx";
 import { ErrorBoundary, PageArea } from "../ui/error-boundary.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { directionStore, useDirectedView } from "../state/direction.ts";
@@ -17,7 +17,9 @@ import { uiStore } from "../state/ui.ts";
 import { Stage } from "../stage/stage.tsx";
 
 const Help = lazyComponent(() => import("../shell/help.tsx"));
-const RunningAutopilot = lazyComponent(() => import("../panels/network/running-autopilot.tsx"));
+const RunningAutopilot = lazyComponent(
+  () => import("../panels/faults-and-settings/running-autopilot.tsx"),
+);
 const EnlargedLog = lazyComponent(() => import("../directed/enlarged-log.tsx"));
 
 export function App() {

@@ -3,7 +3,7 @@
  * its violation.
  */
 import { useEffect, useState } from "react";
-import { TimelineBar } from "../panels/tape/tape.tsx";
+import { TimelineBar } from "../panels/history/history-bar.tsx";
 import { PageArea } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { ShareMenu } from "../shell/share.tsx";

@@ -4,7 +4,7 @@
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
-import { StepButton } from "../panels/due/step-button.tsx";
+import { StepButton } from "../panels/pending-events/step-button.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";

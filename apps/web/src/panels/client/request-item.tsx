@@ -10,7 +10,7 @@ import { Button, TextButton } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
-import { StoryItem, type StoryDetail } from "../feed/story-item.tsx";
+import { StoryItem, type StoryDetail } from "../what-happened/story-item.tsx";
 import { BytesLabel } from "../store/bytes-label.tsx";
 import { formatResponseDetails, isKeyMissing, returnedBytesOf } from "./client-model.ts";
 import { remedyFor } from "./remedy.ts";

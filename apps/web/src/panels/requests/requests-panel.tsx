@@ -1,7 +1,7 @@
 /** The panel that lists the requests of all clients, with their paths and outcomes. */
 import { Panel } from "../../ui/panel.tsx";
 import { SeekableEventLine } from "../moment-line.tsx";
-import { ListSwitch } from "../feed/list-switch.tsx";
+import { ListSwitch } from "../what-happened/list-switch.tsx";
 import { requestLines } from "./request-lines.ts";
 import { useThrottledView } from "../../state/hooks.ts";
 

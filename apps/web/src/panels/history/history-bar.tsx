@@ -13,7 +13,7 @@ import { createStore } from "../../base/store.ts";
 import { formatClock } from "../../ui/format.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
-import { TimelineBarDrawing, type TimelineBarScale } from "./tape-painting.tsx";
+import { TimelineBarDrawing, type TimelineBarScale } from "./history-painting.tsx";
 
 /**
  * The minimum time span of the timeline bar, so that the first few seconds of a run do not fill the

@@ -4,7 +4,7 @@ import { scaleLinear } from "d3";
 import { createElement } from "react";
 import { renderToStaticMarkup } from "react-dom/server";
 import { expect, test } from "vitest";
-import { TimelineBarDrawing } from "./tape-painting.tsx";
+import { TimelineBarDrawing } from "./history-painting.tsx";
 
 test("an outage that ended before the displayed window is not drawn", () => {
   const model = { bands: [], writes: [], kills: [] } as unknown as TapeModel;
