@@ -6,6 +6,7 @@
  * Design") and also differ in lightness. A web UI test checks that they stay distinguishable under
  * color blindness.
  */
+import { interpolateRgb } from "d3-interpolate";
 import type { Term } from "./types.ts";
 
 export interface Palette {
@@ -64,16 +65,6 @@ export function termHue(term: Term): number {
 const WHEEL = [0, 5, 2, 6, 1, 4, 3];
 const GOLDEN_RATIO = 0.618_034;
 
-function blend(from: string, to: string, weight: number): string {
-  const channels = [1, 3, 5].map((at) => {
-    const [a = 0, b = 0] = [from, to].map((color) => Number.parseInt(color.slice(at, at + 2), 16));
-    return Math.round(a + (b - a) * weight)
-      .toString(16)
-      .padStart(2, "0");
-  });
-  return `#${channels.join("")}`;
-}
-
 /**
  * Returns a term's color for text. A log can show any two terms together, so colors do not cycle.
  * Terms beyond the palette lie between two base colors, a golden angle from the previous term.
@@ -84,7 +75,7 @@ export function termInk({ termInks, laterTerms, muted }: Palette, term: Term): s
   if (listed !== undefined) return listed;
   const position = ((term * GOLDEN_RATIO) % 1) * WHEEL.length;
   const inkAt = (at: number): string => termInks[WHEEL[Math.floor(at) % WHEEL.length]!] ?? muted;
-  return blend(inkAt(position), inkAt(position + 1), 0.25 + (position % 1) / 2);
+  return interpolateRgb(inkAt(position), inkAt(position + 1))(0.25 + (position % 1) / 2);
 }
 
 /** Returns a term's color for shapes. */

@@ -4,6 +4,7 @@
  * lanes.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
+import { mean } from "d3-array";
 import { dotBox, isInsideDrawing, labelBox, overlapArea } from "./boxes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { fractionEnteringCircle, fractionCrossingLine, laneOf, pointAt } from "./lanes.ts";
@@ -85,8 +86,7 @@ function bordersOf(
 ): readonly Segment[] {
   const gaps = gapsOf(layout, groups);
   if (gaps.length !== groups.length) return [];
-  const meanOf = (axis: "x" | "y") => gaps.reduce((sum, gap) => sum + gap[axis], 0) / gaps.length;
-  const hub = { x: meanOf("x"), y: meanOf("y") };
+  const hub = { x: mean(gaps, ({ x }) => x)!, y: mean(gaps, ({ y }) => y)! };
   const ends = gaps.map((gap) => translate(gap, vectorBetween(hub, gap).along, overhang));
   return ends.length === 2 ? [[ends[0]!, ends[1]!]] : ends.map((end) => [end, hub]);
 }

@@ -1,6 +1,7 @@
 /** Tests that the CSS colors match the scene's palette and are accessible. */
 import { readFileSync } from "node:fs";
 import { DARK, LIGHT, termColor, termInk, type Palette } from "@raftarium/scene";
+import { rgb } from "d3";
 import { expect, test } from "vitest";
 
 const css = readFileSync(new URL("tokens.css", import.meta.url), "utf8");
@@ -22,10 +23,11 @@ function weighted(rows: readonly Triple[], [x, y, z]: Triple): Triple {
   return rows.map(([a, b, c]) => a * x + b * y + c * z) as unknown as Triple;
 }
 
-/** Converts an sRGB hex color to linear RGB in the range 0 to 1. */
+/** Converts an sRGB color to linear RGB in the range 0 to 1. */
 function linearRgb(color: string): Triple {
-  return [1, 3, 5].map((at) => {
-    const value = Number.parseInt(color.slice(at, at + 2), 16) / 255;
+  const { r, g, b } = rgb(color);
+  return [r, g, b].map((channel) => {
+    const value = channel / 255;
     return value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4;
   }) as unknown as Triple;
 }

@@ -3,8 +3,8 @@
  * items by binary search on time and aggregates messages that are too many to draw individually.
  */
 import type { MessageFlight, RequestView } from "@raftarium/observer";
+import { bisector } from "d3-array";
 import type { NodeId, Point } from "../types.ts";
-import { lowerBound } from "./sorted.ts";
 import {
   MESSAGE_FAMILIES,
   messageFamilyOf,
@@ -128,8 +128,9 @@ const endOf = ({ endedAtUs }: MessageFlight): number => endedAtUs ?? 0;
  * `laterUs` after it.
  */
 function rangeOf({ flights }: EndedFlights, { fromUs, toUs }: TimeWindow, laterUs = 0) {
-  const first = lowerBound(flights, fromUs, endOf);
-  return [first, lowerBound(flights, toUs + laterUs, endOf, first)] as const;
+  const byEnd = bisector(endOf);
+  const first = byEnd.left(flights, fromUs);
+  return [first, byEnd.left(flights, toUs + laterUs, first)] as const;
 }
 
 /** Returns a message's arrow, or null if the message is outside the window or filtered out. */
@@ -164,11 +165,12 @@ function ticksOf<Item>(
   // Align buckets to absolute time, so that the ticks do not jitter as the window scrolls.
   const firstUs = Math.floor(window.fromUs / gapUs) * gapUs;
   const counts = new Map<number, number>();
+  const byTime = bisector(atUs);
   for (const items of lists) {
-    for (let at = lowerBound(items, firstUs, atUs); at < items.length;) {
+    for (let at = byTime.left(items, firstUs); at < items.length;) {
       const slot = Math.floor((atUs(items[at] as Item) - firstUs) / gapUs);
       if (firstUs + slot * gapUs > window.toUs) break;
-      const next = Math.max(at + 1, lowerBound(items, firstUs + (slot + 1) * gapUs, atUs, at));
+      const next = Math.max(at + 1, byTime.left(items, firstUs + (slot + 1) * gapUs, at));
       counts.set(slot, (counts.get(slot) ?? 0) + next - at);
       at = next;
     }
@@ -180,6 +182,7 @@ function ticksOf<Item>(
 
 const identity = (us: number): number => us;
 const finishTimeOf = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 0;
+const byFinishTime = bisector(finishTimeOf);
 
 /**
  * Returns the requests that finished in the window or are in flight, or null if there are too many
@@ -188,8 +191,8 @@ const finishTimeOf = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 
 function visibleRequests({ segments, window }: Frame): readonly RequestView[] | null {
   const found: RequestView[] = [];
   for (const { requests } of segments) {
-    const first = lowerBound(requests, window.fromUs, finishTimeOf);
-    const after = lowerBound(requests, window.toUs, finishTimeOf, first);
+    const first = byFinishTime.left(requests, window.fromUs);
+    const after = byFinishTime.left(requests, window.toUs, first);
     if (found.length + after - first > REQUESTS_MAX) return null;
     // Include some requests that finished after the visible time window, because they may have
     // started within it.
