@@ -1,4 +1,5 @@
 /** Tests for chunk compression in a worker. */
+import { getEventListeners } from "node:events";
 import { createChunker, type Chunk } from "@raftarium/observer";
 import { compressChunk } from "@raftarium/recording";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -8,11 +9,13 @@ import type { CompressionMessage } from "./compression.ts";
  * The version of each keyframe posted to the worker, or undefined where the keyframe was omitted.
  */
 let copied: (number | undefined)[] = [];
+const workers: EventTarget[] = [];
 
 /** A fake `Worker` that runs the real worker module on the test's thread. */
 class FakeWorker extends EventTarget {
   constructor() {
     super();
+    workers.push(this);
     vi.stubGlobal("postMessage", (data: unknown) =>
       this.dispatchEvent(new MessageEvent("message", { data })),
     );
@@ -69,4 +72,5 @@ test("the compression worker receives one keyframe for consecutive chunks and co
   expect(packed).toEqual(await Promise.all([a, b, x, y, c].map((chunk) => compressChunk(chunk))));
   // The keyframe is sent again after a chunk of another recording.
   expect(copied).toEqual([0, undefined, 0, undefined, 1000]);
+  for (const type of ["message", "error"]) expect(getEventListeners(workers[0]!, type)).toEqual([]);
 });

@@ -76,17 +76,13 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
     await pause(hasBacklog);
     post({ observationsJson: JSON.stringify(observations.slice(from, from + BATCH_SIZE)) });
   }
+  const listening = new AbortController();
   const compressed = await new Promise<CompressedChunk>((resolve, reject) => {
-    compressor.addEventListener(
-      "message",
-      ({ data }: MessageEvent<CompressedChunk>) => resolve(data),
-      {
-        once: true,
-      },
-    );
-    compressor.addEventListener("error", reject, { once: true });
+    const { signal } = listening;
+    compressor.addEventListener("message", ({ data }) => resolve(data), { signal });
+    compressor.addEventListener("error", reject, { signal });
     post("all");
-  });
+  }).finally(() => listening.abort());
   lastChunk = { owner, version: keyframe.version + observations.length };
   endedMs = performance.now();
   return compressed;
