@@ -1,5 +1,12 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
-import { nodesStoringEntry, formatList, nodeById, type ClusterView } from "@raftarium/observer";
+import {
+  nodesStoringEntry,
+  formatList,
+  nodeById,
+  majorityOf,
+  votersOf,
+  type ClusterView,
+} from "@raftarium/observer";
 import { plainTerm, type TextSpan } from "@raftarium/narration";
 import { bindingOf, type NameBindings, type NameBinding } from "./names.ts";
 
@@ -54,10 +61,9 @@ export function plainText(spans: readonly LessonSpan[]): string {
 }
 
 function valueOf(path: string, names: NameBindings, view: ClusterView): string | TextSpan {
-  const voters = view.nodes.length;
-  if (path === "nodes") return String(voters);
+  if (path === "nodes") return String(view.nodes.length);
   if (path === "term") return plainTerm(Math.max(0, ...view.nodes.map(({ term }) => term)));
-  if (path === "majority") return String(Math.floor(voters / 2) + 1);
+  if (path === "majority") return String(majorityOf(votersOf(view)));
   if (path.includes("+")) {
     const nodeIds = path.split("+").map((each) => bindingOf(each, "node", names).nodeId);
     return formatList(nodeIds.toSorted((a, b) => a - b));

@@ -1,9 +1,10 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
 import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
-import { traceOnlyEvent, feedEvent, formatDuration, sharedEvent } from "./feed-event.ts";
+import { traceOnlyEvent, feedEvent, sharedEvent } from "./feed-event.ts";
 import type { FeedEvent, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, strongTerm } from "./spans.ts";
+import { formatDuration } from "./format.ts";
 
 type Change = ObservationInContext<"role-changed">;
 
@@ -28,7 +29,7 @@ export function formatTicks({ view, node }: Change, ticks: number): string {
   const timed = [node, ...view.nodes].find((other) => (other?.timer?.tickUs ?? 0) > 0);
   const tickUs = timed?.timer?.tickUs ?? 0;
   if (tickUs === 0) return `${ticks} ticks`;
-  const elapsed = formatDuration(ticks * tickUs);
+  const elapsed = formatDuration((ticks * tickUs) / 1000);
   const clusterMs = Math.round((ticks * tickUs * view.speed) / 1000);
   return view.speed === 1 ? elapsed : `${elapsed} (${clusterMs} ms of cluster time)`;
 }

@@ -67,12 +67,6 @@ export type ObservationDescribers = {
   ) => FeedEvent | null;
 };
 
-/** Formats a duration, such as "5.2 s" or "40 ms". */
-export function formatDuration(us: number): string {
-  const seconds = us / 1_000_000;
-  return seconds < 0.1 ? `${Math.max(1, Math.round(us / 1000))} ms` : `${seconds.toFixed(1)} s`;
-}
-
 /** Formats an index range, such as "index 15" or "indexes 3 to 9". */
 export function formatIndexRange(from: number, to: number): string {
   return from === to ? `index ${to}` : `indexes ${from} to ${to}`;

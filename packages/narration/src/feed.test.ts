@@ -163,7 +163,7 @@ describe("writes", () => {
     const response = { outcome: "ok", detail: "", durationUs: 620_000 } as const;
     emit(2, { kind: "request-finished", requestId: "a", ...response });
     expect(texts().slice(0, -1)).toEqual([
-      "Node 2 responded to its client after 0.6 s",
+      "Node 2 responded to its client after 620 ms",
       "Node 3 committed index 15: on 3 of 5 disks",
       "Nodes 1, 3 and 4 stored index 15",
       "A client asked node 2 to put fruit = pear; node 2 forwarded it to node 3",

@@ -7,6 +7,7 @@ import {
   isExcluded,
   formatList,
   displayedRoleOf,
+  isMajority,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
@@ -109,6 +110,12 @@ export function speedText(speed: number): string {
   return `${Number(speed.toPrecision(2))}×`;
 }
 
+/** Formats a duration, such as "0.4 ms", "410 ms" or "12.3 s". */
+export function formatDuration(ms: number): string {
+  const rounded = Number(ms.toFixed(ms < 10 ? 1 : 0));
+  return rounded < 1000 ? `${rounded} ms` : `${(ms / 1000).toFixed(1)} s`;
+}
+
 export function capitalized(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
@@ -159,7 +166,7 @@ export function formatCommittedCount(
   term: Term,
 ): string | null {
   const [holders, voterSets] = [nodesStoringEntry(view, index, term), voterSetsAt(view, index)];
-  const isQuorum = voterSets.every((voters) => countIn(holders, voters) * 2 > voters.length);
+  const isQuorum = voterSets.every((voters) => isMajority(holders, voters));
   return isQuorum ? formatVoterCounts(holders, voterSets) : null;
 }
 

@@ -41,8 +41,28 @@ export function mostUpToDateNode(view: ClusterView): ClusterNode | undefined {
   return best;
 }
 
+/** Returns the size of the smallest majority of the voters. */
+export function majorityOf(voters: readonly unknown[]): number {
+  return Math.floor(voters.length / 2) + 1;
+}
+
+export function isMajority(nodeIds: readonly NodeId[], voters: readonly NodeId[]): boolean {
+  return voters.filter((voter) => nodeIds.includes(voter)).length >= majorityOf(voters);
+}
+
+/** Returns true if the nodes include a majority of the voters, and of any outgoing voters. */
+export function isQuorum(
+  nodeIds: readonly NodeId[],
+  { voters, votersOutgoing }: Pick<Configuration, "voters" | "votersOutgoing">,
+): boolean {
+  return (
+    isMajority(nodeIds, voters) &&
+    (votersOutgoing.length === 0 || isMajority(nodeIds, votersOutgoing))
+  );
+}
+
 function voterSetOf(voters: readonly NodeId[]): VoterSet {
-  return { voters, needed: Math.floor(voters.length / 2) + 1 };
+  return { voters, needed: majorityOf(voters) };
 }
 
 /**

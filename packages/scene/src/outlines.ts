@@ -1,6 +1,6 @@
 /** Outlines groups of nodes, such as the old and the new voters of a membership change. */
 import { formatNodes } from "@raftarium/narration";
-import { hasProcess, isExcluded, type ClusterView } from "@raftarium/observer";
+import { hasProcess, isExcluded, majorityOf, type ClusterView } from "@raftarium/observer";
 import { path } from "d3-path";
 import { textBox } from "./boxes.ts";
 import { lineBox } from "./captions.ts";
@@ -46,7 +46,7 @@ export function voterGroupsOf(view: ClusterView): readonly NodeGroup[] {
   const isAgreed = [...sets.values()].every(({ users }) => users.length === nodes.length);
   return [...sets.values()].map(({ nodeIds, name, users }) => ({
     nodeIds,
-    text: `${name} ${nodeIds.join(", ")}: majority ${Math.floor(nodeIds.length / 2) + 1} of ${nodeIds.length}`,
+    text: `${name} ${nodeIds.join(", ")}: majority ${majorityOf(nodeIds)} of ${nodeIds.length}`,
     detail: isAgreed
       ? ""
       : `in the view of ${users.length === nodes.length ? "all nodes" : formatNodes(users.toSorted((a, b) => a - b))}`,

@@ -13,7 +13,7 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { formatNodeStatus } from "@raftarium/narration";
+import { formatNodeStatus, formatDuration } from "@raftarium/narration";
 import { LABEL_GAP } from "./boxes.ts";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
@@ -75,10 +75,6 @@ function nodeMark(
     word: formatNodeStatus(node, view),
     ...labelOf(layout, position),
   };
-}
-
-function formatDuration(ms: number): string {
-  return ms >= 1000 ? `${Math.round(ms / 100) / 10} s` : `${Math.round(ms)} ms`;
 }
 
 /**

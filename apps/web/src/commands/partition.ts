@@ -4,6 +4,7 @@ import {
   leaderOf,
   nodeById,
   votersOf,
+  isMajority,
   type ClusterView,
 } from "@raftarium/observer";
 
@@ -20,7 +21,10 @@ export function splitWithLeaderInMinority(view: ClusterView): readonly (readonly
   const voters = votersOf(view);
   const running = voters.filter((id) => isParticipating(nodeById(view, id)));
   const canElect = (side: readonly number[]): boolean =>
-    2 * running.filter((id) => side.includes(id)).length > voters.length;
+    isMajority(
+      running.filter((id) => side.includes(id)),
+      voters,
+    );
   let size = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
   while (size > 1 && !canElect(fromLeader.slice(size))) size -= 1;
   return [fromLeader.slice(0, size), fromLeader.slice(size)];

@@ -4,6 +4,7 @@ import {
   customMachineOf,
   leaderOf,
   mostUpToDateNode,
+  majorityOf,
   type ClusterView,
   type ViolationView,
 } from "@raftarium/observer";
@@ -50,16 +51,16 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
   );
 }
 
-const majorityOf = ({ length }: readonly number[]) => `${Math.floor(length / 2) + 1} of ${length}`;
+const formatMajority = (voters: readonly number[]) => `${majorityOf(voters)} of ${voters.length}`;
 
 /** Formats the quorum, such as "Quorum: 3 of 5". Joint consensus needs two majorities. */
 function formatQuorum(view: ClusterView): string {
   const configuration = (leaderOf(view) ?? mostUpToDateNode(view))?.configuration;
   if (configuration === undefined || configuration.voters.length === 0) return "";
   const { voters, votersOutgoing, learners } = configuration;
-  const joint = votersOutgoing.length === 0 ? "" : `${majorityOf(votersOutgoing)} and `;
+  const joint = votersOutgoing.length === 0 ? "" : `${formatMajority(votersOutgoing)} and `;
   const others = learners.length === 1 ? ", 1 learner" : `, ${learners.length} learners`;
-  return `Quorum: ${joint}${majorityOf(voters)}${learners.length === 0 ? "" : others}`;
+  return `Quorum: ${joint}${formatMajority(voters)}${learners.length === 0 ? "" : others}`;
 }
 
 export default function InvariantList() {

@@ -4,7 +4,6 @@ import {
   formatAge,
   formatBytes,
   formatClock,
-  formatDuration,
   formatIndexRange,
   formatFsyncLatency,
 } from "./format.ts";
@@ -15,16 +14,6 @@ test("elapsed time is formatted as minutes, seconds and tenths, and is never neg
   expect(formatClock(59_999_999)).toBe("00:59.9");
   expect(formatClock(6_000_000_000)).toBe("100:00.0");
   expect(formatClock(-5_000_000)).toBe("00:00.0");
-});
-
-test("the precision of a formatted duration depends on its magnitude", () => {
-  expect([0.42, 41.3, 410, 9_999, 12_345].map(formatDuration)).toEqual([
-    "0.4 ms",
-    "41 ms",
-    "0.41 s",
-    "10.00 s",
-    "12.3 s",
-  ]);
 });
 
 test("an age is rounded to seconds, minutes or hours", () => {

@@ -11,14 +11,6 @@ export function formatClock(us: number): string {
   return `${String(minutes).padStart(2, "0")}:${seconds}`;
 }
 
-/** Formats a duration, such as "3.0 ms", "0.41 s" or "12.3 s". */
-export function formatDuration(ms: number): string {
-  if (ms < 10) return `${ms.toFixed(1)} ms`;
-  if (ms < 100) return `${Math.round(ms)} ms`;
-  if (ms < 10_000) return `${(ms / 1000).toFixed(2)} s`;
-  return `${(ms / 1000).toFixed(1)} s`;
-}
-
 /** Formats an approximate age, such as "14 s", "3 min" or "2 h". */
 export function formatAge(us: number): string {
   const seconds = Math.max(0, us / 1_000_000);

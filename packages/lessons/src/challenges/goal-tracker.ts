@@ -9,6 +9,7 @@ import {
   entryAt,
   leaderOf,
   nodeById,
+  isMajority,
   type ClusterNode,
   type ClusterView,
   type EntryView,
@@ -17,7 +18,7 @@ import {
 } from "@raftarium/observer";
 import type { Session } from "@raftarium/simulator/cluster";
 import { formatLogs } from "../questions/logs.ts";
-import { isMajority, termAt } from "../rules/decision.ts";
+import { termAt } from "../rules/decision.ts";
 import { formatWrite, RetryDetector } from "../rules/retries.ts";
 import { nodeMark, type StageMark } from "../view/stage-view.ts";
 import type { Goal } from "./goals.ts";

@@ -1,5 +1,6 @@
 /** Parses and compares logs that are given as the term of each entry. */
 import { NODES_MAX } from "@raftarium/faults";
+import { majorityOf } from "@raftarium/observer";
 
 export type Log = readonly number[];
 /** One log for each node, in the order of their ids. */
@@ -57,7 +58,7 @@ export function nodesWhere(logs: Logs, test: (log: Log, nodeId: number) => boole
 
 export const lastTermOf = (log: Log): number => log.at(-1) ?? 0;
 export const latestTermOf = (logs: Logs): number => Math.max(0, ...logs.flat());
-export const quorumOf = (logs: Logs): number => Math.floor(logs.length / 2) + 1;
+export const quorumOf = (logs: Logs): number => majorityOf(logs);
 
 /** Returns a positive number if `one` is more up to date than `other` (paper, section 5.4.1). */
 export function compareLogs(one: Log, other: Log): number {

@@ -53,10 +53,6 @@ export function termAt(node: ClusterNode, index: number): number | null {
   return entryAt(node, index)?.term ?? (index === node.snapshotIndex ? node.snapshotTerm : null);
 }
 
-export function isMajority(nodeIds: readonly number[], voters: readonly number[]): boolean {
-  return 2 * voters.filter((voter) => nodeIds.includes(voter)).length > voters.length;
-}
-
 /** Formats a range of entries, such as "entry 3" or "entries 3 to 5". */
 export function formatEntries(first: number, last: number): string {
   return first === last ? `entry ${first}` : `entries ${first} to ${last}`;

@@ -3,12 +3,14 @@ import { formatNodes } from "@raftarium/narration";
 import {
   formatList,
   votersText,
+  isMajority,
+  majorityOf,
   type BodyOf,
   type ClusterNode,
   type MessageSummary,
   type ObservationBody,
 } from "@raftarium/observer";
-import { formatEntries, isMajority, termAt, ruleVerdict, type RuleVerdict } from "./decision.ts";
+import { formatEntries, termAt, ruleVerdict, type RuleVerdict } from "./decision.ts";
 
 /** @param before the node's state before the observation. */
 export function explainChange(body: ObservationBody, before: ClusterNode): RuleVerdict | null {
@@ -73,7 +75,7 @@ export function explainChange(body: ObservationBody, before: ClusterNode): RuleV
 }
 
 function quorumOf({ configuration: { voters } }: ClusterNode): string {
-  return `${Math.floor(voters.length / 2) + 1} of ${voters.length}`;
+  return `${majorityOf(voters)} of ${voters.length}`;
 }
 
 /** Returns the nodes that have an entry, as far as the leader knows. */

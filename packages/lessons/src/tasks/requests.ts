@@ -1,6 +1,13 @@
 /** Tasks that send a client request, and the reasons why a similar request does not count. */
 import type { ClientRequest } from "@raftarium/faults";
-import { linkKey, partitionGroups, type ClusterView, type RequestView } from "@raftarium/observer";
+import {
+  linkKey,
+  partitionGroups,
+  isMajority,
+  votersOf,
+  type ClusterView,
+  type RequestView,
+} from "@raftarium/observer";
 import { bindName, holds, type ConditionContext } from "../condition.ts";
 import { requestOutcomeOf, requestsOfStep } from "../conditions/requests.ts";
 import { bindingOf, resolveNodeId, type LessonContext } from "../names.ts";
@@ -73,10 +80,10 @@ export function opensSession({ write, intent }: RequestView): boolean {
   return write && (intent?.writes.length ?? 0) === 0;
 }
 
-function isInMinority(nodeId: number, { nodes, links }: ClusterView): boolean {
-  const ids = nodes.map((node) => node.nodeId);
-  const group = partitionGroups(ids, links).find((each) => each.includes(nodeId)) ?? [];
-  return group.length <= ids.length / 2;
+function isInMinority(nodeId: number, view: ClusterView): boolean {
+  const ids = view.nodes.map((node) => node.nodeId);
+  const group = partitionGroups(ids, view.links).find((each) => each.includes(nodeId)) ?? [];
+  return !isMajority(group, votersOf(view));
 }
 
 /** Explains how the form's contents differed from the expected ones, or returns null. */

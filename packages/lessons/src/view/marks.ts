@@ -5,6 +5,7 @@ import {
   electionMarkOf,
   formatNodes,
   formatRow,
+  formatVoterCounts,
 } from "@raftarium/narration";
 import {
   entryAt,
@@ -14,6 +15,8 @@ import {
   nodeById,
   nodesStoringEntry,
   partitionGroups,
+  isMajority,
+  votersOf,
   type ClusterView,
   type EntryView,
   type RequestView,
@@ -89,20 +92,20 @@ export function copiesOf(value: string): Marker {
     const entry = entriesWriting(value, view).at(-1);
     if (entry === undefined) return [];
     const { index, term } = entry;
-    const count = nodesStoringEntry(view, index, term).length;
+    const holders = nodesStoringEntry(view, index, term);
     const isCommitted = view.nodes.some(
       (node) => node.commitIndex >= index && entryAt(node, index)?.term === term,
     );
     const state = isCommitted
       ? "committed"
-      : 2 * count > view.nodes.length
+      : isMajority(holders, votersOf(view))
         ? "a majority, but not committed"
         : "not committed";
     return [
       {
         kind: "column",
         index,
-        text: `${value} on ${count} of ${view.nodes.length} disks: ${state}`,
+        text: `${value} on ${holders.length} of ${view.nodes.length} disks: ${state}`,
       },
     ];
   };
@@ -140,13 +143,13 @@ export const timeouts: Marker = ({ view }) =>
     );
 
 /** Outlines each group of running nodes that can reach each other, and says whether it is a quorum. */
-export const sides: Marker = ({ view: { nodes, links } }) =>
+export const sides: Marker = ({ view }) =>
   partitionGroups(
-    nodes.filter(hasProcess).map(({ nodeId }) => nodeId),
-    links,
+    view.nodes.filter(hasProcess).map(({ nodeId }) => nodeId),
+    view.links,
   ).map((nodeIds) => {
-    const isQuorum = 2 * nodeIds.length > nodes.length;
-    const text = `${nodeIds.length} of ${nodes.length}: ${isQuorum ? "a" : "no"} quorum`;
+    const isQuorum = isMajority(nodeIds, votersOf(view));
+    const text = `${formatVoterCounts(nodeIds, [votersOf(view)])}: ${isQuorum ? "a" : "no"} quorum`;
     return {
       kind: "group",
       nodeIds,

@@ -7,6 +7,9 @@ import {
   nodesStoringEntry,
   proposalsOf,
   writeOutcomeOf,
+  isMajority,
+  isQuorum,
+  votersOf,
   type ClusterView,
   type ProposalView,
   type RequestOutcome,
@@ -143,14 +146,11 @@ function commitSteps(view: ClusterView, proposal: ProposalView): Sentences {
   const { leaderId, acknowledgedBy, voters, votersOutgoing } = commit;
   const count = formatVoterCounts(acknowledgedBy, [voters, votersOutgoing]);
   // In a challenge, a leader may commit without a majority.
-  const isMajority = [voters, votersOutgoing].every(
-    (set) =>
-      set.length === 0 || 2 * set.filter((id) => acknowledgedBy.includes(id)).length > set.length,
-  );
+  const holders = isQuorum(acknowledgedBy, commit) ? "A majority" : `Only ${count}`;
   const later = nodesStoringEntry(view, index, term).filter((id) => !acknowledgedBy.includes(id));
   return [
     acknowledgedBy.length > 0 &&
-      `${isMajority ? "A majority" : `Only ${count}`} stored it: ${formatNodes(acknowledgedBy.toSorted((a, b) => a - b))}`,
+      `${holders} stored it: ${formatNodes(acknowledgedBy.toSorted((a, b) => a - b))}`,
     committedWithIndex !== undefined
       ? `Node ${leaderId} committed it by committing entry ${committedWithIndex}, from its own term ${commit.term}`
       : `Node ${leaderId} committed it${commit.term === term ? "" : ` as the leader of term ${commit.term}`}`,
@@ -218,7 +218,7 @@ function formatCopies(view: ClusterView, { index, term }: ProposalView): string 
   if (reaching.some((node) => entryAt(node, index) === undefined)) return null;
   const holders = nodesStoringEntry(view, index, term);
   if (holders.length === 0) return null;
-  return `It is stored ${2 * holders.length > view.nodes.length ? "" : "only "}on ${formatNodes(holders)}`;
+  return `It is stored ${isMajority(holders, votersOf(view)) ? "" : "only "}on ${formatNodes(holders)}`;
 }
 
 function formatWait(

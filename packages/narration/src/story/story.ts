@@ -5,7 +5,7 @@
  * from the view instead (request-line.ts).
  */
 import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
-import { EMPTY_TAPE, isFromWebUi } from "@raftarium/observer";
+import { EMPTY_TAPE, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
 import { isDescribedWithLease } from "../describe-requests.ts";
 import { strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";
@@ -18,8 +18,7 @@ import { MembershipLines } from "./membership.ts";
 const LINES_MAX = 500;
 const REVISIONS_MAX = 200;
 
-/** The requests that clients send on their own, to find the nodes or to prepare for retries. */
-const PREPARATORY = new Set(["list the members", "open a session"]);
+const PREPARATORY = new Set(Object.values(PREPARATORY_REQUESTS));
 
 interface Revision {
   readonly sinceUs: number;

@@ -1,5 +1,6 @@
 /** Implements etcdserverpb.Cluster, which lists and changes the cluster's members. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { PREPARATORY_REQUESTS } from "@raftarium/observer";
 import { Status, type ServiceHandlers } from "@raftarium/protocol/rpc";
 import {
   keepsEndpoints,
@@ -52,7 +53,7 @@ export function clusterService(
           method: Cluster.method.memberList,
           permission: { kind: "user" },
           serializable,
-          describe: () => "list the members",
+          describe: () => PREPARATORY_REQUESTS.listMembers,
           execute: serializable ? list : listCommitted,
         },
         call,

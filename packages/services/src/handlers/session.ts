@@ -3,6 +3,7 @@
  * through the log.
  */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { PREPARATORY_REQUESTS } from "@raftarium/observer";
 import { Status, type ServiceHandlers } from "@raftarium/protocol/rpc";
 import {
   encodeCloseSession,
@@ -16,8 +17,11 @@ import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 
 export function sessionService(writes: WritePath): ServiceHandlers<typeof SessionService> {
   const { method } = SessionService;
-  const open = operationOf(method.openSession, encodeOpenSession(), "open a session", (notice) =>
-    notice.session === "opened" ? { session: BigInt(notice.id) } : null,
+  const open = operationOf(
+    method.openSession,
+    encodeOpenSession(),
+    PREPARATORY_REQUESTS.openSession,
+    (notice) => (notice.session === "opened" ? { session: BigInt(notice.id) } : null),
   );
   const close = (session: number) =>
     operationOf(method.closeSession, encodeCloseSession(session), "close a session", (notice) =>

@@ -153,8 +153,8 @@ test("a long value is shortened to its label", () => {
 });
 
 test("response details list the session, attempts and duration", () => {
-  expect(formatResponseDetails(response)).toBe("took 0.41 s");
+  expect(formatResponseDetails(response)).toBe("took 412 ms");
   expect(formatResponseDetails({ ...response, once: { session: 7, attempts: 2 } })).toBe(
-    "session 7, sent 2 times, took 0.41 s",
+    "session 7, sent 2 times, took 412 ms",
   );
 });

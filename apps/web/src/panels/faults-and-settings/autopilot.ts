@@ -2,7 +2,13 @@
  * The autopilot, which injects and repairs random faults while always leaving a healthy majority.
  */
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
-import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
+import {
+  leaderOf,
+  votersOf,
+  majorityOf,
+  type ClusterNode,
+  type ClusterView,
+} from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
 import { hasDiskFault, resumeOrRestartAction, timingOf } from "../../commands/reset-faults.ts";
 
@@ -40,7 +46,7 @@ export function nextAutopilotAction(view: ClusterView, rng: Rng): ClusterAction 
   const healthyVoters = view.nodes.filter(
     (node) => voters.includes(node.nodeId) && isHealthy(node, view),
   );
-  const mayBreak = (healthyVoters.length - 1) * 2 > voters.length && leaderOf(view) !== undefined;
+  const mayBreak = healthyVoters.length > majorityOf(voters) && leaderOf(view) !== undefined;
   if (broken.length > 0 && (!mayBreak || rng() < 0.5)) {
     const node = pick(rng, broken);
     return (node && repairAction(node)) ?? { kind: "heal" };

@@ -1,8 +1,9 @@
 /** Lists the findings about client programs, with the evidence and the usual fix of the open one. */
+import { formatDuration } from "@raftarium/narration";
 import { clientById, clientLabel, type ClientFinding } from "@raftarium/observer";
 import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { Button, CloseButton } from "../../ui/button.tsx";
-import { formatClock, formatDuration } from "../../ui/format.ts";
+import { formatClock } from "../../ui/format.ts";
 import { Panel } from "../../ui/panel.tsx";
 import { openPanelsStore } from "../../state/open-panels.ts";
 import { showMoment } from "./link.ts";

@@ -1,5 +1,6 @@
 /** Formats what the nodes know about a client, for the inspector. */
 import { fromBinaryString, nameOf, prefixEnd, labelOf } from "@raftarium/bytes";
+import { formatDuration } from "@raftarium/narration";
 import {
   formatList,
   leaseLeftMs,
@@ -10,7 +11,6 @@ import {
   type OutageCause,
 } from "@raftarium/observer";
 import { CLIENT_FAULT_LABELS } from "@raftarium/scene/clients";
-import { formatDuration } from "../../ui/format.ts";
 
 function formatRange({ key, rangeEnd }: KeySpan): string {
   const from = labelOf(fromBinaryString(key));
