@@ -32,7 +32,8 @@ function checkRuntime(): void {
 
 /**
  * Starts a node in this process. It resolves once the node is listening, which may be before a
- * leader exists. The node keeps the process alive until it is stopped.
+ * leader exists. A cluster's only voter replays its log first. The node keeps the process alive until
+ * it is stopped.
  *
  *     const node = await startNode({ id: 1, listen, peers, dataDir, stateMachine: counter });
  *     await node.propose({ add: 2 });

@@ -97,6 +97,27 @@ describe("a single node", () => {
     expect(await second.query()).toBe(1);
   });
 
+  test.each(["stop", "crash"])(
+    "after a %s, the only voter starts with its whole log applied, and then reports its leadership",
+    async (end) => {
+      await using cluster = await startCluster({
+        nodes: 1,
+        stateMachine: counter,
+        timing: SLOW_HOST_TIMING,
+      });
+      await Promise.all(Array.from({ length: 2000 }, () => cluster.node(1).propose({ add: 1 })));
+      if (end === "stop") await cluster.node(1).stop();
+      const node = await cluster.restart(1);
+      const applied = vi.fn();
+      node.on("applied", applied);
+      const leadership = new Promise((resolve) => node.once("leadership", resolve));
+      expect(await node.query(undefined, { serializable: true })).toBe(2000);
+      await node.propose({ add: 1 });
+      expect(applied.mock.calls).toMatchObject([[{ result: 2001 }]]);
+      expect(await leadership).toMatchObject({ isLeader: true });
+    },
+  );
+
   test("the type of a result follows the type of its command", () => {
     type Result = { type: "add"; total: number } | { type: "name"; name: string } | null;
     expectTypeOf<ResultOf<{ type: "name" }, Result>>().toEqualTypeOf<{
