@@ -1,5 +1,6 @@
-import { randomUUID } from "node:crypto";
+import nodeCrypto from "node:crypto";
 import { readFileSync } from "node:fs";
+import os, { hostname } from "node:os";
 import type { StateMachine } from "@raftarium/node";
 import { expect, test, vi } from "vitest";
 import { CHECKED_COMMANDS, warnOfNondeterminism } from "./nondeterminism.ts";
@@ -23,7 +24,7 @@ test.each([
   [NEW_DATE, "new Date(context.timeMs)", () => new Date().toISOString()],
   [NEW_DATE, "new Date(context.timeMs)", () => [new Date(1), new Date()]],
   ["Math.random()", "context.random", () => Array.from({ length: 2 }, Math.random)],
-  ["randomUUID()", "context.random", () => randomUUID()],
+  ["randomUUID()", "context.random", () => nodeCrypto.randomUUID()],
   ["randomUUID()", "context.random", () => crypto.randomUUID()],
 ])("%s is reported once, with its line and %s", (call, replacement, apply) => {
   const line = LINES.findIndex((text) => text.includes(String(apply))) + 1;
@@ -47,11 +48,18 @@ test("apply gets the real values", () => {
   expect(run(() => Math.random()).results).toEqual([0.25, 0.25]);
 });
 
+test("a mock of a built-in module does not outlive its test", () => {
+  const mock = vi.spyOn(os, "hostname").mockReturnValue("mocked");
+  run(() => null);
+  mock.mockRestore();
+  expect(hostname()).toBe(os.hostname());
+});
+
 const globals = () => [
   Object.getOwnPropertyDescriptor(globalThis, "Date"),
   Object.getOwnPropertyDescriptor(Math, "random"),
   Object.getOwnPropertyNames(crypto),
-  randomUUID,
+  nodeCrypto.randomUUID,
 ];
 
 test("the globals are restored after a command that throws, and untouched after the first commands", () => {

@@ -4,7 +4,6 @@
  */
 import crypto from "node:crypto";
 import { readFileSync } from "node:fs";
-import { syncBuiltinESMExports } from "node:module";
 import { fileURLToPath } from "node:url";
 import type { StateMachine } from "@raftarium/node";
 import { interceptCalls, replaceProperty } from "@raftarium/system/intercept";
@@ -41,7 +40,10 @@ export function warnOfNondeterminism(machine: StateMachine): void {
   };
 }
 
-/** Returns a function that restores the globals. */
+/**
+ * Returns a function that restores the globals. Named imports of `node:crypto` are not observed, because
+ * `syncBuiltinESMExports` would also make the host's mocks of all built-in modules permanent.
+ */
 function interceptGlobals(): () => void {
   let isActive = true;
   const reporter = (call: string, advice: string, isCall?: (site: CallSite) => boolean) => {
@@ -79,12 +81,9 @@ function interceptGlobals(): () => void {
     restores.pop()!();
     globalThis.Date = value;
   }
-  // Named imports of `node:crypto` change only through this call.
-  syncBuiltinESMExports();
   return () => {
     isActive = false;
     for (const restore of restores) restore();
-    syncBuiltinESMExports();
   };
 }
 
