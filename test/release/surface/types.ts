@@ -66,4 +66,12 @@ export const writtenFor040 = [
   (spec: Spec, context: ApplyContext): Total => spec.migrate!({ total: 1 }, context),
   (): Spec["migrate"] =>
     (_state, { timeMs }) => ({ total: timeMs }),
+  (spec: Spec): typeof counter => defineStateMachine(spec),
+  (spec: Spec, up: (state: Total, context: ApplyContext) => Total): typeof counter =>
+    defineStateMachine({ ...spec, migrate: (...args) => up(...args) }),
+];
+
+export const writtenFor050 = [
+  (spec: Spec, up: (state: Total, ...context: ApplyContext[]) => Total): typeof counter =>
+    defineStateMachine({ ...spec, migrate: (state, ...context) => up(state, ...context) }),
 ];
