@@ -90,12 +90,48 @@ describe("the encoding", () => {
     },
   );
 
+  test.each<[unknown, unknown]>([
+    [Object.assign(Object.create(Object.create(null)), { id: "1" }), { id: "1" }],
+    [new (class ClockDate extends Date {})(5), new Date(5)],
+    [new (class Jobs extends Map<number, number> {})([[1, 2]]), new Map([[1, 2]])],
+    [new (class Chunk extends Uint8Array {})(2), new Uint8Array(2)],
+  ])(
+    "a prototype that adds nothing is ignored in commands and answers, but not in apply: %#",
+    (value, plain) => {
+      expect(decodeValue(encodeValue([value]))).toStrictEqual([plain]);
+      const replica = replicaOf((): unknown[] => []);
+      expect(replica.query(() => value)).toStrictEqual(plain);
+      const rejected = { rejection: { message: expect.stringMatching(/use plain data instead$/) } };
+      expect(replica.apply(() => value)).toMatchObject(rejected);
+      expect(replica.apply((state) => state.push(value))).toMatchObject(rejected);
+    },
+  );
+
   const circular: unknown[] = [];
   circular.push(circular);
   test.each([
     [{ run() {} }, "got a function"],
     [[/x/], "got an instance of RegExp"],
-    [new (class Jobs extends Map {})(), "got an instance of Jobs"],
+    [
+      new (class Jobs extends Map {
+        limit = 1;
+      })(),
+      "got an instance of Jobs",
+    ],
+    [
+      new (class Zoned extends Date {
+        zone(): void {}
+      })(0),
+      "got an instance of Zoned",
+    ],
+    [
+      new (class Deposit {
+        amount = 1;
+      })(),
+      "got an instance of Deposit",
+    ],
+    [Object.create({ inherited: 1 }), "use plain data"],
+    [new URLSearchParams("a=1"), "got an instance of URLSearchParams"],
     [circular, "circular"],
   ])("a value that would not survive is refused: %#", (value, message) => {
     expect(() => encodeValue(value)).toThrow(message);

@@ -12,3 +12,4 @@ export type { StateMachineModule } from "./module.ts";
 export { formatValue } from "./display.ts";
 export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./encoding.ts";
 export type { CommandOutcome, CommandRejection } from "./encoding.ts";
+export { withFakeDateAdvice } from "./values.ts";

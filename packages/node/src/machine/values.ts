@@ -23,11 +23,15 @@ export function objectKindOrNull(value: object): ObjectKind | null {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === Object.prototype) return "object";
   if (Array.isArray(value)) return "array";
+  return kindByPrototype(value, prototype);
+}
+
+function kindByPrototype(value: object, prototype: object | null): ObjectKind | null {
   if (prototype === null) return "dictionary";
   if (prototype === StorableContext.prototype) return "object";
   // Compare names instead of using instanceof, because test runners create values in other realms.
   const parent = Object.getPrototypeOf(prototype) as object | null;
-  const name = classNameOf(value);
+  const name = constructorNameOf(prototype);
   if (parent === null) return name === "Object" ? "object" : null;
   const kind = BUILT_IN_KINDS.get(name);
   if (kind === undefined) return null;
@@ -46,8 +50,10 @@ const BUILT_IN_KINDS = new Map<string, ObjectKind>([
 
 const tagOf = (value: object): string => Object.prototype.toString.call(value);
 
-function classNameOf(value: object): string {
-  const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: unknown } };
+const classNameOf = (value: object): string =>
+  constructorNameOf(Object.getPrototypeOf(value) as object);
+
+function constructorNameOf(prototype: { constructor?: { name?: unknown } }): string {
   const name = prototype.constructor?.name;
   return typeof name === "string" && name !== "" ? name : "an anonymous class";
 }
@@ -57,6 +63,42 @@ export function objectKindOf(value: object): ObjectKind {
   const kind = objectKindOrNull(value);
   if (kind === null) throw unsupportedValueError(value);
   return kind;
+}
+
+/**
+ * Like `objectKindOf`, but ignores prototypes that add nothing, such as those of Fastify's parameters and
+ * of a test runner's dates. `apply` cannot use this rule, because its logged rejections must stay.
+ */
+export function underlyingKindOf(value: object): ObjectKind {
+  const exactKind = objectKindOrNull(value);
+  if (exactKind !== null) return exactKind;
+  let prototype = Object.getPrototypeOf(value) as object | null;
+  let hasClass = false;
+  while (prototype !== null && memberCountOf(prototype) === 0) {
+    hasClass ||= Object.hasOwn(prototype, "constructor");
+    prototype = Object.getPrototypeOf(prototype) as object | null;
+  }
+  const kind = kindByPrototype(value, prototype);
+  // The class of a record may be its only tag, and a copy of a built-in object has no extra properties.
+  const losesData =
+    kind === "object" || kind === "dictionary"
+      ? hasClass
+      : memberCountOf(value) > (kind === "bytes" ? (value as Uint8Array).length : 0);
+  if (kind === null || losesData) throw unsupportedValueError(value);
+  return kind;
+}
+
+const memberCountOf = (object: object): number =>
+  Reflect.ownKeys(object).filter((key) => key !== "constructor").length;
+
+/** Adds the remedy to an error about a fake date. Sessions store the original text, which must not change. */
+export function withFakeDateAdvice(message: string): string {
+  if (!/got an instance of (Clock|Mock|Fake)Date; use plain data instead$/.test(message))
+    return message;
+  return (
+    `${message}. Fake timers have replaced Date, so keep the time as a number, ` +
+    'or mock only Date.now, as in vi.spyOn(Date, "now")'
+  );
 }
 
 export function unsupportedValueError(value: unknown): TypeError {
@@ -114,7 +156,15 @@ export function copyWithoutChildren(value: object, kind: ObjectKind): object {
   return kind === "bytes" ? new Uint8Array(value as Uint8Array) : emptyContainerOf(kind);
 }
 
-export const dateAt = (time: number): Date => new Date(time);
+/** Returns a built-in date, even if fake timers have replaced `Date` with a subclass. */
+export function dateAt(time: number | string): Date {
+  const date = new Date(time);
+  let prototype = Object.getPrototypeOf(date) as object;
+  if (Object.hasOwn(prototype, "getTime")) return date;
+  while (!Object.hasOwn(prototype, "getTime"))
+    prototype = Object.getPrototypeOf(prototype) as object;
+  return new (prototype.constructor as DateConstructor)(time);
+}
 
 /** Adds a list in the format of `contentsOf` to a container. */
 export function append(container: object, kind: ObjectKind, contents: readonly unknown[]): void {

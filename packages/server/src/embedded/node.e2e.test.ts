@@ -459,3 +459,18 @@ describe("a test cluster", () => {
     expect(await client.range({ key: Uint8Array.of(1) })).toMatchObject({ outcome: "ok" });
   });
 });
+
+test("under a fake Date, a command's date is stored, and one that apply creates is rejected with the remedy", async () => {
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const stateMachine = defineStateMachine({
+    name: "dates",
+    initial: (): Date[] => [],
+    apply: (dates, date: Date | null, { timeMs }) => dates.push(date ?? new Date(timeMs)),
+  });
+  await using node = await startNode({ ...singleNodeOptions(), stateMachine });
+  await node.propose(new Date(5));
+  await expect(node.propose(null)).rejects.toThrow("mock only Date.now");
+  await node.snapshot();
+  expect((await node.query()).map(Number)).toEqual([5]);
+});

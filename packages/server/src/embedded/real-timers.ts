@@ -20,6 +20,6 @@ export async function requireRealTimers(): Promise<void> {
   clearImmediate(immediate);
   throw new Error(
     "cannot start a node: expected real timers, found fake ones, under which no election or " +
-      'timeout would ever happen; fake only the clock, as in vi.useFakeTimers({ toFake: ["Date"] })',
+      'timeout would ever happen; fake only the clock, as in vi.spyOn(Date, "now")',
   );
 }
