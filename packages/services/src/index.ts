@@ -29,6 +29,7 @@ export type { WatchTap } from "./handlers/watch.ts";
 export {
   differenceText,
   divergenceText,
+  missingFieldsText,
   tieText,
   disputeText,
   superviseReplica,

@@ -474,3 +474,25 @@ test("under a fake Date, a command's date is stored, and one that apply creates 
   await node.snapshot();
   expect((await node.query()).map(Number)).toEqual([5]);
 });
+
+test.each([
+  ["RAFTARIUM_MISSING_FIELD", true, { initial: () => ({ total: 0, added: 0 }) }],
+  ["RAFTARIUM_DIVERGENCE", false, { apply: () => 0 }],
+])(
+  "after an edit without a new version, %s says how to start with fresh data",
+  async (code, hasSnapshot, edit) => {
+    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    const options = singleNodeOptions();
+    await using first = await startNode({ ...options, stateMachine: counter });
+    await first.propose({ add: 1 });
+    if (hasSnapshot) await first.snapshot();
+    await first.stop();
+    await using _ = await startNode({
+      ...options,
+      stateMachine: defineStateMachine({ ...counter, ...edit }),
+    });
+    await expect
+      .poll(() => warn.mock.calls, EXPECT_POLL_OPTIONS)
+      .toEqual([[expect.stringContaining("delete its dataDir"), { code }]]);
+  },
+);
