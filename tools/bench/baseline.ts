@@ -16,7 +16,7 @@ export interface Baseline {
 }
 
 export async function loadBaselines(directories: readonly string[]): Promise<Baseline[]> {
-  const names = new Set(["raftarium", "etcd"]);
+  const names = new Set(["raftarium", "etcd", "connect"]);
   const baselines: Baseline[] = [];
   for (const directory of directories.map((each) => resolve(each))) {
     const missing = [CLUSTER_MODULE, "node_modules"].find(

@@ -7,6 +7,7 @@ import { openNetwork, type Network } from "../../test/e2e/network/network.ts";
 import { nodeProgram } from "../../test/e2e/processes/cluster.ts";
 import { isQuorumConnected } from "./availability.ts";
 import { addressOf, ChaosNode } from "./node.ts";
+import type { Options } from "./options.ts";
 import type { RunLog } from "./run-log.ts";
 
 const CALL_TIMEOUT_MS = 3000;
@@ -32,7 +33,7 @@ export interface ChaosCluster {
 /** Starts all nodes. The calling process must have its own network and mount namespaces. */
 export async function startChaosCluster(
   directory: string,
-  hostCount: number,
+  { nodes: hostCount, connect }: Options,
   runLog: RunLog,
 ): Promise<ChaosCluster> {
   const program = await nodeProgram();
@@ -54,6 +55,7 @@ export async function startChaosCluster(
         program,
         directory,
         founders,
+        peerTransport: connect ? "connect" : "direct",
         onChange: recordQuorum,
         onUnexpectedExit,
       }),

@@ -46,6 +46,7 @@ export interface ChaosNodeOptions {
   readonly program: string;
   readonly directory: string;
   readonly founders: readonly Peer[];
+  readonly peerTransport: "direct" | "connect";
   /** Called after any state change that may affect `healthy`. */
   readonly onChange: () => void;
   /** Called when the process exits without having been killed. The node is then restarted. */
@@ -133,6 +134,7 @@ export class ChaosNode {
         listen: this.address,
         dataDir: join(this.#disk, "data"),
         limits: LIMITS,
+        peerTransport: this.#options.peerTransport,
         ...this.#config,
       }),
     );

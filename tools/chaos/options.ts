@@ -19,6 +19,7 @@ writes and the nodes' stores are checked.
   --nodes N     number of nodes, from 3 to 9 (default 5)
   --only KINDS  inject only these faults, such as kill,pause. Kinds: ${FAULT_KINDS.join(", ")}
   --actions F   take the faults from an action file saved in the web UI instead of from the seed
+  --connect     run the nodes with peerTransport: connect, as the playground does
   --plan        print the fault schedule without starting any node
   --out DIR     directory for the history, its visualization and the logs (default .raftarium/chaos-SEED)
   --help        print this help
@@ -32,6 +33,7 @@ of a node; 2 if the result is inconclusive; 64 for invalid options.
 
 export interface Options {
   readonly help: boolean;
+  readonly connect: boolean;
   readonly plan: boolean;
   readonly minutes: number;
   readonly seed: number;
@@ -61,6 +63,7 @@ export function readOptions(args: readonly string[]): Options {
       only: { type: "string", default: FAULT_KINDS.join(",") },
       out: { type: "string" },
       actions: { type: "string" },
+      connect: { type: "boolean", default: false },
       plan: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
@@ -68,6 +71,7 @@ export function readOptions(args: readonly string[]): Options {
   const seed = parseIntegerOption("--seed", values.seed, 0, SEED_MAX);
   return {
     help: values.help,
+    connect: values.connect,
     plan: values.plan,
     minutes: readMinutes(values.minutes),
     seed,

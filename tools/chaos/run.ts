@@ -43,7 +43,7 @@ async function main(options: Options): Promise<number> {
     `seed ${seed}: injecting faults into ${nodes} nodes for ${minutes} min; press Ctrl-C to stop early`,
   );
   const runLog = new RunLog();
-  const cluster = await startChaosCluster(directory, nodes, runLog);
+  const cluster = await startChaosCluster(directory, options, runLog);
   const startedMs = performance.now();
   const isLate = (): boolean =>
     performance.now() - startedMs > START_TIMEOUT_MS || stopping.aborted;

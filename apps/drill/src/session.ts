@@ -130,6 +130,7 @@ function startCluster(
       keepRunning: false,
       dev: false,
       isUnattended: true,
+      peerTransport: "direct",
       nodeTls: certificates && { ...certificates.node, trustedCaFile: certificates.caFile },
       report: (text) => progress.note(text),
     },

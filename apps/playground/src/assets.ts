@@ -50,6 +50,8 @@ export interface StartOptions extends PlaygroundOptions {
   readonly isUnattended?: boolean;
   /** The TLS files of the nodes, which then serve clients both with and without TLS. */
   readonly nodeTls?: Readonly<Record<"certFile" | "keyFile" | "trustedCaFile", string>> | undefined;
+  /** The nodes' `peerTransport`, which defaults to `connect`. */
+  readonly peerTransport?: "direct" | "connect";
 }
 
 export type AssetsFactory = (options: StartOptions) => PlaygroundAssets;

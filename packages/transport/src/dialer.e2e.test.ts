@@ -6,12 +6,13 @@ import type { ObservationBody } from "@raftarium/observer";
 import type { Hello } from "@raftarium/protocol";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { SERVER_OPTIONS } from "./index.ts";
-import { encodeHello, readFrame } from "./exchange.ts";
+import { readFrame } from "./direct/framing.ts";
 import { append, envelope, heartbeat, snapshotChunk, voteResponse } from "@raftarium/node/testing";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
-import { startPeer } from "./testing/peers.ts";
+import { UNMIXED_PAIRINGS } from "./testing/peers.ts";
 import {
   RAW_EXCHANGE_METHOD,
+  encodeHello,
   frameOf,
   openAndSendHello,
   hello,
@@ -38,7 +39,7 @@ const envelopeOf = (source: number): Buffer => {
   return frameOf(envelope(voteResponse(), { source, target: 1 }));
 };
 
-describe("dialer handshake", () => {
+describe.each(UNMIXED_PAIRINGS)("dialer handshake: $first", ({ startPeer }) => {
   test.each<[string, Buffer[], RegExp]>([
     ["a hello from the wrong node", [helloOf2({ source: 4 })], /node 4 answered at its address/],
     ["a hello from another cluster", [helloOf2({ cluster: "other" })], /expected cluster "test"/],
@@ -51,13 +52,15 @@ describe("dialer handshake", () => {
     });
     const one = await startPeer(1, { peers: new Map([[2, address]]) });
     await expect.poll(() => one.refusals).toHaveLength(1);
-    expect(one.refusals).toMatchObject([{ peerId: 2, by: "us", reason }]);
+    expect(one.refusals).toMatchObject([
+      { peerId: 2, by: "us", reason: expect.stringMatching(reason) },
+    ]);
     expect(one.received).toEqual([]);
     expect(one.states.at(-1)).toBe("2 backoff");
   });
 });
 
-describe("backpressure", () => {
+describe.each(UNMIXED_PAIRINGS)("backpressure: $first", ({ startPeer }) => {
   /**
    * Starts a fake node 2 that completes the handshake and then reads nothing until `read` is
    * called.

@@ -1,8 +1,9 @@
 /** Tests the queueing and backpressure of OutboundStream. */
 import type { Envelope, Message } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
-import { readFrame } from "./exchange.ts";
-import type { FrameSink } from "./outbound-backpressure.ts";
+import type { Frame } from "@raftarium/protocol";
+import type { FrameSink } from "./call.ts";
+import { hello } from "./testing/raw-client.ts";
 import { OutboundStream } from "./outbound-backpressure.ts";
 import { append, envelope, heartbeat, snapshotChunk, vote } from "@raftarium/node/testing";
 
@@ -10,12 +11,12 @@ import { append, envelope, heartbeat, snapshotChunk, vote } from "@raftarium/nod
 class FakeSink implements FrameSink {
   readonly written: number[] = [];
   readonly callbacks: (() => void)[] = [];
+  readonly sentBytes = 0;
   full = false;
   #onDrain: (() => void) | null = null;
 
-  write(message: Uint8Array | readonly Uint8Array[], written: () => void): boolean {
-    const frame = readFrame(Buffer.concat(message instanceof Uint8Array ? [message] : message));
-    if (typeof frame === "object" && frame.kind === "envelope") {
+  write(frame: Frame, written: () => void): boolean {
+    if (frame.kind === "envelope") {
       this.written.push(frame.envelope.sequence);
     }
     this.callbacks.push(written);
@@ -46,7 +47,7 @@ beforeEach(() => {
   outbound = new OutboundStream(
     { messagesMax: 100, bytesMax: 10_000_000 },
     {
-      hello: () => Buffer.alloc(0),
+      hello: () => hello(),
       onSent: () => undefined,
       onDropped: (dropped) => lost.push(dropped),
       isObserved: () => false,

@@ -44,6 +44,8 @@ const IDLE_MS = 30_000;
 type Log = (line: string) => void;
 
 export interface EmbeddedOptions {
+  /** Compares with nodes that use Connect, instead of with hashicorp/raft. */
+  readonly connect: boolean;
   readonly clients: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
@@ -61,6 +63,7 @@ interface Round {
 const LABELS = {
   raftariumBytes: "Raftarium, byte-level",
   raftarium: "Raftarium",
+  connect: "Raftarium, Connect",
   hashicorpTuned: "hashicorp/raft, tuned",
   hashicorp: "hashicorp/raft, default",
 };
@@ -72,18 +75,21 @@ const COMPARISONS: readonly (readonly [Name, Name])[] = [
   ["raftariumBytes", "hashicorpTuned"],
   ["raftarium", "hashicorp"],
   ["raftarium", "raftariumBytes"],
+  ["raftarium", "connect"],
 ];
 
 /** Compares the throughput of proposals at the leader, the only node where hashicorp/raft takes them. */
 export async function measureEmbedded(directory: string, options: EmbeddedOptions, log: Log) {
-  const [ours, theirs] = [await buildLibrary(directory), await buildGo(directory, log)];
+  const ours = await buildLibrary(directory);
+  const theirs = options.connect ? null : await buildGo(directory, log);
   const start = (command: readonly string[], variant: string): Promise<Cluster> =>
     startWorkers([...command, variant], join(directory, variant));
   await using raftariumBytes = await start(ours, "bytes");
   await using raftarium = await start(ours, "defined");
+  await using connect = options.connect ? await start(ours, "connect") : null;
   await using hashicorpTuned = theirs && (await start(theirs, "tuned"));
   await using hashicorp = theirs && (await start(theirs, "default"));
-  const all = Object.entries({ raftariumBytes, raftarium, hashicorpTuned, hashicorp });
+  const all = Object.entries({ raftariumBytes, raftarium, connect, hashicorpTuned, hashicorp });
   const clusters = all.filter(([, cluster]) => cluster !== null) as [Name, Cluster][];
   for (const [, cluster] of clusters) await runRound(cluster, 64, options.warmUpSeconds);
   const rows = [];

@@ -1,5 +1,5 @@
 /**
- * A host program with one embedded node: `worker.mjs LIBRARY defined|bytes ID ADDRESSES DIRECTORY`. For
+ * A host program with one embedded node: `worker.mjs LIBRARY defined|bytes|connect ID ADDRESSES DIRECTORY`. For
  * each `Load` on standard input, it proposes commands and then prints a `Report`, both as JSON lines
  * (see measure.ts).
  */
@@ -36,10 +36,18 @@ function createByteCounter() {
   };
 }
 
-const stateMachine = kind === "defined" ? defined : { name: "bench", create: createByteCounter };
+const stateMachine = kind !== "bytes" ? defined : { name: "bench", create: createByteCounter };
 const peers = addresses.split(",").map((address, at) => ({ id: at + 1, address }));
 const listen = peers[Number(id) - 1].address;
-const node = await startNode({ id: Number(id), listen, peers, dataDir, stateMachine });
+const peerTransport = kind === "connect" ? "connect" : "direct";
+const node = await startNode({
+  id: Number(id),
+  listen,
+  peers,
+  dataDir,
+  stateMachine,
+  peerTransport,
+});
 
 async function run({ inFlight, seconds, commandBytes }) {
   const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
@@ -48,7 +56,7 @@ async function run({ inFlight, seconds, commandBytes }) {
   const beginMs = performance.now();
   const propose = async () => {
     for (let sentMs = performance.now(); sentMs < beginMs + seconds * 1000;) {
-      await node.propose(kind === "defined" ? { data } : bytes);
+      await node.propose(kind !== "bytes" ? { data } : bytes);
       const nowMs = performance.now();
       latencies.push(nowMs - sentMs);
       sentMs = nowMs;

@@ -1,10 +1,16 @@
 /** Test peers: a transport and its gRPC server, running in this process on real sockets. */
+import type { ServerHttp2Stream } from "node:http2";
+import { interceptStreams } from "@raftarium/grpc";
 import { Server } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
+import { PEER_TRANSPORTS, type PeerTransportName } from "../call.ts";
 import { SERVER_OPTIONS, createTransport } from "../index.ts";
 import type { PeerTransport, Refusal, TransportOptions } from "../index.ts";
+
+type PeerOverrides = Partial<TransportOptions> & { readonly listen?: string };
+export type StartPeer = (nodeId: number, overrides?: PeerOverrides) => Promise<Peer>;
 
 export interface Peer {
   readonly transport: PeerTransport;
@@ -13,13 +19,30 @@ export interface Peer {
   readonly refusals: Refusal[];
   readonly states: string[];
   readonly unreachable: number[];
+  /** The streams that have reached the server. */
+  readonly streams: ServerHttp2Stream[];
   stop(): void;
 }
 
+/** The tests run with each implementation, and with each against the other. */
+export const PAIRINGS = PEER_TRANSPORTS.flatMap((first) =>
+  PEER_TRANSPORTS.map((others) => ({
+    name: `node 1 ${first}, others ${others}`,
+    first,
+    others,
+    startPeer: (nodeId: number, overrides: PeerOverrides = {}): Promise<Peer> =>
+      startPeer(nodeId, nodeId === 1 ? first : others, overrides),
+  })),
+);
+
+/** The pairings for tests that start only one transport. */
+export const UNMIXED_PAIRINGS = PAIRINGS.filter(({ first, others }) => first === others);
+
 /** Starts a peer that is stopped automatically when the test finishes. */
-export async function startPeer(
+async function startPeer(
   nodeId: number,
-  overrides: Partial<TransportOptions> & { readonly listen?: string } = {},
+  peerTransport: PeerTransportName,
+  overrides: PeerOverrides,
 ): Promise<Peer> {
   const { listen = "127.0.0.1:0", ...options } = overrides;
   const received: Envelope[] = [];
@@ -27,6 +50,7 @@ export async function startPeer(
   const states: string[] = [];
   const unreachable: number[] = [];
   const transport = createTransport({
+    peerTransport,
     cluster: "test",
     nodeId,
     incarnation: 1,
@@ -39,6 +63,11 @@ export async function startPeer(
   });
   const server = new Server(SERVER_OPTIONS);
   transport.addTo(server);
+  const streams: ServerHttp2Stream[] = [];
+  interceptStreams(server, (stream) => {
+    streams.push(stream);
+    return false;
+  });
   const address = await bindGrpcServer(server, listen);
   transport.start();
   const stop = (): void => {
@@ -47,5 +76,5 @@ export async function startPeer(
     server.forceShutdown();
   };
   onTestFinished(stop);
-  return { transport, address, received, refusals, states, unreachable, stop };
+  return { transport, address, received, refusals, states, unreachable, streams, stop };
 }

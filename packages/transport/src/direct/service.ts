@@ -1,40 +1,31 @@
-/**
- * The server side of a bidirectional gRPC stream, implemented directly on node:http2. PeerStream is
- * the client side.
- */
+/** Serves a call of RaftService.Exchange directly on node:http2. */
 import type { ServerHttp2Stream } from "node:http2";
 import { status as Status } from "@grpc/grpc-js";
 import { StatusError, sendResponseHeaders, endWithTrailers, refuseStream } from "@raftarium/grpc";
-import { WINDOW_BYTES } from "./exchange.ts";
-import { MessageReader, MessageWriter } from "./framing.ts";
+import type { Frame } from "@raftarium/protocol";
+import type { RpcError } from "@raftarium/protocol/rpc";
+import type { ServerCall, ServerCallEvents } from "../call.ts";
+import { checkHelloSize } from "../exchange.ts";
+import { FrameWriter, MessageReader, readFrame } from "./framing.ts";
 
-export interface AcceptedStreamEvents {
-  /** Called with each complete message. */
-  onMessage(bytes: Buffer): void;
-  /** Called when the client half-closes the stream and waits for the server to finish. */
-  onEnd(): void;
-  /** Called once, when the stream is closed or rejected. */
-  onClose(): void;
-}
-
-export class AcceptedStream extends MessageWriter {
+export class DirectServerCall extends FrameWriter implements ServerCall {
   readonly #stream: ServerHttp2Stream;
-  readonly #events: AcceptedStreamEvents;
+  readonly #events: ServerCallEvents;
   #headersSent = false;
   /** True once the stream no longer receives or sends messages. */
   #ended = false;
   #closed = false;
 
-  constructor(stream: ServerHttp2Stream, events: AcceptedStreamEvents) {
+  constructor(stream: ServerHttp2Stream, events: ServerCallEvents) {
     super(stream);
     this.#stream = stream;
     this.#events = events;
-    // The server's default window of 64 KiB would limit replication to that much per round trip.
-    stream.session?.settings({ initialWindowSize: WINDOW_BYTES });
-    stream.session?.setLocalWindowSize(WINDOW_BYTES);
+    let isFirst = true;
     const reader = new MessageReader();
     const onMessage = (message: Buffer): boolean => {
-      events.onMessage(message);
+      const problem = isFirst ? checkHelloSize(message.length) : null;
+      isFirst = false;
+      events.onFrame(problem ?? readFrame(message), message.length);
       return !this.#ended;
     };
     stream.on("data", (bytes: Buffer) => {
@@ -44,24 +35,20 @@ export class AcceptedStream extends MessageWriter {
     stream.on("end", () => {
       if (!this.#ended) events.onEnd();
     });
-    // Ignore stream errors, because a "close" event always follows them.
-    stream.on("error", () => undefined);
     stream.on("close", () => this.#close());
   }
 
-  override write(message: Uint8Array | readonly Uint8Array[], written?: () => void): boolean {
-    return !this.#ended && this.#sendHeaders() && super.write(message, written);
+  override write(frame: Frame, written?: () => void): boolean {
+    return !this.#ended && this.#sendHeaders() && super.write(frame, written);
   }
 
-  /** Ends the stream with status OK after sending the messages already written. */
   end(): void {
     if (this.#ended) return;
     this.#ended = true;
     if (this.#sendHeaders()) endWithTrailers(this.#stream, null);
   }
 
-  /** Ends the stream with an error status. */
-  reject(error: StatusError): void {
+  reject(error: RpcError): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#close();

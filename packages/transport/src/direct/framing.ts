@@ -2,9 +2,10 @@
  * Reads and writes length-prefixed gRPC messages on an HTTP/2 stream, for both client and server.
  */
 import type { Http2Stream } from "node:http2";
-import { MESSAGE_PREFIX_BYTES } from "@raftarium/grpc";
-import { FRAME_BYTES_MAX } from "./exchange.ts";
-import { messageByteLength, type FrameSink } from "./outbound-backpressure.ts";
+import { MESSAGE_PREFIX_BYTES, viewAsBytes } from "@raftarium/grpc";
+import { decodeFrame, encodeFrame, encodeLargeAppendFrame, type Frame } from "@raftarium/protocol";
+import type { FrameSink } from "../call.ts";
+import { FRAME_BYTES_MAX, tryDecode } from "../exchange.ts";
 
 /**
  * Messages up to this size are copied into one buffer together with their length prefix, because
@@ -12,19 +13,19 @@ import { messageByteLength, type FrameSink } from "./outbound-backpressure.ts";
  */
 const COPIED_BYTES_MAX = 16 * 1024;
 
-export class MessageWriter implements FrameSink {
+export class FrameWriter implements FrameSink {
   readonly #stream: Http2Stream;
   #corked = false;
+  sentBytes = 0;
 
   constructor(stream: Http2Stream) {
     this.#stream = stream;
   }
 
-  /**
-   * Writes a message, given as one or several buffers, batched with others from the same event loop tick. Returns false if the
-   * caller should wait for the `drain` event.
-   */
-  write(message: Uint8Array | readonly Uint8Array[], written?: () => void): boolean {
+  /** Writes a frame, batched with others from the same event loop tick. */
+  write(frame: Frame, written?: () => void): boolean {
+    const shared = frame.kind === "envelope" ? encodeLargeAppendFrame(frame.envelope) : null;
+    const message = shared ?? encodeFrame(frame);
     const stream = this.#stream;
     if (!this.#corked) {
       this.#corked = true;
@@ -34,7 +35,8 @@ export class MessageWriter implements FrameSink {
         stream.uncork();
       });
     }
-    const length = messageByteLength(message);
+    const length = shared?.reduce((sum, buffer) => sum + buffer.length, 0) ?? message.length;
+    this.sentBytes += length;
     const isCopied = message instanceof Uint8Array && length <= COPIED_BYTES_MAX;
     const first = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES + (isCopied ? length : 0));
     first[0] = 0;
@@ -59,6 +61,10 @@ export class MessageWriter implements FrameSink {
   off(event: "drain", listener: () => void): void {
     this.#stream.off(event, listener);
   }
+}
+
+export function readFrame(message: Buffer): Frame | string {
+  return tryDecode(decodeFrame, viewAsBytes(message));
 }
 
 export class MessageReader {
