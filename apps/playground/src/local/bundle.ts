@@ -39,7 +39,7 @@ export const COMPACT_BUILD_OPTIONS = {
  * Loads node:http with `require`. An `import` evaluates all its exports and so loads Node.js's
  * WebSocket, which costs each node 20 ms and 2 MB.
  */
-const requireHttp: Plugin = {
+export const requireHttp: Plugin = {
   name: "require-http",
   setup(build) {
     build.onResolve({ filter: /^node:http$/ }, () => ({ path: "http", namespace: "required" }));
