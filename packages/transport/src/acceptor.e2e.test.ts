@@ -20,7 +20,7 @@ function dial({ address }: Peer): ClientHttp2Stream {
 const roundTrip = (stream: ClientHttp2Stream): Promise<unknown> =>
   new Promise((resolve) => stream.session!.ping(resolve));
 
-describe.each(UNMIXED_PAIRINGS)("$first", ({ startPeer }) => {
+describe.each(UNMIXED_PAIRINGS)("$first", ({ first, startPeer }) => {
   test("an oversized hello is refused even if its prefix arrives byte by byte", async () => {
     const one = await startPeer(1);
     const stream = dial(one);
@@ -35,7 +35,15 @@ describe.each(UNMIXED_PAIRINGS)("$first", ({ startPeer }) => {
   });
 
   test.each([
-    ["an unparsable", () => withPrefix(Buffer.alloc(2, 0xff)), [/^cannot decode/]],
+    [
+      "an unparsable",
+      () => withPrefix(Buffer.alloc(2, 0xff)),
+      [
+        first === "connect"
+          ? /^cannot decode a frame: parse binary/
+          : /^cannot decode .* do not parse/,
+      ],
+    ],
     ["an oversized", () => withPrefix(Buffer.alloc(FRAME_BYTES_MAX + 1)).subarray(0, 5), []],
     ["a compressed", () => Buffer.of(1, 0, 0, 0, 1, 0), []],
   ])("%s frame ends the call, which is released despite unread data", async (_, bad, reasons) => {

@@ -47,6 +47,12 @@ async function storedCluster() {
   return { start, ports, dataDir, fileOf, first };
 }
 
+test("the playground's nodes use Connect, including one that is added later", async () => {
+  const { fileOf, first } = await storedCluster();
+  first.add(3, "127.0.0.1:20001");
+  for (const id of [1, 2, 3]) expect(fileOf(id)).toContain("\npeerTransport: connect\n");
+});
+
 test("startup fails if the nodes' saved ports are in use, unless --port is given, which moves the nodes to new ports", async () => {
   const { start, ports, fileOf, first } = await storedCluster();
   first.add(3, "127.0.0.1:20001");
