@@ -29,6 +29,7 @@ export class ConnectServerCall extends FrameQueue implements ServerCall {
   }
 
   reject({ code, details, trailers }: RpcError): void {
+    // oxlint-disable-next-line no-unsafe-enum-assignment -- Connect's codes are gRPC's
     this.end(new ConnectError(details, code as Code, trailers));
     this.#close();
   }
