@@ -1,5 +1,7 @@
 /** Instruments a source file with Istanbul, and lists its branches with their counts. */
 import { createRequire } from "node:module";
+import { join } from "node:path";
+import { installTool } from "@raftarium/system/install-tool";
 
 interface Location {
   /** The line is missing for the implicit `else` of an `if`. */
@@ -15,17 +17,26 @@ export interface FileCoverage {
   readonly b: Readonly<Record<string, readonly number[]>>;
 }
 
-const { createInstrumenter } = createRequire(import.meta.url)("istanbul-lib-instrument") as {
-  readonly createInstrumenter: (options: object) => {
-    instrumentSync(source: string, path: string): string;
-    lastFileCoverage(): FileCoverage;
-  };
-};
+interface Instrumenter {
+  instrumentSync(source: string, path: string): string;
+  lastFileCoverage(): FileCoverage;
+}
 
-const instrumenter = createInstrumenter({ esModules: true, parserPlugins: ["typescript"] });
+const PROJECT = join(import.meta.dirname, "istanbul");
+let instrumenter: Instrumenter | undefined;
+
+function loadInstrumenter(): Instrumenter {
+  installTool("Istanbul", PROJECT);
+  const require = createRequire(join(PROJECT, "package.json"));
+  const istanbul = require("istanbul-lib-instrument") as {
+    createInstrumenter(options: object): Instrumenter;
+  };
+  return istanbul.createInstrumenter({ esModules: true, parserPlugins: ["typescript"] });
+}
 
 /** Returns the source with counters, and its coverage before anything has run. */
 export function instrument(source: string, path: string) {
+  instrumenter ??= loadInstrumenter();
   const code = instrumenter.instrumentSync(source, path);
   return { code, coverage: instrumenter.lastFileCoverage() };
 }

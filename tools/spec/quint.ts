@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
+import { installTool } from "@raftarium/system/install-tool";
 import type { Module } from "./translate.ts";
 
 export const SPEC_DIRECTORY = join(import.meta.dirname, "../../packages/raft/spec");
@@ -14,8 +15,6 @@ export const SPEC_FILES = ["raft.qnt", "cluster.qnt"] as const;
 const PROJECT = join(import.meta.dirname, "quint");
 const PROGRAM = join(PROJECT, "node_modules/@informalsystems/quint/dist/src/cli.js");
 const CACHE = join(PROJECT, "node_modules/.cache");
-const INSTALL = ["--yes", "pnpm@12", "install", "--frozen-lockfile", "--prefer-offline"];
-const INSTALL_TIMEOUT_MS = 240_000;
 
 export interface QuintResult {
   readonly isSuccess: boolean;
@@ -24,23 +23,12 @@ export interface QuintResult {
 
 /** Pass `--backend typescript` to `run` and `test`, because the default backend is a download. */
 export function runQuint(args: readonly string[]): QuintResult {
-  if (!existsSync(PROGRAM)) install();
+  if (!existsSync(PROGRAM)) installTool("Quint", PROJECT);
   const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args], {
     encoding: "utf8",
     maxBuffer: Infinity,
   });
   return { isSuccess: status === 0, output: `${stdout}${stderr}` };
-}
-
-function install(): void {
-  const { status, stdout, stderr, error } = spawnSync("npx", INSTALL, {
-    cwd: PROJECT,
-    encoding: "utf8",
-    timeout: INSTALL_TIMEOUT_MS,
-  });
-  if (status === 0) return;
-  const reason = error?.message ?? `${stdout}${stderr}`.trim();
-  throw new Error(`expected to install Quint in ${PROJECT}, got: ${reason}`);
 }
 
 /**

@@ -3,8 +3,9 @@
  * its options.
  */
 import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
-import { Stryker } from "@stryker-mutator/core";
+import { installTool } from "@raftarium/system/install-tool";
 import { print, runCommand } from "../../test/support/command.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
@@ -12,12 +13,18 @@ import { summarize } from "./summary.ts";
 
 const SCORE_MIN = 90;
 const ROOT = join(import.meta.dirname, "../..");
+const PROJECT = join(import.meta.dirname, "runner");
 const CACHE_DIRECTORY = join(ROOT, ".stryker");
 const INCREMENTAL_FILE = join(CACHE_DIRECTORY, "known.json");
 /** The document that explains why each surviving mutant is not killed. */
 const DOCUMENT = join(ROOT, "tools/stryker/survivors.md");
 /** These files contain only type declarations. */
 const NOT_MUTATED = ["types.ts", "messages.ts"];
+
+/** The part of Stryker's API that is used here. Its own types are not installed by default. */
+interface StrykerModule {
+  readonly Stryker: new (options: object) => { runMutationTest(): Promise<unknown> };
+}
 
 await runCommand({ usage: USAGE, readOptions, run: main });
 
@@ -38,6 +45,9 @@ function list(title: string, lines: readonly string[]): void {
 }
 
 async function mutate({ files, force }: Options): Promise<void> {
+  installTool("Stryker", PROJECT);
+  const require = createRequire(join(PROJECT, "package.json"));
+  const { Stryker } = require("@stryker-mutator/core") as StrykerModule;
   // Stryker copies the working directory and looks for tests in it.
   process.chdir(join(ROOT, "packages/raft"));
   const all = ["src/**/*.ts", ...["*.test.ts", ...NOT_MUTATED].map((name) => `!src/${name}`)];

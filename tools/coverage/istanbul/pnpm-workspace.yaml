@@ -1,0 +1,2 @@
+# This file makes the folder a workspace of its own.
+packages: []
