@@ -127,7 +127,7 @@ test("argsAfter receives the previous incarnation at each start", async () => {
   expect(starts).toEqual([0, 7]);
 });
 
-test("pause throws on Windows and leaves the node running", async () => {
+test("on Windows, pause throws for a node that reads no signals from standard input", async () => {
   add(1);
   await supervisor.start(1);
   const { platform } = process;

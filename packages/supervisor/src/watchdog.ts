@@ -25,6 +25,7 @@ export function startWatchdog(
       // A separate session shields the watchdog from signals to the terminal or the process group.
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],
+      windowsHide: true,
     });
     child = started;
     started.unref();
