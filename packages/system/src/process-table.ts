@@ -1,4 +1,4 @@
-/** Reads information about a process from /proc on Linux, and from ps(1) on other systems. */
+/** Reads information about a process from /proc on Linux, and from ps(1) on other POSIX systems. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { hasExited, parseProcStat } from "./proc-stat.ts";
@@ -20,6 +20,8 @@ export interface ProcessInfo {
  * Rejects if the system cannot be queried.
  */
 export async function readProcess(pid: number): Promise<ProcessInfo | null> {
+  // Git for Windows has an incompatible ps, whose failure would read as "no such process".
+  if (process.platform === "win32") throw new Error("expected /proc or ps, which Windows lacks");
   return process.platform === "linux" ? fromProc(pid) : readProcessWithPs(pid);
 }
 

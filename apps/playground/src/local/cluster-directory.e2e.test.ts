@@ -103,3 +103,20 @@ test("the default directory is not cleared while another playground is using it"
   await expect(prepare()).rejects.toThrow(`the playground with pid ${process.ppid} is using it`);
   expect(existsSync(join(path, "node-1.yaml"))).toBe(true);
 });
+
+test("on Windows, a file lock protects the directory, and a reused process id blocks no restart", async () => {
+  const { platform } = process;
+  Object.defineProperty(process, "platform", { value: "win32" });
+  onTestFinished(() => void Object.defineProperty(process, "platform", { value: platform }));
+  const freshDir = mkdtempSync(join(tmpdir(), "raftarium-cluster-directory-"));
+  const options = { port: 7100, anyPorts: true, freshDir, nodes: 1, leaseReads: false };
+  const prepare = (dataDir: string | null) =>
+    prepareClusterDirectory({ ...options, dataDir, prefer: null });
+  const first = await prepare(join(freshDir, "7100"));
+  await expect(prepare(null)).rejects.toThrow("another playground is using it");
+  expect(existsSync(join(first.path, "node-1.yaml"))).toBe(true);
+  first.cleanUp();
+  writeFileSync(join(first.path, "in-use.pid"), String(process.ppid));
+  (await prepare(null)).cleanUp();
+  expect(existsSync(first.path)).toBe(false);
+});
