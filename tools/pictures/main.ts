@@ -10,11 +10,17 @@ import { launchBrowser } from "../../test/e2e/browser/recorded-page.ts";
 import { print } from "../../test/support/command.ts";
 import { drawArchitecture } from "./architecture.ts";
 import { takeDrillPicture, takeSeePicture } from "./findings.ts";
-import { recordAnimation, takeTutorialPicture, takeWebUiPictures } from "./playground.ts";
+import {
+  recordAnimation,
+  takeTutorialPicture,
+  takeWalkthroughPicture,
+  takeWebUiPictures,
+} from "./playground.ts";
 
 const GENERATORS = new Map<string, (browser: Browser) => Promise<void> | void>([
   ["architecture", drawArchitecture],
   ["tutorial", takeTutorialPicture],
+  ["walkthrough", takeWalkthroughPicture],
   ["web-ui", takeWebUiPictures],
   ["drill-finding", takeDrillPicture],
   ["see-finding", takeSeePicture],

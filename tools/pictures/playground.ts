@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DEFAULT_TIMING } from "@raftarium/faults";
 import type { Browser, Page } from "playwright-core";
 import { waitForAnimations } from "../../test/e2e/browser/recorded-page.ts";
 import { startPlayground, type Playground } from "../../test/e2e/processes/playground.ts";
@@ -178,6 +179,31 @@ export function takeTutorialPicture(browser: Browser): Promise<void> {
       .first()
       .waitFor();
     await saveScreenshot(page, "tutorial");
+  });
+}
+
+/** Takes the README's picture of a walkthrough, in which a node with a stale log is refused. */
+export function takeWalkthroughPicture(browser: Browser): Promise<void> {
+  return withPlayground(browser, async (playground, page) => {
+    const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
+    const timing = { ...DEFAULT_TIMING, preVote: false, checkQuorum: false };
+    await playground.call("SetTiming", { timing });
+    await put(playground, "fruit=pear");
+    const { id } = await playground.leader();
+    const stale = { nodeId: id === "5" ? "2" : "5" };
+    await playground.call("CrashNode", stale);
+    await put(playground, "fruit=plum");
+    await playground.call("CrashNode", { nodeId: id });
+    await playground.call("RestartNode", stale);
+    await playground.call("Campaign", stale);
+    const election = page.getByRole("listitem").filter({ hasText: /won term [3-9]/ });
+    await election.getByRole("button", { name: "Replay" }).click();
+    await button(/refuse node/)
+      .first()
+      .click();
+    await button("Code").click();
+    await page.locator("pre").waitFor();
+    await saveScreenshot(page, "walkthrough");
   });
 }
 

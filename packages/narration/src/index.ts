@@ -2,12 +2,12 @@
 
 export { createFeed, type FeedLine } from "./feed.ts";
 export { Story } from "./story/story.ts";
-export type { ReplayPlan, StoryLine } from "./story/line.ts";
+export type { ReplaySubject, StoryLine } from "./story/line.ts";
 export * from "./story/request-line.ts";
 export { describeObservation } from "./describe.ts";
 export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
-export { messageText } from "./describe-messages.ts";
+export { messageName, messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
 export { formatPendingEvent, messageStepName } from "./due-text.ts";
 export { isFromWebUi } from "@raftarium/observer";
@@ -26,5 +26,5 @@ export {
 export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
 export * from "./format.ts";
 export { electionMarkOf } from "./marks/election.ts";
-export type { Tally } from "./marks/mark.ts";
+export { tallyOf, type Mark, type Tally } from "./marks/mark.ts";
 export * from "./marks/outcomes.ts";

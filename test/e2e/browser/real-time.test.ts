@@ -34,16 +34,16 @@ test("a lease granted through a follower is observed with its id and switches th
   await button("Undo").waitFor({ state: "detached" });
 });
 
-test("a failover can be replayed in slow motion, and Heal all restarts the crashed node", async () => {
+test("the walkthrough of a real failover ends at the victory, and Heal all restarts the crashed node", async () => {
   await speed().selectOption("0.5");
   const leaderId = await displayedLeaderId();
   await playground.call("CrashNode", { nodeId: leaderId });
   await playground.electLeader([leaderId]);
   const election = page.getByRole("listitem").filter({ hasText: "won term 2" });
   await election.getByRole("button", { name: "Replay" }).click();
-  await page.locator(".past-mark").waitFor();
-  // The replay returns to the present by itself.
-  await page.locator(".past-mark").waitFor({ state: "detached" });
+  await page.getByRole("button", { name: /wins term 2/ }).click();
+  await page.getByRole("cell", { name: /a majority/ }).waitFor();
+  await button("Back to live").click();
   await nodeButton(leaderId, "crashed").waitFor();
   await button("Heal all").click();
   await nodeButton(leaderId, "running").waitFor();

@@ -14,6 +14,7 @@ import { Toolbar } from "../shell/toolbar.tsx";
 import { TopBar } from "../shell/top-bar.tsx";
 import { useSelector, useTimeline } from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
+import { walkthroughStore } from "../state/walkthrough.ts";
 import { Stage } from "../stage/stage.tsx";
 
 const Help = lazyComponent(() => import("../shell/help.tsx"));
@@ -21,8 +22,19 @@ const RunningAutopilot = lazyComponent(
   () => import("../panels/faults-and-settings/running-autopilot.tsx"),
 );
 const EnlargedLog = lazyComponent(() => import("../directed/enlarged-log.tsx"));
+const Walkthrough = lazyComponent(() => import("../walkthrough/walkthrough.tsx"));
 
 export function App() {
+  const line = useSelector(walkthroughStore, (state) => state.line);
+  return (
+    <>
+      <Playground />
+      {line === null ? null : <Walkthrough line={line} />}
+    </>
+  );
+}
+
+function Playground() {
   const view = useDirectedView();
   const stage = useSelector(directionStore, (state) => state.stage);
   const isLogEnlarged = useSelector(openPanelsStore, (state) => state.isLogEnlarged);

@@ -5,7 +5,7 @@
 import { RAFT_RULES, type RuleDecision, type RuleName } from "@raftarium/lessons/rules";
 import { messageText } from "@raftarium/narration";
 import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
-import { useEffect, useRef } from "react";
+import { useEffect, useRef, useState } from "react";
 import "./rules.css";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
@@ -13,6 +13,7 @@ import { showError, uiStore } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { changeMissingRule } from "./change-rule.ts";
+import { RuleCode } from "./rule-code.tsx";
 import { decisionsAbout, decisionsAt, mainDecision, useDecisions } from "./use-decisions.ts";
 
 const NAMES = Object.keys(RAFT_RULES) as readonly RuleName[];
@@ -75,6 +76,7 @@ interface RuleItemProps extends ReturnType<typeof useMissingRule> {
 function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProps) {
   const { title, text, source } = RAFT_RULES[name];
   const isMissing = name === missingRule;
+  const [isCodeOpen, setCodeOpen] = useState(false);
   const texts = new Map(decisions.map((each) => [each.text, each.effect]));
   return (
     <li
@@ -111,6 +113,7 @@ function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProp
           {sentence}
         </p>
       ))}
+      <RuleCode rule={name} isOpen={isCodeOpen} onToggle={() => setCodeOpen(!isCodeOpen)} />
     </li>
   );
 }

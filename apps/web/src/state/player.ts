@@ -12,12 +12,6 @@ export interface PlayerPosition {
   readonly playbackRate?: number | undefined;
 }
 
-/**
- * Maps the wall-clock time since playback began to the moment to display, both in microseconds.
- * Returns null when playback should return to the present.
- */
-export type PlaybackTimeMapping = (elapsedUs: number) => number | null;
-
 export type Player = ReturnType<typeof createPlayer>;
 
 export function createPlayer(first: Playback) {
@@ -27,8 +21,7 @@ export function createPlayer(first: Playback) {
   let pendingUs: number | null = null;
   /** The playback rate, where 1 is the original speed. */
   let rate = 1;
-  let playing: { readonly pace: PlaybackTimeMapping; readonly sinceMs: number | null } | null =
-    null;
+  let playing: { readonly fromUs: number; readonly sinceMs: number | null } | null = null;
 
   function resolvePending(): void {
     if (shown === null || pendingUs === null) return;
@@ -73,11 +66,9 @@ export function createPlayer(first: Playback) {
       shown = { timeUs, view };
       pendingUs = null;
     },
-    /** Starts playback. By default it runs from the displayed moment at a constant rate. */
-    play(pace?: PlaybackTimeMapping): void {
-      if (shown === null) return;
-      const { timeUs } = shown;
-      playing = { pace: pace ?? ((elapsedUs) => timeUs + elapsedUs * rate), sinceMs: null };
+    /** Starts playback from the displayed moment. */
+    play(): void {
+      if (shown !== null) playing = { fromUs: shown.timeUs, sinceMs: null };
     },
     pause(): void {
       playing = null;
@@ -87,13 +78,11 @@ export function createPlayer(first: Playback) {
     /** Advances playback to wall-clock time `atMs`, stopping at `endUs`. */
     advance(atMs: number, endUs: number): void {
       if (playing === null) return resolvePending();
-      const { pace, sinceMs } = playing;
-      if (sinceMs === null) playing = { pace, sinceMs: atMs };
-      const elapsedUs = (atMs - (sinceMs ?? atMs)) * 1000;
-      const [dueUs, nextUs] = [pace(elapsedUs), pace(elapsedUs + 1000)];
-      if (dueUs === null || nextUs === null) return leave();
+      const { fromUs, sinceMs } = playing;
+      if (sinceMs === null) playing = { fromUs, sinceMs: atMs };
+      const dueUs = fromUs + (atMs - (sinceMs ?? atMs)) * 1000 * rate;
       if (dueUs >= endUs) playing = null;
-      show(Math.min(dueUs, endUs), (nextUs - dueUs) / 1000);
+      show(Math.min(dueUs, endUs), rate);
     },
   };
 }

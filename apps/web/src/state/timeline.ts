@@ -9,12 +9,7 @@ import { memoizeLast } from "@raftarium/bytes";
 import { alignWithLeader, type ClusterView, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
-import {
-  createPlayer,
-  type PlaybackTimeMapping,
-  type Player,
-  type PlayerPosition,
-} from "./player.ts";
+import { createPlayer, type Player, type PlayerPosition } from "./player.ts";
 import { createTimelineNotifier, type SourceConnectionStatus } from "./notifier.ts";
 
 export type { SourceConnectionStatus, TimelineState } from "./notifier.ts";
@@ -210,7 +205,7 @@ export function createTimeline() {
       player.seek(Math.min(timeUs, incoming.nowUs), view),
     ),
     /** Starts playback from the displayed past moment. */
-    play: notifying((pace?: PlaybackTimeMapping) => player.play(pace)),
+    play: notifying(() => player.play()),
     pause: notifying(() => player.pause()),
     goLive: notifying(() => player.leave()),
   };

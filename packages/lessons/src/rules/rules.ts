@@ -120,13 +120,19 @@ export const RAFT_RULES = {
   "leader-append": rule(
     LEADERS,
     "Append commands",
-    "A leader appends each command to its log, and responds once the entry is applied.",
+    "A leader appends each command to its log, as an entry of its current term.",
     "section 5.3",
   ),
   replicate: rule(
     LEADERS,
     "Replicate from nextIndex",
-    "A leader sends each follower its entries from nextIndex on. It raises matchIndex after a success, and lowers nextIndex after a rejection.",
+    "A leader sends each follower its entries from nextIndex on, and raises matchIndex after a success.",
+    "section 5.3",
+  ),
+  backtrack: rule(
+    LEADERS,
+    "Go back after a rejection",
+    "When a follower rejects AppendEntries, the leader lowers that follower's nextIndex and tries again.",
     "section 5.3",
   ),
   "commit-majority": rule(
@@ -141,10 +147,22 @@ export const RAFT_RULES = {
     "A leader counts replicas only for entries of its own term. Earlier entries are committed along with them.",
     "section 5.4.2",
   ),
+  respond: rule(
+    LEADERS,
+    "Respond after applying",
+    "A leader responds to a write once its entry is committed and applied. A node that forwarded the write passes the response on.",
+    "section 5.3",
+  ),
   "joint-consensus": rule(
     BEYOND,
     "Joint consensus",
     "While the voters are being replaced, every decision needs a majority of the old voters and a majority of the new ones.",
+    "section 6",
+  ),
+  "configuration-entry": rule(
+    BEYOND,
+    "Change members through the log",
+    "A membership change is a log entry, which a node obeys as soon as it has it. A new node joins as a learner, which counts toward no majority.",
     "section 6",
   ),
   snapshot: rule(
@@ -152,6 +170,18 @@ export const RAFT_RULES = {
     "Send a snapshot",
     "A leader sends its snapshot to a follower that needs entries which it has compacted.",
     "section 7",
+  ),
+  forward: rule(
+    BEYOND,
+    "Forward to the leader",
+    "Writes and linearizable reads need the leader. Another node forwards a write to it, and holds a request while it knows no leader.",
+    "thesis section 6.2",
+  ),
+  "read-index": rule(
+    BEYOND,
+    "Read at the leader's commitIndex",
+    "The leader's commitIndex becomes a read's index. A node serves the read once it has applied its own log up to that index.",
+    "thesis section 6.4",
   ),
   "confirm-reads": rule(
     BEYOND,
@@ -176,6 +206,12 @@ export const RAFT_RULES = {
     "CheckQuorum",
     "A leader steps down if it has not heard from a majority for an election timeout.",
     "thesis section 6.2",
+  ),
+  "heed-leader": rule(
+    BEYOND,
+    "Keep a live leader",
+    "With CheckQuorum, a node that has recently heard from its leader ignores vote requests.",
+    "thesis section 4.2.3",
   ),
   transfer: rule(
     BEYOND,

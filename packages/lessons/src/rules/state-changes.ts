@@ -327,7 +327,7 @@ export function explainRequest(
     case "read-index":
       return ruleVerdict(
         "routine",
-        "confirm-reads",
+        "read-index",
         `${node} asks its leader, ${target}, up to which index it must apply before it serves a read.`,
       );
   }
@@ -356,7 +356,7 @@ export function explainReceivedReply(
       )
     : ruleVerdict(
         "notable",
-        "replicate",
+        "backtrack",
         `${node} learns that the log of node ${senderId} matches its own at most up to index ${matchIndex}.`,
       );
 }

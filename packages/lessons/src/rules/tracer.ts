@@ -11,6 +11,7 @@ import {
 } from "@raftarium/observer";
 import {
   ruleVerdict,
+  termAt,
   type RuleDecision,
   type ReceivedRequest,
   type RuleVerdict,
@@ -52,19 +53,35 @@ function awaitReply(trace: NodeTrace, request: ReceivedRequest): void {
 function takeRequest(
   trace: NodeTrace,
   senderId: number,
-  { kind, success, matchIndex }: MessageSummary,
+  { kind, success, matchIndex, term }: MessageSummary,
 ) {
+  // A node sends no reply to an append once it has moved on to a later term.
+  const isAbandoned = ({ message, receiver }: ReceivedRequest): boolean =>
+    kind === "append" && Math.max(message.term, receiver.term) !== term;
   const candidates = trace.unanswered.filter(
-    (each) => each.senderId === senderId && each.message.kind === kind,
+    (each) => each.senderId === senderId && each.message.kind === kind && !isAbandoned(each),
   );
   const request =
     kind === "append"
-      ? candidates.find(
-          ({ message }) => !success || message.prevLogIndex + message.entryCount === matchIndex,
+      ? candidates.find(({ message, receiver }) =>
+          success
+            ? message.prevLogIndex + message.entryCount === matchIndex
+            : message.term < term || termAt(receiver, message.prevLogIndex) !== message.prevLogTerm,
         )
       : candidates.at(-1);
   trace.unanswered = trace.unanswered.filter((each) => each !== request);
   return request;
+}
+
+/** One observation, with what the tracer has found out about it. */
+export interface TracedObservation extends Observation {
+  /** The node's state before the observation. */
+  readonly before: ClusterNode;
+  /** The cluster after the observation. It is valid only until the next one. */
+  readonly view: ClusterView;
+  readonly verdict: RuleVerdict | undefined;
+  /** The request to which the node replies in this observation. */
+  readonly request: ReceivedRequest | undefined;
 }
 
 export class RuleTracer {
@@ -73,6 +90,7 @@ export class RuleTracer {
   readonly #fold: Fold;
   readonly #nodes = new Map<number, NodeTrace>();
   readonly #retries = new RetryDetector();
+  #answered: ReceivedRequest | undefined;
 
   constructor(start?: ClusterView) {
     this.#fold = createFold(start);
@@ -82,6 +100,20 @@ export class RuleTracer {
     const before = nodeById(this.#fold.glance(), observation.nodeId);
     if (before?.known === true) this.#explain(observation, before);
     this.#fold.apply(observation);
+  }
+
+  /**
+   * Like `take`, but returns the decision instead of collecting it. Returns null if the observation
+   * is not about a known node.
+   */
+  trace(observation: Observation): TracedObservation | null {
+    const node = nodeById(this.#fold.glance(), observation.nodeId);
+    const before = node && { ...node };
+    this.#answered = undefined;
+    this.take(observation);
+    const verdict = this.decisions.pop();
+    if (before === undefined) return null;
+    return { ...observation, before, view: this.#fold.glance(), verdict, request: this.#answered };
   }
 
   #explain({ nodeId, timeUs, body }: Observation, before: ClusterNode): void {
@@ -95,7 +127,8 @@ export class RuleTracer {
     ): void => {
       if (found !== null) this.#add({ ...found, nodeId, fromUs, atUs: timeUs, messageKeys: keys });
     };
-    const handled = trace.unanswered.find(({ key }) => key === cause?.key);
+    // Only a request changes a follower's log, and a real node's clock advances while it does.
+    const handled = trace.unanswered.find(({ key }) => key === trace.cause?.key);
     switch (body.kind) {
       case "message-received": {
         const { id, message } = body;
@@ -120,6 +153,7 @@ export class RuleTracer {
         if (!message.reply) return add(explainRequest(nodeId, target, message), [messageKey(id)]);
         const request = takeRequest(trace, target, message);
         if (request === undefined) return;
+        this.#answered = request;
         return add(
           explainReply(request, message, request.earlierVote),
           [request.key, messageKey(id)],
@@ -130,7 +164,7 @@ export class RuleTracer {
         if (handled !== undefined) handled.replaced = { index: body.fromIndex, newTerm: null };
         return;
       case "log-appended":
-        if (handled?.replaced !== undefined) {
+        if (handled?.replaced?.newTerm === null) {
           handled.replaced = { ...handled.replaced, newTerm: body.entries[0]?.term ?? null };
         }
         break;

@@ -52,7 +52,7 @@ export class CatchUpLines {
           `It received a snapshot through index ${snapshotIndex} (InstallSnapshot)`,
         "It received and applied what was committed without it",
       ),
-      replay: { momentsUs: [timeUs], waitFromUs: fromUs },
+      replay: { kind: "catch-up", nodeId, index: targetIndex, fromUs, toUs: timeUs },
     };
   }
 

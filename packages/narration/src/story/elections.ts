@@ -27,12 +27,12 @@ interface Cause {
   readonly step?: string;
 }
 
-/** One node's attempt to become the leader. The times are those of its latest round. */
+/** One node's attempt to become the leader. */
 interface Campaign {
   readonly cause: Cause;
   readonly wonPreVote: boolean;
-  readonly momentsUs: readonly number[];
-  readonly waitFromUs: number | undefined;
+  /** The start of the latest round. */
+  readonly fromUs: number;
 }
 
 export function victoryTitle(nodeId: NodeId, term: Term): readonly TextSpan[] {
@@ -47,6 +47,8 @@ export class ElectionLines {
   /** The candidates of each term that has begun since the latest victory. */
   readonly #candidates = new Map<Term, Set<NodeId>>();
   #wonTerm = 0;
+  /** The start of the open election. */
+  #fromUs = Infinity;
 
   take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
     if (body.kind !== "role-changed") return null;
@@ -66,9 +68,9 @@ export class ElectionLines {
     this.#campaigns.set(nodeId, {
       cause: before?.cause ?? causeOf(change),
       wonPreVote,
-      momentsUs: [...(round?.momentsUs ?? []), timeUs],
-      waitFromUs: round?.waitFromUs ?? node?.timer?.atUs,
+      fromUs: round?.fromUs ?? timeUs,
     });
+    this.#fromUs = Math.min(this.#fromUs, round?.fromUs ?? timeUs);
     if (body.role === "candidate" && body.term > this.#wonTerm)
       this.#candidates.set(body.term, new Set(this.#candidates.get(body.term)).add(nodeId));
     const isNew = !this.#contenders.has(nodeId);
@@ -79,7 +81,8 @@ export class ElectionLines {
   #undecided(atUs: number): StoryLine {
     const subject = strong(formatSubject([...this.#contenders.keys()]));
     const title = richText`${subject} campaigned without winning`;
-    return { id: `election ${this.#count}`, topic: "campaign", atUs, title, steps: [] };
+    const replay = { kind: "election", fromUs: this.#fromUs } as const;
+    return { id: `election ${this.#count}`, topic: "campaign", atUs, title, steps: [], replay };
   }
 
   #followed({ nodeId, timeUs, body }: Change): StoryLine | null {
@@ -90,11 +93,12 @@ export class ElectionLines {
     const steps = [
       `Node ${nodeId} accepted node ${body.leaderId} as the leader of term ${body.term}.`,
     ];
-    return this.#close({ ...this.#undecided(timeUs), steps, replay: { momentsUs: [timeUs] } });
+    return this.#close(nodeId, { ...this.#undecided(timeUs), steps });
   }
 
   #won({ nodeId, timeUs, body: { term, why }, node }: Change): StoryLine {
-    const { cause, wonPreVote, momentsUs = [], waitFromUs } = this.#campaigns.get(nodeId) ?? {};
+    const { cause, wonPreVote, fromUs = timeUs } = this.#campaigns.get(nodeId) ?? {};
+    this.#fromUs = Math.min(this.#fromUs, fromUs);
     this.#campaigns.delete(nodeId);
     const votes = why?.kind === "won" ? why.votes : [];
     const voters = votes.filter((voter) => voter !== nodeId);
@@ -107,7 +111,7 @@ export class ElectionLines {
     const skipped = this.#formatSkippedTerms(term);
     this.#candidates.clear();
     this.#wonTerm = Math.max(this.#wonTerm, term);
-    return this.#close({
+    return this.#close(nodeId, {
       ...this.#undecided(timeUs),
       title: victoryTitle(nodeId, term),
       summary: sentences(cause?.summary, skipped, won).join(" "),
@@ -122,7 +126,6 @@ export class ElectionLines {
         voted && `${voted}, which gave it ${votes.length} votes${own}`,
         isAlone && "It needed only its own vote",
       ),
-      replay: { momentsUs: [...momentsUs, timeUs], waitFromUs },
     });
   }
 
@@ -136,10 +139,12 @@ export class ElectionLines {
     return `Term ${last} had no winner in time${split}`;
   }
 
-  #close(line: StoryLine): StoryLine {
+  #close(nodeId: NodeId, line: StoryLine): StoryLine {
+    const replay = { kind: "election", nodeId, fromUs: this.#fromUs, toUs: line.atUs } as const;
+    this.#fromUs = Infinity;
     this.#count += 1;
     this.#contenders.clear();
-    return { ...line, topic: "election" };
+    return { ...line, topic: "election", replay };
   }
 }
 

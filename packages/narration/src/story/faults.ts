@@ -68,7 +68,6 @@ export class FaultLines {
       atUs,
       title: event.nodeIds.length === 0 ? words : richText`${strong(`Node ${nodeId}`)} ${words}`,
       steps: [],
-      replay: { momentsUs: [atUs] },
     };
     const steps = sentences(spansToText(line.title));
     if (lostQuorum) {

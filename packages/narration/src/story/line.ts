@@ -1,14 +1,16 @@
 /** Defines the lines of the story, each of which tells one thing that happened. */
-import type { NodeId, Term } from "@raftarium/raft";
+import type { RequestView } from "@raftarium/observer";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { TextSpan } from "../spans.ts";
 
-/** The part of a run that a line's replay shows. */
-export interface ReplayPlan {
-  /** The times at which the line's steps happened, in ascending order. */
-  readonly momentsUs: readonly number[];
-  /** The start of a wait before the first step, which the replay fast-forwards. */
-  readonly waitFromUs?: number | undefined;
-}
+/** The part of a run that a line's walkthrough covers. `toUs` is omitted while the line is open. */
+export type ReplaySubject = { readonly fromUs: number; readonly toUs?: number } & Readonly<
+  | { kind: "request"; request: RequestView }
+  /** `nodeId` ended the election, by winning it or by following a leader. */
+  | { kind: "election"; nodeId?: NodeId }
+  | { kind: "catch-up"; nodeId: NodeId; index: LogIndex }
+  | { kind: "membership"; index: LogIndex }
+>;
 
 export interface StoryLine {
   /** Stays the same when the line is revised. */
@@ -37,7 +39,7 @@ export interface StoryLine {
     readonly term: Term;
     readonly votes: readonly NodeId[];
   };
-  readonly replay?: ReplayPlan;
+  readonly replay?: ReplaySubject;
 }
 
 export type Sentences = readonly (string | false | null | undefined)[];

@@ -10,6 +10,8 @@ export class MembershipLines {
   #committed: { readonly configuration: Configuration; readonly index: LogIndex } | null = null;
   /** The latest line, if it added learners. */
   #joining: { readonly line: StoryLine; readonly learners: readonly NodeId[] } | null = null;
+  /** The time at which the first configuration after the committed one was appended. */
+  #proposedUs: number | null = null;
   readonly #indexes = new Set<LogIndex>();
 
   /** Returns true if a configuration is committed at the index. */
@@ -26,9 +28,12 @@ export class MembershipLines {
       if (node === undefined || node.configuration.voters.length === 0) return null;
       this.#committed = { configuration: node.configuration, index: node.commitIndex };
     }
+    if (index > this.#committed.index) this.#proposedUs ??= timeUs;
     const isJoint = configuration.votersOutgoing.length > 0;
     if (!committed || isJoint || index <= this.#committed.index) return null;
     const before = this.#committed.configuration;
+    const fromUs = this.#proposedUs ?? timeUs;
+    this.#proposedUs = null;
     this.#committed = { configuration, index };
     const voters = without(configuration.voters, before.voters);
     const learners = without(configuration.learners, before.learners);
@@ -52,7 +57,12 @@ export class MembershipLines {
         ...(earlier?.steps ?? []),
         `Entry ${index} was committed with ${formatMembers(configuration)}.`,
       ],
-      replay: { momentsUs: [...(earlier?.replay?.momentsUs ?? []), timeUs] },
+      replay: {
+        kind: "membership",
+        index,
+        fromUs: earlier?.replay?.fromUs ?? fromUs,
+        toUs: timeUs,
+      },
     };
     this.#joining = learners.length > 0 && changes.length === 1 ? { line, learners } : null;
     return line;

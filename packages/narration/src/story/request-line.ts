@@ -75,6 +75,9 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
     account.outcome === undefined && request !== undefined && formatSender(view, request);
   const explanation = explain(view, account, outcome);
   const momentsUs = request === undefined ? [] : momentsOf(request);
+  // An overwritten entry stays in a log until its node hears from a newer leader.
+  const isOver = ["committed", "read", "failed"].includes(outcome) && reported !== null;
+  const end = isOver && { toUs: momentsUs.at(-1)! };
   const isUnknownToClient = write && response === "unknown";
   return {
     id: requestId,
@@ -91,7 +94,7 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
       isUnknownToClient &&
         `The outcome is unknown to the client${cause === "" ? "" : `: ${cause}`}`,
     ).join(" "),
-    ...(request && outcome !== "waiting" && { replay: { momentsUs } }),
+    ...(request && { replay: { kind: "request", request, fromUs: momentsUs[0]!, ...end } }),
   };
 }
 

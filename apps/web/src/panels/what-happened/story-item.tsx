@@ -1,29 +1,11 @@
 /** One line of 'What happened': its outcome, which expands to its steps and a replay. */
-import type { ReplayPlan, StoryLine } from "@raftarium/narration";
+import type { ReplaySubject, StoryLine } from "@raftarium/narration";
 import { useEffect, useId, useRef, useState, type ReactNode } from "react";
-import { useServices } from "../../state/hooks.ts";
-import { viewAt } from "../../state/seek.ts";
-import type { Timeline } from "../../state/timeline.ts";
+import { walkthroughStore } from "../../state/walkthrough.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { MomentButton } from "../moment-line.tsx";
-import { replayPace } from "./replay-pace.ts";
-
-/** Plays a line's steps, and then returns to the moment that was displayed. */
-async function replay(timeline: Timeline, plan: ReplayPlan): Promise<void> {
-  const { seekUs, playing, connection } = timeline.getState();
-  const returnUs = playing && connection.state !== "recorded" ? null : seekUs;
-  const pace = replayPace(await viewAt(timeline, plan.momentsUs.at(-1)!), plan);
-  timeline.seek(pace(0)!);
-  timeline.play((elapsedUs) => {
-    const atUs = pace(elapsedUs);
-    const { firstUs, nowUs } = timeline.getState();
-    if (atUs !== null && atUs < nowUs) return Math.max(firstUs, atUs);
-    if (returnUs !== null) queueMicrotask(() => timeline.seek(returnUs));
-    return returnUs;
-  });
-}
 
 /** How much a line shows until the user expands or collapses it. */
 export type StoryDetail = "title" | "summary" | "steps";
@@ -40,7 +22,6 @@ interface StoryItemProps {
 }
 
 export function StoryItem({ line, detail, title, figures = null, children }: StoryItemProps) {
-  const { timeline } = useServices();
   const titleId = useId();
   const [choice, setChoice] = useState<boolean | null>(null);
   const item = useRef<HTMLLIElement>(null);
@@ -49,14 +30,18 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
     if (choice === true) item.current?.scrollIntoView({ block: "nearest" });
   }, [choice]);
   const isOpen = choice ?? detail === "steps";
-  const { steps, summary, note, replay: plan } = line;
+  const { steps, summary, note = "", replay } = line;
+  const openWalkthrough = (subject: ReplaySubject): void => {
+    const shown = document.getElementById(titleId)?.textContent ?? "";
+    walkthroughStore.change({ line: { id: line.id, title: shown, note, subject } });
+  };
   const isSummarized = !isOpen && detail === "summary";
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
   return (
-    <li ref={item} className="story-line" data-topic={line.topic}>
+    <li ref={item} className="story-line" data-topic={line.topic} data-line={line.id}>
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
-        {steps.length === 0 && plan === undefined && !note ? null : (
+        {line.topic === "load" ? null : (
           // panels.css stretches this button over the title.
           <button
             type="button"
@@ -84,12 +69,13 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
         </p>
       ) : null}
       {children}
-      {(isOpen || isSummarized) && (plan !== undefined || figures !== null) ? (
+      {isOpen || isSummarized ? (
         <p className="afterword" aria-live="off">
-          {plan === undefined ? null : (
+          {replay === undefined ? null : (
             <TextButton
-              title="Replays these steps in slow motion"
-              onClick={() => void replay(timeline, plan)}
+              className="replay"
+              title="Steps through the decisions that led to this"
+              onClick={() => openWalkthrough(replay)}
             >
               Replay
             </TextButton>

@@ -1,0 +1,18 @@
+/** Holds the line whose walkthrough is open. The walkthrough itself loads lazily. */
+import type { ReplaySubject } from "@raftarium/narration";
+import { createStore } from "../base/store.ts";
+
+/** A line of the story, as it was when the user pressed Replay. */
+export interface ReplayedLine {
+  readonly id: string;
+  readonly title: string;
+  readonly note: string;
+  readonly subject: ReplaySubject;
+}
+
+interface WalkthroughState {
+  readonly line: ReplayedLine | null;
+  readonly isCodeOpen: boolean;
+}
+
+export const walkthroughStore = createStore<WalkthroughState>({ line: null, isCodeOpen: false });

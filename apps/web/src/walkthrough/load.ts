@@ -1,0 +1,39 @@
+/** Builds a line's walkthrough from the chunks of the recording that cover it. */
+import { WalkthroughBuilder, type Walkthrough } from "@raftarium/lessons/walkthrough";
+import type { ReplaySubject } from "@raftarium/narration";
+import { decompressChunk } from "@raftarium/recording";
+import { wait } from "../base/wait.ts";
+import type { Timeline } from "../state/timeline.ts";
+
+/** Bounds the time to load a line that stays open during a long run. */
+const CHUNKS_MAX = 150;
+/** A node may reply, or report what it has omitted, a little after a line's outcome. */
+const MARGIN_US = 1_000_000;
+
+export async function loadWalkthrough(
+  timeline: Timeline,
+  subject: ReplaySubject,
+  signal: AbortSignal,
+): Promise<Walkthrough> {
+  const recording = timeline.recording();
+  // An open line ends at the displayed moment, which may be in the past.
+  const shownUs = subject.toUs === undefined ? timeline.getState().view.timeUs : Infinity;
+  // The previous chunk has the requests for the first replies.
+  const [first] = recording.between(subject.fromUs, subject.fromUs);
+  const stored = recording.between(first!.fromUs - 1, (subject.toUs ?? shownUs) + MARGIN_US);
+  if (stored.slice(1).some(({ packed }) => packed?.summary.thinnedTimes !== undefined))
+    return { steps: [], missing: ["The messages of this period were discarded to save memory."] };
+  let builder: WalkthroughBuilder | undefined;
+  for (const { chunk, packed } of stored.slice(0, CHUNKS_MAX)) {
+    const { keyframe, observations } = chunk ?? (await decompressChunk(packed!));
+    // The state at the end of a downsampled chunk is incomplete.
+    if (packed?.summary.thinnedTimes !== undefined) continue;
+    builder ??= new WalkthroughBuilder(subject, keyframe);
+    for (const each of observations) if (each.timeUs <= shownUs) builder.take(each);
+    await wait(0);
+    signal.throwIfAborted();
+  }
+  const { steps, missing } = builder!.finish();
+  const rest = "The run is too long to search to its end, so later steps may be missing.";
+  return { steps, missing: stored.length > CHUNKS_MAX ? [...missing, rest] : missing };
+}

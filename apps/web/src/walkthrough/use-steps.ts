@@ -1,0 +1,60 @@
+/** Moves through a walkthrough's steps, by buttons, by keys or on a timer. */
+import { useEffect, useEffectEvent, useState } from "react";
+import { hasModifier } from "../ui/shortcuts.ts";
+
+/** The time for which Play shows a step, which is enough to read its sentence. */
+const STEP_MS = 4000;
+
+const MOVES: Readonly<Record<string, number>> = {
+  ArrowRight: 1,
+  ArrowDown: 1,
+  PageDown: 1,
+  ArrowLeft: -1,
+  ArrowUp: -1,
+  PageUp: -1,
+  End: Infinity,
+  Home: -Infinity,
+};
+
+export interface StepControls {
+  readonly position: number;
+  readonly isPlaying: boolean;
+  readonly goTo: (position: number) => void;
+  readonly togglePlay: () => void;
+}
+
+export function useSteps(count: number, onEscape: () => void): StepControls {
+  const [position, setPosition] = useState(0);
+  const [wantsPlay, setWantsPlay] = useState(false);
+  const isPlaying = wantsPlay && position < count - 1;
+  const goTo = (next: number): void => {
+    setWantsPlay(false);
+    setPosition(Math.max(0, Math.min(count - 1, next)));
+  };
+  useEffect(() => {
+    if (!isPlaying) return undefined;
+    const timer = setTimeout(() => setPosition(position + 1), STEP_MS);
+    return () => clearTimeout(timer);
+  }, [isPlaying, position]);
+  const press = useEffectEvent((event: KeyboardEvent) => {
+    // The shortcuts of the hidden page would crash or step the cluster.
+    event.stopImmediatePropagation();
+    const { key, target } = event;
+    if (key === "Escape") return onEscape();
+    const scrollsCode = target instanceof HTMLPreElement && ["ArrowUp", "ArrowDown"].includes(key);
+    const move = MOVES[key];
+    if (move === undefined || hasModifier(event) || scrollsCode) return;
+    event.preventDefault();
+    goTo(position + move);
+  });
+  useEffect(() => {
+    const onPress = (event: KeyboardEvent) => press(event);
+    addEventListener("keydown", onPress, true);
+    return () => removeEventListener("keydown", onPress, true);
+  }, []);
+  const togglePlay = (): void => {
+    if (!isPlaying) goTo(position === count - 1 ? 0 : position + 1);
+    setWantsPlay(!isPlaying);
+  };
+  return { position, isPlaying, goTo, togglePlay };
+}

@@ -1,0 +1,322 @@
+/**
+ * Checks walkthroughs against the simulator's Raft cores, without using any observation. Each
+ * decision needs a witness: a step of that node's core that did what the text says, with the values
+ * that the walkthrough shows. The witnesses must be in the order of the walkthrough's steps.
+ */
+import { summarize, type MessageSummary } from "@raftarium/observer";
+import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
+import type { Operand, TimedDecision } from "../walkthrough/decision.ts";
+import type { Walkthrough } from "../walkthrough/index.ts";
+
+interface CoreState extends RaftStatus {
+  /** The term of each entry, by index. */
+  readonly terms: readonly (number | null)[];
+}
+
+interface CoreStep {
+  /** The position among the steps of all cores. */
+  readonly order: number;
+  readonly before: CoreState;
+  readonly after: CoreState;
+  readonly input: { readonly from: number; readonly message: MessageSummary } | null;
+  /** The messages that the step produced, and the positions at which they were sent. */
+  readonly sent: { readonly to: number; readonly message: MessageSummary; order: number }[];
+  readonly readRounds: ReadonlyMap<number, number>;
+  readonly cluster: ReadonlyMap<number, CoreState>;
+}
+
+const replyOf = ({ sent, input }: CoreStep) =>
+  sent.find(
+    ({ to, message }) => to === input?.from && message.reply && message.kind === input.message.kind,
+  );
+const replied = (step: CoreStep, success: boolean) => replyOf(step)?.message.success === success;
+const progressOf = ({ progress }: CoreState, id: number) => progress.find((p) => p.nodeId === id);
+const isLeader = ({ after }: CoreStep) => after.role === "leader";
+const crosses = (step: CoreStep, field: "lastIndex" | "commitIndex" | "appliedIndex", n: number) =>
+  step.before[field] < n && n <= step.after[field];
+
+/** The effect that each action claims, given the numbers in its text. */
+const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b: number) => boolean][] = [
+  [
+    /asks for PreVotes/,
+    (s) =>
+      s.sent.some(({ message: m }) => m.kind === "pre-vote" && !m.reply) ||
+      s.after.term > s.before.term,
+  ],
+  [
+    /starts term/,
+    ({ before, after }, t) => before.term < t && after.term === t && after.votedFor === after.id,
+  ],
+  [/^wins term/, (s, term) => s.before.role !== "leader" && isLeader(s) && s.after.term === term],
+  [/^would vote/, (s, id) => s.input?.from === id && replied(s, true)],
+  [/^votes for/, (s, id, t) => replied(s, true) && s.after.votedFor === id && s.after.term === t],
+  [/^refuses|^rejects/, (s) => replied(s, false)],
+  [
+    /^stores/,
+    (s, first, last = first) => s.before.lastIndex === first - 1 && s.after.lastIndex === last,
+  ],
+  [
+    /^deletes/,
+    ({ before, after }, first, last = first) =>
+      before.lastIndex === last && before.terms[first] !== after.terms[first],
+  ],
+  [/^installs/, ({ before, after }) => after.snapshotIndex > before.snapshotIndex],
+  [/^appends|joint consensus/, (s, index) => isLeader(s) && crosses(s, "lastIndex", index)],
+  [/^cannot commit/, (s, index) => isLeader(s) && s.after.commitIndex < index],
+  [/^commits/, (s, index) => s.before.role === "leader" && crosses(s, "commitIndex", index)],
+  [/^knows that/, ({ after }, index) => after.commitIndex >= index],
+  [/^has applied/, ({ after }, index) => after.appliedIndex >= index],
+  [
+    /^ignores/,
+    ({ input, after, sent }) => sent.length === 0 && after.term < (input?.message.term ?? 0),
+  ],
+  [/^makes/, ({ after }) => after.role.endsWith("candidate")],
+  [
+    /^steps down|^gives up|^becomes a follower/,
+    ({ before, after }) => before.role !== after.role && after.leaderId === null,
+  ],
+  [
+    /^follows/,
+    ({ before, after }, id) =>
+      after.leaderId === id && (before.leaderId !== id || before.term < after.term),
+  ],
+  [
+    /^goes back/,
+    (s, next, id) => s.input?.from === id && (progressOf(s.before, id)?.nextIndex ?? 0) > next,
+  ],
+  [/^turns to/, ({ after }, id) => progressOf(after, id)?.state === "snapshot"],
+  [
+    /^asks node/,
+    ({ sent }, id) => sent.some(({ to, message }) => to === id && message.kind === "read-index"),
+  ],
+  [
+    /^confirms/,
+    (s, id) =>
+      s.after.leaderId === id && replyOf(s)?.message.readRound === s.input?.message.readRound,
+  ],
+  [/^checks that/, isLeader],
+  [/^allows the read/, (s, index) => s.before.role === "leader" && s.after.commitIndex >= index],
+  [/^receives the read index/, ({ input }, index) => input?.message.matchIndex === index],
+];
+
+/** These actions happen between the steps of a core, so only their values have a witness. */
+const OUTSIDE_THE_CORE =
+  /^(forwards|cannot serve|responds|ends the|crashes|stops|is paused|does not receive|lacks a majority)/;
+
+/** Returns the true value of an operand, or the nodes that it counts. */
+function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: string): unknown {
+  const { before, after, input, cluster } = step;
+  const number = Number(/\d+/.exec(name)?.[0]);
+  const index = Number(/\d+/.exec(action)?.[0]);
+  const node = (id: number | null) => (id === null ? "none" : `node ${id}`);
+  const { voters, votersOutgoing } = before.configuration;
+  /** Returns `value` if the operand lists exactly the voters of one set that pass the test. */
+  const counting = (test: (id: number) => boolean) =>
+    [voters, votersOutgoing].some((set) => set.filter(test).join() === nodeIds.join()) &&
+    nodeIds.length;
+  const answered = (id: number, success: boolean) =>
+    input?.from === id && input.message.success === success;
+  switch (name.replaceAll(/\d+/g, "N")) {
+    case "lastLogIndex":
+    case "prevLogIndex":
+    case "lastIncludedIndex":
+      return input?.message.prevLogIndex;
+    case "lastLogTerm":
+    case "prevLogTerm":
+      return input?.message.prevLogTerm;
+    case "request's term":
+    case "message's term":
+      return input?.message.term;
+    case "candidateId":
+      return node(input?.from ?? null);
+    case "currentTerm":
+      return before.term;
+    case "last term":
+      return before.lastTerm;
+    case "last index":
+      return before.lastIndex;
+    case "commitIndex":
+      return before.commitIndex;
+    case "lastApplied":
+      return before.appliedIndex;
+    case "highest commitIndex":
+      return Math.min(Number(value), cluster.get(nodeIds[0]!)?.commitIndex ?? 0);
+    case "first index in the log":
+      return after.firstIndex;
+    case "earlier vote in term N":
+      return node(before.term === number ? before.votedFor : null);
+    case "leader":
+      return node(before.leaderId);
+    case "received by":
+      return node(before.id);
+    case "term of entry N":
+      return before.terms[number] ?? after.terms[number];
+    case "term of new entry N":
+      return after.terms[number];
+    case "ticks waited":
+      return before.electionElapsedTicks + 1;
+    case "random timeout":
+      return before.electionTimeoutTicks;
+    case "nextIndex for node N":
+      return progressOf(after, number)?.nextIndex;
+    case "rejected nextIndex":
+      return progressOf(before, input?.from ?? 0)?.nextIndex;
+    case "votes":
+    case "PreVotes":
+      return counting(
+        (id) =>
+          before.votesGranted.includes(id) ||
+          answered(id, true) ||
+          (id === after.id && isLeader(step) && input === null),
+      );
+    case "possible votes":
+      return counting((id) => !before.votesRejected.includes(id) && !answered(id, false));
+    case "votes for node N":
+      return counting(
+        (id) => cluster.get(id)?.term === index && cluster.get(id)?.votedFor === number,
+      );
+    case "known copies": {
+      const stored = (id: number) =>
+        id === after.id
+          ? after.durableIndex
+          : Math.max(
+              progressOf(before, id)?.matchIndex ?? 0,
+              answered(id, true) ? input!.message.matchIndex : 0,
+            );
+      return counting((id) => stored(id) >= Math.max(index, after.commitIndex));
+    }
+    case "confirmations": {
+      if (action.startsWith("checks")) return counting((id) => id === after.id);
+      const round = input?.message.readRound || Infinity;
+      return counting(
+        (id) => id === after.id || id === input?.from || (step.readRounds.get(id) ?? 0) >= round,
+      );
+    }
+    case "old voters":
+      return (votersOutgoing.length > 0 ? votersOutgoing : voters).length;
+    case "new voters":
+      return after.configuration.voters.length;
+    case "old learners":
+      return before.configuration.learners.length;
+    case "new learners":
+      return after.configuration.learners.length;
+    // These repeat a number from the text of an action.
+    case "entry's index":
+    case "read index":
+    case "term of the request's entry":
+      return value;
+    default:
+      return (
+        name.startsWith("majority") &&
+        (name.includes("old") ? votersOutgoing : voters).length === number &&
+        Math.ceil((number + 1) / 2)
+      );
+  }
+}
+
+export class WalkthroughTruth {
+  readonly #steps: CoreStep[] = [];
+  /** The term of each committed entry, by index. */
+  readonly committedTerms: (number | null)[] = [];
+
+  readonly createRaft: typeof createRaft = (options) => {
+    const raft = createRaft(options);
+    const core = raft.inside() as Inside;
+    let state = stateOf(raft, core);
+    const produced = new WeakMap<object, CoreStep["sent"][number]>();
+    const step: Raft["step"] = (input) => {
+      const [before, order, effects] = [state, this.#steps.length, raft.step(input)];
+      state = stateOf(raft, core, before);
+      const sends = effects.filter((effect) => effect.kind === "send");
+      const sent = [...sends, ...core.withheld].flatMap(({ to, message }) => {
+        if (produced.has(message) && summarize(message).reply) return [];
+        return produced.set(message, { to, message: summarize(message), order }).get(message)!;
+      });
+      for (const { message } of sends) produced.get(message)!.order = order;
+      for (let index = before.commitIndex; index <= state.commitIndex; index += 1)
+        this.committedTerms[index] ??= state.terms[index] ?? null;
+      this.#steps.push({
+        order,
+        before,
+        after: state,
+        input: input.kind === "message" ? { ...input, message: summarize(input.message) } : null,
+        sent,
+        readRounds: new Map([...core.peers].map(([id, { readRound }]) => [id, readRound])),
+        cluster: new Map(this.#steps.at(-1)?.cluster).set(state.id, state),
+      });
+      return effects;
+    };
+    return { ...raft, step };
+  };
+
+  /** Returns a problem for each decision that has no witness, or only one that is out of order. */
+  problemsOf({ steps }: Walkthrough): readonly string[] {
+    const problems: string[] = [];
+    const lastOrders = new Map<number, number>();
+    let stepOrder = 0;
+    for (const { decisions, title } of steps) {
+      for (const decision of decisions) {
+        const { nodeId, isOutcome } = decision;
+        const action = decision.action.replaceAll(/\{(.*?)\|.*?\}/gu, "$1");
+        // A step takes the place of its last decision. A follower applies entries before it replies.
+        const isLast = decision === decisions.at(-1);
+        const isEarly = isOutcome === true && action.startsWith("has applied");
+        const from = isEarly ? 0 : isLast ? stepOrder : (lastOrders.get(nodeId) ?? 0);
+        const order = this.#witnessOf(decision, action, from);
+        if (order === undefined) {
+          const flaw =
+            this.#witnessOf(decision, action, 0) === undefined ? "false" : "out of order";
+          problems.push(
+            `${flaw} for node ${nodeId}: ${title} ${JSON.stringify(decision.comparisons)}`,
+          );
+          continue;
+        }
+        lastOrders.set(nodeId, order);
+        stepOrder = Math.max(stepOrder, order);
+      }
+    }
+    return problems;
+  }
+
+  #witnessOf(decision: TimedDecision, action: string, from: number): number | undefined {
+    const { nodeId, comparisons = [], messages = [] } = decision;
+    const [a, b] = (action.match(/\d+/g) ?? []).map(Number);
+    const claim = ACTIONS.find(([pattern]) => pattern.test(action))?.[1];
+    const request = /^(would|votes|refuses|rejects|stores|deletes|installs|confirms)/.test(action);
+    const hasValues = (step: CoreStep) =>
+      comparisons
+        .flatMap(({ left, right }) => [left, right])
+        .every((each) => trueValueOf(each, step, action) === each.value);
+    if (OUTSIDE_THE_CORE.test(action)) {
+      return this.#steps.slice(from).find((step) => {
+        const state = step.cluster.get(nodeId);
+        return state !== undefined && hasValues({ ...step, before: state, after: state });
+      })?.order;
+    }
+    for (const step of this.#steps) {
+      if (step.after.id !== nodeId || claim?.(step, a!, b!) !== true) continue;
+      const order = request ? (replyOf(step)?.order ?? -1) : step.order;
+      if (order < from || !hasValues(step)) continue;
+      if (!request || JSON.stringify(step.input?.message) === JSON.stringify(messages[0]?.message))
+        return order;
+    }
+    return undefined;
+  }
+}
+
+/** The parts of a core that its status omits. */
+interface Inside {
+  readonly log: { term(index: number): number | null };
+  readonly withheld: readonly { to: number; message: Parameters<typeof summarize>[0] }[];
+  readonly peers: ReadonlyMap<number, { readonly readRound: number }>;
+}
+
+function stateOf(raft: Raft, { log }: Inside, before?: CoreState): CoreState {
+  const status = raft.status();
+  const { lastIndex, lastTerm } = status;
+  const isSame = before?.lastIndex === lastIndex && before.lastTerm === lastTerm;
+  const terms = isSame
+    ? before.terms
+    : Array.from({ length: lastIndex + 1 }, (_, at) => log.term(at));
+  return { ...status, terms };
+}

@@ -1,0 +1,124 @@
+/** Reads a part of a recording, and collects a walkthrough's decisions and what is missing. */
+import { formatNodes, type ReplaySubject } from "@raftarium/narration";
+import { hasProcess, type ClusterView, type Observation } from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
+import { RuleTracer } from "../rules/tracer.ts";
+import { catchUpSelector } from "./catch-up.ts";
+import type { Selector, StepMessage, TimedDecision } from "./decision.ts";
+import { ElectionSelector } from "./election.ts";
+import { stepsOf, type WalkthroughStep } from "./join.ts";
+import { MembershipSelector } from "./membership.ts";
+import { RequestSelector } from "./request.ts";
+
+export interface Walkthrough {
+  readonly steps: readonly WalkthroughStep[];
+  /** Sentences that say which parts of the run the recording lacks. */
+  readonly missing: readonly string[];
+}
+
+/** The messages that one process has received and sent. */
+interface Traffic {
+  readonly inbox: StepMessage[];
+  readRound: number;
+  sequence: number;
+  /** The last time at which the process was seen to report every message that it sent. */
+  completeUs: number;
+}
+
+const NO_TRAFFIC = { readRound: 0, sequence: 0 };
+const INBOX_MAX = 64;
+/** A busy node reports its progress, and what it has omitted, up to this much later. */
+const REPORT_DELAY_US = 500_000;
+
+function selectorOf(subject: ReplaySubject): Selector {
+  switch (subject.kind) {
+    case "request":
+      return new RequestSelector(subject.request);
+    case "election":
+      return new ElectionSelector(subject);
+    case "catch-up":
+      return catchUpSelector(subject.nodeId, subject.index, subject.toUs ?? Infinity);
+    case "membership":
+      return new MembershipSelector(subject.index);
+  }
+}
+
+export class WalkthroughBuilder {
+  readonly #subject: ReplaySubject;
+  readonly #selector: Selector;
+  readonly #tracer: RuleTracer;
+  readonly #traffic = new Map<NodeId, Traffic>();
+  readonly #decisions: TimedDecision[] = [];
+  /** The time from which some observations of each node may be missing. */
+  readonly #gapsUs = new Map<NodeId, number>();
+  #lostCount: number;
+  #startUs: number;
+
+  /** @param start the view before the first observation, which should precede the subject. */
+  constructor(subject: ReplaySubject, start: ClusterView) {
+    this.#subject = subject;
+    this.#selector = selectorOf(subject);
+    this.#tracer = new RuleTracer(start);
+    this.#lostCount = start.lostCount;
+    this.#startUs = start.timeUs;
+  }
+
+  take(observation: Observation): void {
+    const { nodeId, timeUs, body } = observation;
+    this.#startUs ||= timeUs;
+    const traced = this.#tracer.trace(observation);
+    const { inbox, readRound, completeUs } = this.#noteTraffic(observation);
+    const lostCount = traced?.view.lostCount ?? this.#lostCount;
+    const isGap = body.kind === "messages-omitted" || lostCount > this.#lostCount;
+    this.#lostCount = lostCount;
+    if (timeUs < this.#subject.fromUs) return;
+    if (isGap && !this.#gapsUs.has(nodeId))
+      this.#gapsUs.set(nodeId, Math.min(completeUs, timeUs - REPORT_DELAY_US));
+    if (traced) this.#decisions.push(...this.#selector.take({ ...traced, inbox, readRound }));
+  }
+
+  #noteTraffic({ nodeId, timeUs, body }: Observation): Traffic {
+    if (body.kind === "health-changed" && !hasProcess(body)) this.#traffic.delete(nodeId);
+    const traffic = this.#traffic.get(nodeId) ?? { ...NO_TRAFFIC, inbox: [], completeUs: timeUs };
+    this.#traffic.set(nodeId, traffic);
+    if (body.kind === "message-received") {
+      const received = { ...body, source: body.id.source };
+      if (traffic.inbox.push(received) > INBOX_MAX) traffic.inbox.shift();
+    } else if (body.kind === "message-sent") {
+      const { id, message } = body;
+      if (!message.reply) traffic.readRound = Math.max(traffic.readRound, message.readRound);
+      if (id.sequence === traffic.sequence + 1) traffic.completeUs = timeUs;
+      traffic.sequence = id.sequence;
+    } else if (body.kind === "health-changed" || body.kind === "node-view") {
+      traffic.completeUs = timeUs;
+    }
+    return traffic;
+  }
+
+  finish(): Walkthrough {
+    const all = this.#selector.prune?.(this.#decisions) ?? this.#decisions;
+    const { fromUs, toUs = Infinity } = this.#subject;
+    const endUs = Math.max(toUs, all.at(-1)?.atUs ?? 0);
+    const gaps = [...this.#gapsUs].filter(([, atUs]) => atUs <= endUs);
+    const completeUntilUs = Math.min(...gaps.map(([, atUs]) => atUs));
+    const certain = all.filter(({ isInferred, atUs }) => !isInferred || atUs < completeUntilUs);
+    const steps = stepsOf(withOutcomeLast(certain));
+    const missing: string[] = [];
+    if (this.#startUs > fromUs) missing.push("The recording begins after the first steps.");
+    if (gaps.length > 0) {
+      const nodeIds = gaps.flatMap(([nodeId]) => nodeId || []).toSorted((a, b) => a - b);
+      const count = steps.filter(({ view }) => view.timeUs < completeUntilUs).length;
+      missing.push(
+        `${count === 0 ? "From the start" : `After step ${count}`}, the recording lacks some messages of ${nodeIds.length === 0 ? "the nodes" : formatNodes(nodeIds)}, so the steps that depend on them are missing. A slower speed or less load records them all.`,
+      );
+    }
+    return { steps, missing };
+  }
+}
+
+function withOutcomeLast(decisions: readonly TimedDecision[]): readonly TimedDecision[] {
+  const outcome = decisions.findLast(({ isOutcome }) => isOutcome);
+  if (outcome === undefined) return decisions;
+  const { view } = decisions.at(-1)!;
+  return [...decisions.filter((each) => each !== outcome), { ...outcome, view }];
+}

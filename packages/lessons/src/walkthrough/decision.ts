@@ -1,0 +1,143 @@
+/** Defines one node's decision in a walkthrough, and the evidence for it. */
+import { tallyOf, type Mark } from "@raftarium/narration";
+import { voterSetsOf, type ClusterView, type MessageFlight } from "@raftarium/observer";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import type { RuleName } from "../rules/rules.ts";
+import type { TracedObservation } from "../rules/tracer.ts";
+
+export interface StepMessage extends Pick<MessageFlight, "source" | "target" | "message"> {
+  readonly sentAtUs?: number;
+  readonly isLost?: true;
+}
+
+/** A value, and the nodes that hold it or that were counted for it. */
+export interface Operand {
+  readonly name: string;
+  readonly value: number | string;
+  readonly nodeIds: readonly NodeId[];
+}
+
+export interface Comparison {
+  readonly left: Operand;
+  readonly right: Operand;
+  readonly result: string;
+  /** Set if this comparison allowed or prevented the action. */
+  readonly tone?: "yes" | "no" | undefined;
+}
+
+/**
+ * The texts continue a sentence whose subject is the deciding node. Several nodes can share a step,
+ * so `{one|many}` gives both forms of a word. A text without such forms is never shared.
+ */
+export interface Decision {
+  readonly action: string;
+  /** The rest of the sentence, including its leading punctuation. */
+  readonly reason?: string;
+  /** Omitted for a fault, or for an action that no rule of Raft governs. */
+  readonly rule?: RuleName;
+  /** The node's caption on the stage. */
+  readonly mark: Mark;
+  readonly comparisons?: readonly Comparison[];
+  /** The messages on which the node decided. */
+  readonly messages?: readonly StepMessage[];
+  /** The node to which a client's request was forwarded. That is not a Raft message. */
+  readonly forwardedTo?: NodeId;
+  /** `formerTerm` is the term of an entry that the decision replaced. */
+  readonly entries?: readonly Readonly<{ nodeId: NodeId; index: LogIndex; formerTerm?: Term }>[];
+  /** A node's decisions in one series are repetitions, of which the first and last are shown. */
+  readonly series?: string | undefined;
+  /** True if the decision is a count that includes the earlier ones of its series. */
+  readonly isCount?: boolean;
+  /** True if the decision is inferred from several observations, so that none may be missing. */
+  readonly isInferred?: boolean;
+  /** True if the decision ends the walkthrough, even if a node reported one of its causes later. */
+  readonly isOutcome?: boolean;
+  /** Replaces the sentence if the node broke the rule. */
+  readonly violation?: string;
+}
+
+export interface TimedDecision extends Decision {
+  readonly nodeId: NodeId;
+  readonly atUs: number;
+  /** The cluster just after the decision. */
+  readonly view: ClusterView;
+}
+
+export interface Moment extends TracedObservation {
+  /** The latest messages that the node has received, oldest first. */
+  readonly inbox: readonly StepMessage[];
+  /** The latest round of heartbeats that the node has sent to confirm reads. */
+  readonly readRound: number;
+}
+
+/** Picks the decisions that belong to one line of the story. */
+export interface Selector {
+  take(moment: Moment): readonly TimedDecision[];
+  /** Removes the decisions that turned out not to matter. */
+  prune?(decisions: readonly TimedDecision[]): readonly TimedDecision[];
+}
+
+/** Attributes a decision, if there is one, to the moment's node. */
+export function decided(moment: Moment, decision: Decision | null): TimedDecision[] {
+  if (decision === null) return [];
+  const { nodeId, timeUs: atUs, verdict } = moment;
+  const nodes = moment.view.nodes.map((node) => ({ ...node }));
+  const view = { ...moment.view, nodes, messages: new Map(), requests: new Map() };
+  const broken = verdict?.effect === "violated" && {
+    rule: verdict.rules[0],
+    violation: verdict.text,
+  };
+  return [{ ...decision, ...broken, nodeId, atUs, view }];
+}
+
+export function operand(name: string, value: number | string, ...nodeIds: NodeId[]): Operand {
+  return { name, value, nodeIds: nodeIds.toSorted((a, b) => a - b) };
+}
+
+export function mark(text: string, tone?: Mark["tone"]): Mark {
+  return { wordings: [text, text.split(/[ :]/u)[0]!], ...(tone && { tone }) };
+}
+
+/** Compares two operands that must pass a check. */
+export function check(
+  left: Operand,
+  right: Operand,
+  isPassed: boolean,
+  [passed, failed]: readonly [string, string],
+): Comparison {
+  return { left, right, result: isPassed ? passed : failed, tone: isPassed ? "yes" : "no" };
+}
+
+/** Compares the counted nodes with a majority of each of the deciding node's sets of voters. */
+export function majorityOf(
+  { view, before }: Pick<Moment, "view" | "before">,
+  name: string,
+  nodeIds: readonly NodeId[],
+): { readonly comparisons: readonly Comparison[]; readonly mark: Mark } {
+  const comparisons = voterSetsOf(view, before.configuration).map(({ voters, needed }, at, all) => {
+    const counted = voters.filter((voter) => nodeIds.includes(voter));
+    const half = all.length === 1 ? "" : at === 0 ? "new " : "old ";
+    const set = `${voters.length} ${half}voter${voters.length === 1 ? "" : "s"}`;
+    return check(
+      operand(name, counted.length, ...counted),
+      operand(`majority of ${set}`, needed),
+      counted.length >= needed,
+      ["a majority", "too few"],
+    );
+  });
+  const tally = tallyOf(view, before, nodeIds);
+  const count = `${tally.has} of ${tally.of}`;
+  return { comparisons, mark: { wordings: [`${count} ${name}`, count], tally } };
+}
+
+/** Returns the latest matching message that the node has received from each of the sources. */
+export function receivedFrom(
+  { inbox }: Moment,
+  sources: readonly NodeId[],
+  matches: (message: StepMessage["message"]) => boolean,
+): StepMessage[] {
+  return sources.flatMap(
+    (nodeId) =>
+      inbox.findLast(({ source, message }) => source === nodeId && matches(message)) ?? [],
+  );
+}

@@ -1,0 +1,145 @@
+/** Selects the decisions of an election, from the first timeout on. */
+import { formatNodes, type ReplaySubject } from "@raftarium/narration";
+import { isCampaigning } from "@raftarium/observer";
+import type { NodeId, Term } from "@raftarium/raft";
+import { decided, majorityOf, mark } from "./decision.ts";
+import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
+import { ignoredRequest, replyDecision } from "./replies.ts";
+import { campaignDecision, demotion, failureOf, lossOf, roleDecision } from "./roles.ts";
+
+const isVote = (kind: string | undefined): boolean => kind === "vote" || kind === "pre-vote";
+
+export class ElectionSelector implements Selector {
+  readonly #subject: Extract<ReplaySubject, { kind: "election" }>;
+  readonly #contenders = new Set<NodeId>();
+  /** The latest term that began in this election, until its split vote has been shown. */
+  #openTerm: Term | null = null;
+  /** The decisions with which a node began an attempt. */
+  readonly #attempts = new Set<Decision>();
+  /** A request counts as ignored unless its receiver adopts its term at once. */
+  readonly #undecided = new Map<NodeId, Decision | undefined>();
+  readonly #heeded = new Set<Decision | undefined>();
+  #isOver = false;
+
+  constructor(subject: Extract<ReplaySubject, { kind: "election" }>) {
+    this.#subject = subject;
+  }
+
+  take(moment: Moment): readonly TimedDecision[] {
+    const { nodeId, timeUs, body } = moment;
+    if (this.#isOver) return [];
+    if (body.kind === "role-changed") this.#heeded.add(this.#undecided.get(nodeId));
+    if (body.kind === "message-received" || body.kind === "timer-changed") {
+      const ignored = decided(moment, ignoredRequest(moment));
+      this.#undecided.set(nodeId, ignored[0]);
+      return ignored;
+    }
+    if (body.kind !== "role-changed") return decided(moment, this.#traffic(moment));
+    if (isCampaigning(body)) {
+      const isAttempt = body.why?.kind !== "would-win";
+      const split = isAttempt ? this.#splitVote(moment) : [];
+      const campaign = decided(moment, campaignDecision(moment, body));
+      if (isAttempt) this.#attempts.add(campaign[0]!);
+      this.#contenders.add(nodeId);
+      if (body.role === "candidate") this.#openTerm = Math.max(this.#openTerm ?? 0, body.term);
+      return [...split, ...campaign];
+    }
+    this.#isOver =
+      nodeId === this.#subject.nodeId && timeUs === this.#subject.toUs && body.leaderId !== null;
+    if (this.#isOver) {
+      const outcome = roleDecision(moment) ?? demotion(moment, body);
+      return decided(moment, outcome && { ...outcome, isOutcome: true });
+    }
+    // A node that adopts a candidate's term decides on its vote next, which says more.
+    const isAsked = body.why?.kind === "heard-term" && moment.inbox.at(-1)?.message.reply !== true;
+    return decided(moment, isAsked ? null : roleDecision(moment));
+  }
+
+  #traffic(moment: Moment): Decision | null {
+    const { body, request, before } = moment;
+    if (request !== undefined) {
+      const isOurs = isVote(request.message.kind) && this.#contenders.has(request.senderId);
+      return isOurs ? replyDecision(moment) : null;
+    }
+    if (body.kind !== "message-dropped") return isCampaigning(before) ? failureOf(moment) : null;
+    const { kind, reply } = body.message;
+    if (!isVote(kind) || !this.#contenders.has(reply ? body.target : body.id.source)) return null;
+    return { ...lossOf(body, reply ? "the reply" : "the request"), rule: "win-election" };
+  }
+
+  /** Shows each candidate's votes just before a timeout ends a term in which none had a majority. */
+  #splitVote(moment: Moment): readonly TimedDecision[] {
+    const { before } = moment;
+    if (before.term !== this.#openTerm) return [];
+    const nodes = moment.view.nodes.map((node) => (node.nodeId === before.nodeId ? before : node));
+    const view = { ...moment.view, nodes };
+    const voters = nodes.filter(({ term, votedFor }) => term === before.term && votedFor !== null);
+    const absent = before.configuration.voters.filter((id) => !voters.some((v) => v.nodeId === id));
+    const missing = absent.length === 0 ? "" : `, with no vote from ${formatNodes(absent)}`;
+    const tallies = voters
+      .filter(({ nodeId, votedFor }) => votedFor === nodeId)
+      .flatMap((candidate) => {
+        const { nodeId } = candidate;
+        const votes = voters.filter((v) => v.votedFor === nodeId).map((v) => v.nodeId);
+        const own = { ...moment, view, nodeId, before: candidate };
+        return decided(own, {
+          ...majorityOf(own, `votes for node ${nodeId}`, votes),
+          action: `{lacks a majority|split the vote} in term ${before.term}`,
+          reason: `: each node votes only once, and no candidate has a majority${missing}`,
+          rule: "win-election",
+        });
+      });
+    const isLost = ({ comparisons = [] }: Decision) =>
+      comparisons.some(({ tone }) => tone === "no");
+    if (tallies.length < 2 || !tallies.every(isLost)) return [];
+    this.#openTerm = null;
+    return tallies;
+  }
+
+  prune(all: readonly TimedDecision[]): readonly TimedDecision[] {
+    const decisions = all.filter((each) => !this.#heeded.has(each));
+    const victory = decisions.find(({ isOutcome, rule }) => isOutcome && rule === "win-election");
+    const causes = victory ? this.#causesOf(victory, decisions) : decisions;
+    // Whole rounds are skipped instead of single decisions, so that the others stay complete.
+    return this.#withoutMiddleRounds(causes).map((each) => ({ ...each, series: undefined }));
+  }
+
+  /** Removes lost messages and the nodes beyond a partition, which did not affect the victory. */
+  #causesOf(victory: TimedDecision, decisions: readonly TimedDecision[]): readonly TimedDecision[] {
+    const delivered = decisions.filter(({ messages }) => messages?.[0]?.isLost !== true);
+    const links = delivered.flatMap(({ messages = [] }) => messages);
+    const connected = new Set([victory.nodeId]);
+    for (const nodeId of connected) {
+      for (const { source, target } of links)
+        if (source === nodeId || target === nodeId) connected.add(source).add(target);
+    }
+    const isContested = [...this.#contenders].filter((id) => connected.has(id)).length > 1;
+    return delivered.filter(({ nodeId, messages, mark, rule }) => {
+      // Rivals multiply the answers to PreVotes, which each candidate's next step counts anyway.
+      const isPreVote = messages?.[0]?.message.kind === "pre-vote";
+      const isRoutine = isPreVote && (mark.tone === "yes" || rule === "one-vote");
+      return connected.has(nodeId) && !(isContested && isRoutine);
+    });
+  }
+
+  /** Summarizes the rounds between the first and the last. A node makes one attempt in a round. */
+  #withoutMiddleRounds(decisions: readonly TimedDecision[]): readonly TimedDecision[] {
+    const attempts = decisions.filter((each) => this.#attempts.has(each));
+    const nodeIds = attempts.map(({ nodeId }) => nodeId);
+    const from = nodeIds.findIndex((id, at) => nodeIds.indexOf(id) < at);
+    const to = nodeIds.findLastIndex((id, at) => nodeIds.lastIndexOf(id) > at) + 1;
+    if (to - from < 2) return decisions;
+    const summary = attempts
+      .slice(from, to)
+      .filter((each, _, all) => each === all.findLast(({ nodeId }) => nodeId === each.nodeId))
+      .map((each): TimedDecision => ({
+        ...each,
+        action: `make{s|} ${to - from} more attempts`,
+        reason: ", which this walkthrough skips",
+        rule: "win-election",
+        mark: mark("campaigns"),
+      }));
+    const [start, end] = [decisions.indexOf(attempts[from]!), decisions.indexOf(attempts[to]!)];
+    return decisions.toSpliced(start, end - start, ...summary);
+  }
+}

@@ -1,0 +1,196 @@
+/** Follows one log entry from its leader until it is committed, or overwritten and deleted. */
+import { entryAt, nodeById, type BodyOf } from "@raftarium/observer";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import { termAt } from "../rules/decision.ts";
+import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
+import type { Comparison, Decision, Moment } from "./decision.ts";
+import { replyDecision } from "./replies.ts";
+import { leadershipChange, lossOf } from "./roles.ts";
+
+export class FollowedEntry {
+  readonly index: LogIndex;
+  readonly term: Term;
+  fate: "open" | "committed" | "overwritten" = "open";
+  /** For each leader's term, the index whose commit decides the entry's fate. */
+  readonly #decisive = new Map<Term, LogIndex>();
+  readonly #unreached = new Set<NodeId>();
+
+  constructor(index: LogIndex, term: Term) {
+    this.index = index;
+    this.term = term;
+    this.#decisive.set(term, index);
+  }
+
+  take(moment: Moment): Decision | null {
+    const { body, before, request } = moment;
+    if (this.fate === "committed") return null;
+    if (request !== undefined) return this.#reply(moment);
+    if (this.fate !== "open") return null;
+    switch (body.kind) {
+      case "message-dropped":
+        return this.#loss(body);
+      case "log-appended":
+        return before.role === "leader" ? this.#laterAppend(moment, body) : null;
+      case "progress-changed":
+        return this.#acknowledgment(moment, body);
+      case "commit-advanced":
+        return body.commitIndex < this.index ? null : this.#commit(moment, body);
+      default:
+        return before.term < this.term ? null : leadershipChange(moment);
+    }
+  }
+
+  #reply(moment: Moment): Decision | null {
+    const { message, receiver, replaced } = moment.request!;
+    const { kind, term, prevLogIndex, entryCount } = message;
+    const isDeleted =
+      termAt(receiver, this.index) === this.term &&
+      (kind === "snapshot" || (replaced?.index ?? Infinity) <= this.index);
+    if (isDeleted) return replyDecision(moment);
+    const index = this.#decisive.get(term) ?? 0;
+    const isCarried = prevLogIndex < index && index <= prevLogIndex + entryCount;
+    const decision = this.fate === "open" && isCarried ? replyDecision(moment) : null;
+    return decision && { ...decision, series: `${decision.series} ${index}` };
+  }
+
+  #loss(body: BodyOf<"message-dropped">): Decision | null {
+    const { term, prevLogIndex, entryCount } = body.message;
+    const isCarried = prevLogIndex < this.index && this.index <= prevLogIndex + entryCount;
+    if (term !== this.term || !isCarried || this.#unreached.has(body.target)) return null;
+    this.#unreached.add(body.target);
+    const entries = [body.id.source, body.target].map((nodeId) => ({ nodeId, index: this.index }));
+    const loss = lossOf(body, `entry ${this.index}`);
+    return { ...loss, entries, rule: "commit-majority", isInferred: true };
+  }
+
+  /** Describes the first entry that a later leader appends at or after the followed index. */
+  #laterAppend({ nodeId, view, before }: Moment, body: BodyOf<"log-appended">): Decision | null {
+    const entry = body.entries.find(
+      ({ index, kind }) => index === this.index || (index > this.index && kind === "no-op"),
+    );
+    if (!entry || before.term < this.term || this.#decisive.has(before.term)) return null;
+    const { index, term, kind } = entry;
+    this.#decisive.set(term, index);
+    const ownTerm = termAt(nodeById(view, nodeId)!, this.index);
+    if (ownTerm === null) return null;
+    const common = {
+      action: `appends ${kind === "no-op" ? "a no-op" : "another command"} as entry ${index}`,
+      mark: mark(`appended entry ${index}`),
+      entries: [index, this.index].map((each) => ({ nodeId, index: each })),
+      isInferred: true,
+    };
+    if (ownTerm !== this.term) {
+      const reason = `: its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
+      const comparisons = [this.#compareWith(nodeId, ownTerm)];
+      return { ...common, reason, rule: "leader-append", comparisons };
+    }
+    return {
+      ...common,
+      reason: `: it has entry ${this.index}, but may commit that only together with an entry of its own term`,
+      rule: "commit-current-term",
+      comparisons: [compareWithCurrentTerm(nodeId, this.index, this.term, term)],
+    };
+  }
+
+  #compareWith(nodeId: NodeId, term: Term): Comparison {
+    const left = operand(`term of entry ${this.index}`, term, nodeId);
+    const right = operand("term of the request's entry", this.term);
+    return { left, right, result: "another entry", tone: "no" };
+  }
+
+  #acknowledgment(moment: Moment, { progress }: BodyOf<"progress-changed">): Decision | null {
+    const { nodeId, before } = moment;
+    const { index } = this;
+    const peers = before.progress.flatMap((each) => (each.matchIndex >= index ? each.peerId : []));
+    const isNew = progress.matchIndex >= index && !peers.includes(progress.peerId);
+    if (before.term !== this.term || !isNew) return null;
+    const holders = [...peers, progress.peerId, ...(before.durableIndex >= index ? [nodeId] : [])];
+    return {
+      ...copiesOf(moment, index, holders),
+      action: `cannot commit entry ${index} yet`,
+      reason: ", because too few voters have acknowledged that it is on their disks",
+      rule: "commit-majority",
+      series: `copies ${index}`,
+      isCount: true,
+      isInferred: true,
+    };
+  }
+
+  #commit(moment: Moment, { commitIndex, quorum }: BodyOf<"commit-advanced">): Decision | null {
+    const { nodeId, before } = moment;
+    const { index } = this;
+    const lastTerm = entryAt(before, commitIndex)?.term;
+    // Under load the view may lack the entry. A later entry of its term implies it (Log Matching).
+    const term = entryAt(before, index)?.term ?? (lastTerm === this.term ? lastTerm : undefined);
+    if (term === undefined) return null;
+    this.fate = term === this.term ? "committed" : "overwritten";
+    const conflict = term === this.term ? [] : [this.#compareWith(nodeId, term)];
+    const entry = `${term === this.term ? "" : "a different "}entry ${index}`;
+    const loss = `, so the entry of term ${this.term} at that index can never be committed`;
+    if (quorum === undefined || before.commitIndex >= index) {
+      return {
+        action: `knows that ${entry} is committed`,
+        reason: term === this.term ? "" : loss,
+        rule: before.role === "leader" ? "commit-majority" : "follow-commit",
+        mark: mark("committed"),
+        comparisons: conflict,
+        entries: [{ nodeId, index }],
+      };
+    }
+    const copies = copiesOf(moment, commitIndex, quorum.acknowledgedBy);
+    const later = commitIndex === index ? "" : `entry ${commitIndex}, and with it `;
+    const own = compareWithCurrentTerm(nodeId, commitIndex, lastTerm ?? before.term, before.term);
+    const isJoint = quorum.votersOutgoing.length > 0;
+    const majority = isJoint ? "majorities of the old and the new voters have" : "a majority has";
+    return {
+      ...copies,
+      action: `commits ${later}${entry}`,
+      reason:
+        term === this.term ? `, because ${majority} stored ${later === "" ? "it" : "both"}` : loss,
+      rule: isJoint ? "joint-consensus" : "commit-majority",
+      comparisons: [...copies.comparisons, conflict[0] ?? own],
+    };
+  }
+}
+
+function copiesOf(moment: Moment, index: LogIndex, holders: readonly NodeId[]) {
+  const messages = receivedFrom(
+    moment,
+    holders,
+    ({ success, matchIndex, term }) =>
+      success && matchIndex >= index && term === moment.before.term,
+  );
+  const entries = holders.map((nodeId) => ({ nodeId, index }));
+  return { ...majorityOf(moment, "known copies", holders), messages, entries };
+}
+
+function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, currentTerm: Term) {
+  return check(
+    operand(`term of entry ${index}`, term, nodeId),
+    operand("currentTerm", currentTerm, nodeId),
+    term === currentTerm,
+    ["its own term", "an earlier term"],
+  );
+}
+
+/** Passes a moment to every entry, and returns the newest one's description of that event. */
+export function takeForAll(entries: readonly FollowedEntry[], moment: Moment): Decision | null {
+  return entries.map((entry) => entry.take(moment)).findLast((each) => each !== null) ?? null;
+}
+
+/** Returns the decision if the node's state machine reaches `index` at this moment. */
+export function applyDecision({ nodeId, before, view }: Moment, index: LogIndex): Decision | null {
+  const { appliedIndex, commitIndex } = nodeById(view, nodeId) ?? before;
+  if (before.appliedIndex >= index || appliedIndex < index) return null;
+  const left = operand("commitIndex", commitIndex, nodeId);
+  return {
+    action: `has applied its log up to entry ${index}`,
+    reason: " to its state machine, because it knows that the entry is committed",
+    rule: "apply",
+    mark: mark(`applied entry ${index}`, "yes"),
+    comparisons: [
+      { left, right: operand("entry's index", index), result: "committed", tone: "yes" },
+    ],
+    entries: [{ nodeId, index }],
+  };
+}

@@ -1,0 +1,102 @@
+/** Turns decisions into steps: it drops repetitions, and joins nodes that decide the same thing. */
+import { formatSubject } from "@raftarium/narration";
+import type { ClusterView } from "@raftarium/observer";
+import type { RuleName } from "../rules/rules.ts";
+import { operand, type Comparison, type Operand, type TimedDecision } from "./decision.ts";
+
+export interface WalkthroughStep {
+  /** A short sentence for the list of steps. */
+  readonly title: string;
+  /** The same sentence with its reason. */
+  readonly sentence: string;
+  readonly rule: RuleName | undefined;
+  readonly comparisons: readonly Comparison[];
+  /** One decision for each node, in the order in which they were made. */
+  readonly decisions: readonly TimedDecision[];
+  /** The cluster just after the last of them. */
+  readonly view: ClusterView;
+}
+
+interface Repeated extends TimedDecision {
+  /** The number of earlier decisions of its series that this one stands for. */
+  readonly skippedCount: number;
+}
+
+const textOf = ({ action, reason = "", violation }: TimedDecision): string =>
+  violation ?? action + reason;
+
+/** Keeps the first and the last decision of each series, or only the last of a growing count. */
+function withoutRepetitions(decisions: readonly TimedDecision[]): readonly Repeated[] {
+  const keyOf = ({ nodeId, series }: TimedDecision): string => `${nodeId} ${series}`;
+  const allSeries = new Map<string, TimedDecision[]>(decisions.map((each) => [keyOf(each), []]));
+  for (const each of decisions) {
+    const series = allSeries.get(keyOf(each))!;
+    // A follower rejects each heartbeat that was sent before its first rejection arrived.
+    if (each.rule !== "consistency-check" || each.action !== series.at(-1)?.action)
+      series.push(each);
+  }
+  return decisions.flatMap((each) => {
+    const series = each.series === undefined ? [each] : allSeries.get(keyOf(each))!;
+    const { isCount = false } = each;
+    if (each === series.at(-1))
+      return { ...each, skippedCount: isCount ? 0 : Math.max(0, series.length - 2) };
+    return each === series[0] && !isCount ? { ...each, skippedCount: 0 } : [];
+  });
+}
+
+/** Returns true if a later decision was made by a node of the group, or on a message from one. */
+function dependsOn({ nodeId, messages = [] }: TimedDecision, group: readonly TimedDecision[]) {
+  return group.some(
+    (each) =>
+      each.nodeId === nodeId ||
+      messages.some(
+        ({ source, sentAtUs = Infinity }) => source === each.nodeId && sentAtUs >= each.atUs,
+      ),
+  );
+}
+
+/** A group moves to the time of its last decision, but never past a decision that depends on it. */
+function grouped(decisions: readonly Repeated[]): readonly (readonly Repeated[])[] {
+  const groups: Repeated[][] = [];
+  for (const decision of decisions) {
+    const at = groups.findLastIndex(([first]) => textOf(first!) === textOf(decision));
+    const later = [...groups.slice(at + 1).flat(), decision];
+    const mayJoin =
+      at >= 0 &&
+      textOf(decision).includes("{") &&
+      !later.some((each) => dependsOn(each, groups[at]!));
+    groups.push([...(mayJoin ? groups.splice(at, 1)[0]! : []), decision]);
+  }
+  return groups;
+}
+
+/** Joins comparisons that differ only in the nodes that hold the same values. */
+function merged(comparisons: readonly Comparison[]): readonly Comparison[] {
+  const union = ({ name, value, nodeIds }: Operand, other?: Operand): Operand =>
+    operand(name, value, ...new Set([...nodeIds, ...(other?.nodeIds ?? [])]));
+  const byValues = new Map<string, Comparison>();
+  for (const each of comparisons) {
+    const key = JSON.stringify([each.left, each.right.name, each.right.value]);
+    byValues.set(key, { ...each, right: union(each.right, byValues.get(key)?.right) });
+  }
+  return [...byValues.values()];
+}
+
+export function stepsOf(decisions: readonly TimedDecision[]): readonly WalkthroughStep[] {
+  return grouped(withoutRepetitions(decisions)).map((group) => {
+    const { action, reason = "", violation, rule, view } = group.at(-1)!;
+    const subject = formatSubject(group.map(({ nodeId }) => nodeId));
+    const inflect = (text: string): string =>
+      text.replaceAll(/\{(.*?)\|(.*?)\}/gu, group.length === 1 ? "$1" : "$2");
+    const count = Math.min(...group.map(({ skippedCount }) => skippedCount));
+    const skipped = count === 0 ? "" : ` (after ${count} similar step${count === 1 ? "" : "s"})`;
+    return {
+      title: `${subject} ${inflect(action)}${skipped}.`,
+      sentence: violation ?? `${subject} ${inflect(action + reason)}.`,
+      rule,
+      comparisons: merged(group.flatMap(({ comparisons = [] }) => comparisons)),
+      decisions: group,
+      view,
+    };
+  });
+}

@@ -1,0 +1,159 @@
+/** Describes how a node campaigns, wins, steps down or fails, which can matter to any line. */
+import { hasProcess, isCampaigning, type BodyOf } from "@raftarium/observer";
+import { majorityOf, mark, operand, receivedFrom } from "./decision.ts";
+import type { Decision, Moment } from "./decision.ts";
+
+type RoleChange = BodyOf<"role-changed">;
+
+/** Counts the votes or PreVotes that a node had before this moment. */
+function votesOf(moment: Moment, kind: "vote" | "pre-vote") {
+  const { votesGranted } = moment.before;
+  return {
+    ...majorityOf(moment, kind === "vote" ? "votes" : "PreVotes", votesGranted),
+    messages: receivedFrom(moment, votesGranted, (each) => each.kind === kind && each.success),
+  };
+}
+
+export function campaignDecision(moment: Moment, { role, term, why }: RoleChange): Decision {
+  const { nodeId, leaderId } = moment.before;
+  const isPreVote = role === "pre-candidate";
+  const begins = isPreVote ? "ask{s|} for PreVotes" : `start{s|} term ${term}`;
+  const plan = isPreVote
+    ? `{asks|ask} whether {it|they} could win term ${term + 1}`
+    : "{votes for itself|vote for themselves}";
+  const common = {
+    rule: isPreVote ? "pre-vote" : "start-election",
+    mark: mark("campaigns"),
+  } as const;
+  switch (why?.kind) {
+    case "would-win": {
+      const reason = ` and ${plan}, because a majority would vote for {it|each}`;
+      return { ...common, ...votesOf(moment, "pre-vote"), action: begins, reason };
+    }
+    case "heard-no-leader": {
+      const silence = leaderId === null ? "a leader" : `node ${leaderId}`;
+      const left = operand("ticks waited", why.ticks, nodeId);
+      const right = operand("random timeout", why.ticks, nodeId);
+      return {
+        ...common,
+        action: `time{s|} out and ${begins}`,
+        reason: `: {it has|they have} not heard from ${silence}, so {it|they} ${plan}`,
+        comparisons: [{ left, right, result: "expired" }],
+      };
+    }
+    case "undecided":
+      return {
+        ...common,
+        action: `time{s|} out again and ${begins}`,
+        reason: ", because {its|their} last attempt reached no majority",
+        comparisons: votesOf(moment, kindOfCampaign(moment)).comparisons,
+      };
+    case "leader-handed-over":
+      return {
+        ...common,
+        action: begins,
+        reason: ", because the leader has told it to take over",
+        rule: "transfer",
+        messages: moment.inbox.slice(-1).filter(({ message }) => message.kind === "transfer"),
+      };
+    case "told-to-campaign":
+      return { ...common, action: `{is|are} made to time out, and ${begins}` };
+    default:
+      return { ...common, action: begins };
+  }
+}
+
+function kindOfCampaign({ before }: Moment): "vote" | "pre-vote" {
+  return before.role === "candidate" ? "vote" : "pre-vote";
+}
+
+/** Returns the decision if a node wins an election, or stops leading or campaigning. */
+export function roleDecision(moment: Moment): Decision | null {
+  const { body, before } = moment;
+  if (body.kind !== "role-changed" || isCampaigning(body) || body.role === before.role) return null;
+  const wasActive = before.role === "leader" || isCampaigning(before);
+  if (body.role !== "leader") return wasActive ? demotion(moment, body) : null;
+  const victory = { action: `wins term ${body.term}`, rule: "win-election" } as const;
+  // Other implementations and older recordings do not report the votes.
+  if (before.votesGranted.length === 0) return { ...victory, mark: mark("won") };
+  const reason = " and becomes the leader, because a majority has voted for it";
+  return { ...victory, ...votesOf(moment, "vote"), reason };
+}
+
+export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): Decision | null {
+  const { nodeId, before } = moment;
+  if (why?.kind === "heard-no-majority") {
+    return {
+      action: "steps down",
+      reason: `, because it has not heard from a majority for an election timeout of ${why.ticks} ticks`,
+      rule: "check-quorum",
+      mark: mark("resigned"),
+    };
+  }
+  if (why?.kind === "refused") {
+    const { votesRejected, configuration } = before;
+    const voters = [...configuration.voters, ...configuration.votersOutgoing];
+    const left = voters.filter((voter) => !votesRejected.includes(voter));
+    const kind = kindOfCampaign(moment);
+    return {
+      ...majorityOf(moment, "possible votes", left),
+      action: "give{s|} up",
+      reason: ", because the nodes that have not refused are too few for a majority",
+      rule: "win-election",
+      messages: receivedFrom(moment, votesRejected, (each) => each.kind === kind && each.reply),
+    };
+  }
+  const senderId = why?.kind === "heard-term" ? why.from : leaderId;
+  if (senderId === null) return null;
+  const isHigher = term > before.term;
+  const left = operand("message's term", term, senderId);
+  const right = operand("currentTerm", before.term, nodeId);
+  return {
+    action: leaderId === null ? "become{s a follower| followers}" : `follow{s|} node ${leaderId}`,
+    reason: isHigher
+      ? `, because a message from node ${senderId} has the higher term ${term}`
+      : `, because that node leads term ${term}`,
+    rule: isHigher ? "higher-term" : "yield-to-leader",
+    mark: mark(isHigher ? `adopted term ${term}` : `follows node ${senderId}`),
+    comparisons: [{ left, right, result: isHigher ? "a newer term" : "the same term" }],
+    messages: moment.inbox
+      .slice(-1)
+      .filter(({ source, message }) => source === senderId && message.term === term),
+    series: "demoted",
+  };
+}
+
+/** Returns the fault if a node crashes, stops or is paused at this moment. */
+export function failureOf({ body, before }: Moment): Decision | null {
+  if (body.kind !== "health-changed" || !hasProcess(before) || before.health === body.health)
+    return null;
+  if (body.health === "paused") return { action: "{is|are} paused", mark: mark("paused", "no") };
+  const action = body.health === "crashed" ? "crash{es|}" : "stop{s|}";
+  return hasProcess(body) ? null : { action, mark: mark("down", "no") };
+}
+
+/** Returns the change if a node becomes the leader at this moment, or ceases to act as one. */
+export function leadershipChange(moment: Moment): Decision | null {
+  const { before, body } = moment;
+  const leads =
+    before.role === "leader" || (body.kind === "role-changed" && body.role === "leader");
+  const change = leads ? roleDecision(moment) : null;
+  // A busy node reports its entries late, so their order relative to this change may be unknown.
+  return change ? { ...change, isInferred: true } : leads ? failureOf(moment) : null;
+}
+
+/** Describes a message that did not reach its receiver. */
+export function lossOf(
+  { id: { source }, target, message, reason }: BodyOf<"message-dropped">,
+  content: string,
+): Decision {
+  const cause =
+    reason === "cut" ? "the {link is|links are} cut" : "the {message is|messages are} lost";
+  return {
+    action: `{does|do} not receive ${content}`,
+    reason: ` from node ${source}, because ${cause}`,
+    mark: mark("unreached", "no"),
+    messages: [{ source, target, message, isLost: true }],
+    series: `lost ${source}`,
+  };
+}

@@ -1,0 +1,135 @@
+/** Tests the walkthroughs of simulated runs. */
+import { expect, test } from "vitest";
+import { runsCodeOf } from "../rules/index.ts";
+import { problemsOfSeed, WalkthroughRun } from "../testing/walkthrough-run.ts";
+import type { Walkthrough } from "./index.ts";
+
+const rulesOf = ({ steps }: Walkthrough) => steps.map(({ rule }) => rule);
+
+function valuesOf({ steps }: Walkthrough, title: string) {
+  return steps
+    .find((step) => step.title.includes(title))
+    ?.comparisons.map(({ left, right, result }) => `${left.value}, ${right.value}: ${result}`);
+}
+
+function start(...options: ConstructorParameters<typeof WalkthroughRun>) {
+  const run = new WalkthroughRun(...options);
+  const [leader = 0, a = 0, b = 0, c = 0, d = 0] = run.nodeIds;
+  return { run, leader, a, b, c, d };
+}
+
+test.each([4, 9, 20, 21])(
+  "every step is true, in order, and leads to its line's outcome for seed %i",
+  (seed) => expect(problemsOfSeed(seed).slice(0, 3)).toEqual([]),
+);
+
+test("a write at a follower takes seven steps, and an open one has the steps so far", () => {
+  const { run, a } = start();
+  expect(
+    rulesOf(
+      run
+        .ask("put", a)
+        .wait(0.02)
+        .replay(/Waiting/),
+    ),
+  ).toEqual(["forward", "leader-append"]);
+  const walkthrough = run.wait(0.4).replay(/Committed/);
+  expect(walkthrough.steps).toHaveLength(7);
+  expect(valuesOf(walkthrough, "cannot commit")).toEqual(["2, 3: too few"]);
+  expect(valuesOf(walkthrough, "commits")).toEqual(["3, 3: a majority", "1, 1: its own term"]);
+});
+
+test("a linearizable read at a follower shows the leader's confirmation", () => {
+  const { run, a } = start();
+  const walkthrough = run.ask("get", a).wait(0.4).replay(/Read/);
+  expect(walkthrough.steps).toHaveLength(6);
+  expect(valuesOf(walkthrough, "allows the read")).toEqual(["3, 3: a majority"]);
+});
+
+test("an uncontested election joins the voters in one step", () => {
+  const { run, leader, a } = start({ basicElections: true });
+  run.act({ kind: "crash", nodeId: leader }, { kind: "campaign", nodeId: a }).wait(0.3);
+  expect(rulesOf(run.replay(/won/))).toEqual(["start-election", "one-vote", "win-election"]);
+});
+
+test("a node with a stale log is refused votes, and its log is repaired after a rejection", () => {
+  const { run, leader, a } = start({ basicElections: true });
+  run.act({ kind: "crash", nodeId: a }).ask("put", leader).wait(0.3);
+  run
+    .act({ kind: "crash", nodeId: leader })
+    .wait(0.1)
+    .act({ kind: "restart", nodeId: a })
+    .wait(0.1);
+  run.act({ kind: "campaign", nodeId: a }).wait(2);
+  expect(valuesOf(run.replay(/won/), "refuse")).toEqual(["1, 1: a tie", "2, 3: shorter log"]);
+  const repair = ["consistency-check", "backtrack", "consistency-check", "apply"];
+  expect(rulesOf(run.replay(/caught up/))).toEqual(repair);
+});
+
+test("a split vote shows the votes of each candidate", () => {
+  const { run, leader, a, b, c } = start({ basicElections: true });
+  run.act({ kind: "crash", nodeId: leader }, { kind: "crash", nodeId: c });
+  run.act({ kind: "campaign", nodeId: a }, { kind: "campaign", nodeId: b }).wait(2);
+  expect(valuesOf(run.replay(/won/), "split")?.toSorted()).toEqual([
+    "1, 3: too few",
+    "2, 3: too few",
+  ]);
+});
+
+test("an overwritten write ends with its deletion, and a minority's attempts become one step", () => {
+  const { run, leader, a, b, c, d } = start();
+  run
+    .act({ kind: "partition", groups: [[leader], [a, b, c, d]] })
+    .ask("put", leader)
+    .wait(6);
+  const titles = run.replay(/campaigning/).steps.map(({ title }) => title);
+  expect(titles).toHaveLength(5);
+  expect(titles[2]).toMatch(/makes \d+ more attempts/);
+  run.act({ kind: "heal" }).wait(0.5);
+  expect(rulesOf(run.replay(/Overwritten/)).at(-1)).toBe("truncate-on-conflict");
+});
+
+test("a replacement of the voters goes through joint consensus", () => {
+  const { run, leader, a, b } = start();
+  run.act({ kind: "set-voters", nodeIds: [leader, a, b] }).wait(1);
+  const walkthrough = run.replay(/learners|removed/);
+  expect(rulesOf(walkthrough).filter((rule) => rule === "joint-consensus")).toHaveLength(3);
+  expect(run.problems()).toEqual([]);
+});
+
+test("a catch-up by snapshot shows that the leader has compacted the entries", () => {
+  const { run, leader, a } = start();
+  run.act({ kind: "crash", nodeId: a }).ask("put", leader).wait(0.3).ask("put", leader).wait(0.3);
+  run
+    .act({ kind: "snapshot", nodeId: leader })
+    .wait(0.2)
+    .act({ kind: "restart", nodeId: a })
+    .wait(1);
+  expect(rulesOf(run.replay(/caught up/)).slice(-3)).toEqual(["snapshot", "snapshot", "apply"]);
+  expect(run.problems()).toEqual([]);
+});
+
+test("a walkthrough names omitted messages, and infers no step from the others", () => {
+  const { run, leader } = start({}, 1);
+  run.act({ kind: "load", requestsPerSecond: 100 }).wait(0.6).ask("put", leader).wait(1);
+  const walkthrough = run.replay(/Committed/);
+  expect(walkthrough.missing.join()).toMatch(
+    /^From the start, the recording lacks some messages of/,
+  );
+  expect(rulesOf(walkthrough)).toEqual(["leader-append", "commit-majority", "apply", "respond"]);
+});
+
+test("a run without a rule shows the violation, and has no code for that rule", () => {
+  const { run, leader } = start({ missingRule: "commit-majority" });
+  const { sentence, view } = run
+    .ask("put", leader)
+    .wait(0.3)
+    .replay(/Committed/).steps[1]!;
+  expect(sentence).toMatch(/commits entry \d, although it needs 3 of 5/);
+  expect([runsCodeOf(view, "commit-majority"), runsCodeOf(view, "one-vote")]).toEqual([
+    false,
+    true,
+  ]);
+  const foreign = view.nodes.map((node) => ({ ...node, diskBytes: 0 }));
+  expect(runsCodeOf({ ...view, nodes: foreign }, "one-vote")).toBe(false);
+});

@@ -1,0 +1,100 @@
+/** Tests the walkthrough of a line on the static site, with the keyboard and on a phone. */
+import type { Browser, Locator, Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
+import {
+  ACTION_TIMEOUT_MS,
+  collectConsoleErrors,
+  launchBrowser,
+  limitFrameRate,
+} from "./recorded-page.ts";
+import { buildSite, type Site } from "./static-site.ts";
+
+let site: Site;
+let browser: Browser;
+let page: Page;
+let consoleErrors: readonly string[];
+const requested: string[] = [];
+
+const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
+const walkthrough = () => page.getByRole("region", { name: "Walkthrough" });
+const currentStep = () => walkthrough().locator('[aria-current="step"]').innerText();
+const result = () => page.getByRole("region", { name: "Result" });
+
+async function isInViewport(locator: Locator): Promise<boolean> {
+  const { x, y, width, height } = (await locator.boundingBox())!;
+  const viewport = page.viewportSize()!;
+  return x >= 0 && y >= 0 && x + width <= viewport.width && y + height <= viewport.height;
+}
+
+beforeAll(async () => {
+  [site, browser] = await Promise.all([buildSite(), launchBrowser()]);
+  const viewport = { width: 1280, height: 720 };
+  const context = await browser.newContext({ viewport });
+  await limitFrameRate(context);
+  page = await context.newPage();
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  consoleErrors = collectConsoleErrors(page);
+  page.on("request", (request) => requested.push(request.url()));
+  await page.goto(`${site.url}?simulate=42`);
+  await button(/^Node \d, leader/).waitFor();
+  await button("Put").click();
+  await result()
+    .getByTitle(/revision/)
+    .waitFor();
+});
+afterAll(async () => {
+  await browser?.close();
+  site?.close();
+});
+
+test("the keys move through the steps, reach no shortcut of the page, and return to the line", async () => {
+  await result().getByRole("button", { name: "Replay" }).press("Enter");
+  for (const [key, number] of [
+    ["Shift", 1],
+    ["Enter", 2],
+    ["ArrowRight", 3],
+    ["PageDown", 4],
+    ["PageUp", 3],
+    ["ArrowLeft", 2],
+    ["1", 2],
+  ] as const) {
+    await page.keyboard.press(key);
+    expect(parseInt(await currentStep(), 10)).toBe(number);
+  }
+  await page.keyboard.press("Escape");
+  expect(await result().locator(":focus").innerText()).toBe("Replay");
+  await button("Freeze").click();
+  await button("Unfreeze").waitFor();
+  expect(await button(/^Node \d, .*running/).count()).toBe(5);
+});
+
+test("a step shows its rule, values and challenge, and its code loads on demand and stays open", async () => {
+  await result().getByRole("button", { name: "Replay" }).click();
+  await button(/commits entry 3/).click();
+  await walkthrough().getByText("Commit on a majority section 5.3").waitFor();
+  expect(await walkthrough().getByRole("link").getAttribute("href")).toContain("impatient-leader");
+  const hasLoadedCode = () => requested.some((url) => url.includes("code-listing"));
+  expect(hasLoadedCode()).toBe(false);
+  await button("Code").click();
+  expect(await page.locator("pre").innerText()).toContain("function maybeCommit(");
+  expect(hasLoadedCode()).toBe(true);
+  await walkthrough()
+    .getByText(/^packages\/raft\/src\/replication.ts:\d+$/)
+    .waitFor();
+  expect(await isInViewport(page.getByRole("row", { name: /known copies.*3 = 3/ }))).toBe(true);
+  expect(await findAxeViolationsInThemes(page)).toEqual([]);
+  await button("Play").click();
+  await expect.poll(currentStep).toContain("responds to the client");
+  expect(await page.locator("pre").innerText()).toContain("#complete(");
+  await button("Back to live").click();
+});
+
+test("a phone shows the stage, the sentence and the controls together", async () => {
+  await page.setViewportSize({ width: 390, height: 664 });
+  await result().getByRole("button", { name: "Replay" }).click();
+  const stage = page.getByRole("img", { name: /^The cluster/ });
+  for (const part of [stage, walkthrough().getByRole("status"), button("Back to live")])
+    expect(await isInViewport(part)).toBe(true);
+  expect(consoleErrors).toEqual([]);
+});
