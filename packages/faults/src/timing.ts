@@ -3,11 +3,7 @@ import type { RaftTiming } from "@raftarium/observer";
 import { throwFaultError } from "./fault-error.ts";
 import { validateNumberInRange } from "./link.ts";
 
-export const DEFAULT_TIMING: RaftTiming = {
-  heartbeatMs: 50,
-  electionTimeoutMinMs: 300,
-  electionTimeoutMaxMs: 600,
-};
+export { DEFAULT_TIMING } from "@raftarium/observer";
 
 export const TIMING_MS_MAX = 60_000;
 
@@ -34,4 +30,13 @@ export function validateTiming(timing: RaftTiming): void {
     const expected = `election_timeout_max_ms of election_timeout_min_ms (${electionTimeoutMinMs}) or more`;
     throwFaultError(operation, expected, electionTimeoutMaxMs);
   }
+}
+
+/** Explains why nodes that serve lease reads cannot take `timing`. */
+export function leaseReadsRefusalOf(timing: RaftTiming | null): string {
+  return timing?.checkQuorum === false
+    ? "cannot use the paper's elections with --lease-reads: without CheckQuorum, a new leader " +
+        "could be elected during the old leader's lease; start the nodes without lease reads"
+    : "cannot set Raft's timeouts with --lease-reads: leases require identical timeouts on all " +
+        "nodes at all times";
 }

@@ -1,5 +1,5 @@
 /** Places the messages that wait while time is frozen, so that each can be seen and clicked. */
-import { linkKey, type ClusterView } from "@raftarium/observer";
+import { SLOW_MOTION_DELAY_MS, linkKey, type ClusterView } from "@raftarium/observer";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneLength, laneOf, pointAt } from "./lanes.ts";
 import type { Lane, Point, Stage } from "./types.ts";
@@ -9,8 +9,8 @@ interface Spot extends Point {
   readonly fraction: number;
 }
 
-/** The latency of a link without faults, in cluster time. */
-const LATENCY_US = 16_000;
+/** The longest latency of a link without faults. A simulated link takes up to 1 ms longer. */
+const LATENCY_US = (SLOW_MOTION_DELAY_MS + 1) * 1000;
 /** The distance between two messages at scale 1, in pixels. */
 const GAP = 27;
 /** The margin at each end of a lane, as a fraction of its length. */

@@ -5,7 +5,8 @@ import type { LinkFault } from "@raftarium/faults";
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { GateSettings } from "./link-gate.ts";
-import { LinkGate, SLOW_MOTION_DELAY_MS } from "./link-gate.ts";
+import { SLOW_MOTION_DELAY_MS } from "@raftarium/observer";
+import { LinkGate } from "./link-gate.ts";
 import { append, envelope, heartbeat, vote } from "@raftarium/node/testing";
 
 /** A nonzero start time, so that no test passes only because the clock starts at 0. */

@@ -15,12 +15,9 @@ import {
   type LinkFault,
 } from "@raftarium/faults";
 import { flightOf, type Envelope } from "@raftarium/node";
-import { messageKindOf } from "@raftarium/observer";
+import { SLOW_MOTION_DELAY_MS, messageKindOf } from "@raftarium/observer";
 import type { MessageId, MessageKind, ObservationBody } from "@raftarium/observer";
 import { ClusterClock } from "./cluster-clock.ts";
-
-/** The one-way delay, in cluster time, that is added to every link at speeds below 1. */
-export const SLOW_MOTION_DELAY_MS = 15;
 
 /**
  * Messages due within this much wall-clock time are delivered now, because timers are not precise

@@ -6,7 +6,7 @@
 import type { LinkView, RaftTiming } from "@raftarium/faults";
 import type { Envelope, NodeImage } from "@raftarium/node";
 import type { NodeView } from "@raftarium/observer";
-import { NO_HOST_FAULTS, type HostFaults } from "@raftarium/observer";
+import { NO_HOST_FAULTS, SLOW_MOTION_DELAY_MS, type HostFaults } from "@raftarium/observer";
 import type { ConfigurationAt } from "../checks/configuration-chain.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { ProcessOptions } from "../environment/process-ports.ts";
@@ -60,11 +60,8 @@ export interface ClusterCopy {
 export const COPY_RESTORED_US = 100_000;
 /** Virtual time at which the processes are started. */
 export const PROCESS_START_US = 1000;
-/**
- * Assumed total latency of an in-flight message copied from another cluster. It matches the 15 ms
- * that each message takes in slow motion.
- */
-const FLIGHT_US = 15_000;
+/** Assumed total latency of an in-flight message copied from another cluster. */
+const FLIGHT_US = SLOW_MOTION_DELAY_MS * 1000;
 
 function anyRunning({ nodes }: ClusterCopy): CopiedProcess {
   const found = nodes.find(({ running }) => running !== null)?.running;

@@ -1,14 +1,11 @@
 /** Assesses the stability of leadership from Raft's timeouts and the message latency. */
-import type { ClusterView, RaftTiming } from "@raftarium/observer";
-
-/** The latency that slow motion adds to each message to make it visible. */
-const SLOW_MOTION_MS = 15;
+import { SLOW_MOTION_DELAY_MS, type ClusterView, type RaftTiming } from "@raftarium/observer";
 
 /** Returns the maximum one-way latency over all connected links, in cluster time. */
 export function maxLatencyMs(view: ClusterView): number {
   const connected = [...view.links.values()].filter(({ cut }) => !cut);
   const longest = Math.max(0, ...connected.map(({ delayMs, jitterMs }) => delayMs + jitterMs));
-  return longest + (view.extraDelayMs ?? 0) + (view.speed < 1 ? SLOW_MOTION_MS : 0);
+  return longest + (view.extraDelayMs ?? 0) + (view.speed < 1 ? SLOW_MOTION_DELAY_MS : 0);
 }
 
 /**

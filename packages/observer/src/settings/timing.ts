@@ -1,0 +1,29 @@
+/** The default timeouts and the latency of slow motion, which nodes and views must agree on. */
+import type { RaftTiming } from "../observation.ts";
+
+/** The one-way delay, in cluster time, that is added to every link at speeds below 1. */
+export const SLOW_MOTION_DELAY_MS = 15;
+
+export const DEFAULT_TIMING: RaftTiming = {
+  heartbeatMs: 50,
+  electionTimeoutMinMs: 300,
+  electionTimeoutMaxMs: 600,
+};
+
+/** Returns true if two timings are equal apart from PreVote and CheckQuorum. */
+export function hasSameTimeouts(a: RaftTiming, b: RaftTiming): boolean {
+  return (
+    a.heartbeatMs === b.heartbeatMs &&
+    a.electionTimeoutMinMs === b.electionTimeoutMinMs &&
+    a.electionTimeoutMaxMs === b.electionTimeoutMaxMs &&
+    a.entriesPerAppendMax === b.entriesPerAppendMax
+  );
+}
+
+/** Returns true if `timing` names the rules of elections, and changes nothing else. */
+export function setsOnlyElections(
+  timing: RaftTiming,
+  before: RaftTiming = DEFAULT_TIMING,
+): boolean {
+  return timing.checkQuorum !== undefined && hasSameTimeouts(timing, before);
+}
