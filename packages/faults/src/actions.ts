@@ -4,7 +4,7 @@
  */
 import { bytesOf, labelOf } from "@raftarium/bytes";
 import type { NodeId } from "@raftarium/raft";
-import type { HostFaultKind } from "@raftarium/observer";
+import { setsOnlyElections, type HostFaultKind } from "@raftarium/observer";
 import type {
   ActionKind,
   ActionOf,
@@ -126,7 +126,8 @@ const ACTIONS = {
   },
   timing: {
     call: "setTiming",
-    describe: () => "change Raft's times",
+    describe: ({ timing }) =>
+      setsOnlyElections(timing) ? "set the rules of elections" : "change Raft's times",
     check: ({ timing }) => validateTiming(timing),
   },
   load: {

@@ -8,7 +8,7 @@
  * @param verb the verb in the action's description, as in "crash node 1".
  * @param call the name of the PlaygroundService RPC.
  * @param command the name, help text and success message of the `raftarium client` command. Omitted if
- *   `raftarium client` defines the command itself.
+ *   `raftarium client` defines the command itself or has none.
  */
 function defineNodeAction<const Call extends string>(
   verb: string,
@@ -48,6 +48,7 @@ export const NODE_ACTIONS = {
     "fire a node's election timer now",
     "timed out: campaigning",
   ]),
+  snapshot: defineNodeAction("take a snapshot of", "takeSnapshot"),
   wipe: defineNodeAction("wipe", "wipeNode"),
 };
 

@@ -7,6 +7,7 @@ import {
   currentViolationOf,
   isKnownViolation,
   linksByKey,
+  setsOnlyElections,
   type BodyOf,
 } from "@raftarium/observer";
 import { describeLinkChanges } from "./describe-links.ts";
@@ -111,12 +112,19 @@ export const clusterDescribers: ObservationDescribers = {
     const cause = isAutomatic ? ", because a program took a lease" : "";
     return feedEvent(null, richText`The speed is now ${strong(speedText(speed))}${cause}`);
   },
-  "timing-changed"({ body: { timing } }) {
+  "timing-changed"({ body: { timing }, view }) {
     const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;
-    const { preVote = true, entriesPerAppendMax } = timing;
+    const { preVote = true, checkQuorum = true, entriesPerAppendMax } = timing;
+    const missing = [preVote ? [] : "PreVote", checkQuorum ? [] : "CheckQuorum"].flat();
+    const without = `without ${missing.join(" and ")}`;
+    if (setsOnlyElections(timing, view.timing)) {
+      const rules = missing.length === 0 ? "with PreVote and CheckQuorum" : without;
+      const paper = preVote || checkQuorum ? "" : ", as in the paper";
+      return feedEvent(null, richText`${strong("Elections now run")} ${rules}${paper}`);
+    }
     const silence = `${electionTimeoutMinMs} to ${electionTimeoutMaxMs} ms of silence`;
     const times = `a heartbeat every ${heartbeatMs} ms, an election after ${silence}`;
-    const asks = preVote ? "" : ", without PreVote";
+    const asks = missing.length === 0 ? "" : `, ${without}`;
     const one = entriesPerAppendMax === 1 ? ", one entry per AppendEntries" : "";
     return feedEvent(null, richText`${strong("Raft's timeouts are now ")}${times}${asks}${one}`);
   },

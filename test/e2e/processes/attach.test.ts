@@ -86,6 +86,7 @@ test("an attached web UI discovers all nodes from one address and reports the sa
   const { term } = await webUi.leader();
   const pid = first.process?.pid;
   await expect(webUi.call("CrashNode", { nodeId: first.id })).rejects.toThrow(`kill -KILL ${pid}`);
+  await expect(webUi.call("StartOver")).rejects.toThrow("the nodes are attached");
 
   const rest = cluster.members.filter(({ id }) => id !== first.id).map(({ id }) => id);
   await webUi.call("Partition", { groups: [{ nodeIds: [first.id] }, { nodeIds: rest }] });

@@ -112,7 +112,7 @@ export function createClusterController(options: ClusterOptions) {
       connections.setDraining(nodeId, true);
       await supervisor.stop(nodeId).finally(() => connections.setDraining(nodeId, false));
     },
-    ...createLeadershipActions(connections, options),
+    ...createRaftActions(connections, options),
     /** Registers a node without starting it. `restart` starts it. */
     add: (spec: NodeSpec) => supervisor.add(spec),
     /** Stops a node's process and unregisters the node. */
@@ -134,10 +134,7 @@ export function createClusterController(options: ClusterOptions) {
   };
 }
 
-function createLeadershipActions(
-  connections: NodeConnections,
-  { stream, attached }: ClusterOptions,
-) {
+function createRaftActions(connections: NodeConnections, { stream, attached }: ClusterOptions) {
   return {
     /** Fires a node's election timer immediately. */
     campaign: async (nodeId: number): Promise<void> => {
@@ -146,6 +143,11 @@ function createLeadershipActions(
       const endedTerm = endedTermOf(stream.view().nodes);
       const request = endedTerm === null ? {} : { endedTerm: BigInt(endedTerm) };
       await awaitNodeCall(nodeId, "campaign", control.campaign(request));
+    },
+    takeSnapshot: async (nodeId: number): Promise<void> => {
+      const { control } = connections.require(nodeId, "take a snapshot of");
+      attached?.requireControl(`take a snapshot of node ${nodeId}`, [nodeId]);
+      await awaitNodeCall(nodeId, "take a snapshot", control.takeSnapshot({}));
     },
     transferLeadership: async (nodeId: number): Promise<void> => {
       connections.require(nodeId, "transfer leadership to");

@@ -72,9 +72,11 @@ export function createNodeConnections(
     leader: () => to(leaderId() ?? 0),
     /**
      * Returns the connection to a running node. For `null`, picks the leader, or else any running
-     * node.
+     * node. With `allowsPaused`, the named node may be paused, so that calls wait until it resumes.
      */
-    route: (nodeId: number | null): NodeLink => {
+    route: (nodeId: number | null, allowsPaused = false): NodeLink => {
+      if (nodeId !== null && allowsPaused && supervisor.view(nodeId).health === "paused")
+        return links.get(nodeId) ?? requireLink(nodeId, "call");
       if (nodeId !== null) return requireLink(nodeId, "call");
       const others = supervisor.views().map((view) => view.nodeId);
       const candidates = [leaderId() ?? 0, ...others].filter((each) => !draining.has(each));

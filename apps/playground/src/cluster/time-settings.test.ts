@@ -59,7 +59,7 @@ test("a lease that is requested before the first election keeps the cluster at r
 const PROGRAM = { id: "pid-7", host: "127.0.0.1", agent: "grpc-go/1.0", pid: 7, command: "" };
 
 test.each<[string, (started: ReturnType<typeof start>) => Promise<void>]>([
-  ["the user sets a speed", ({ time }) => time.setSpeed(SLOW)],
+  ["a script sets a speed", ({ time }) => time.setSpeed(SLOW)],
   ["a lesson sets the timing", ({ time }) => time.setTiming(DEFAULT_TIMING)],
   [
     "a program connects",
@@ -71,12 +71,22 @@ test.each<[string, (started: ReturnType<typeof start>) => Promise<void>]>([
       }),
   ],
 ])("the default speed has longer hops until %s", async (_, change) => {
-  const started = start(true);
-  await started.elect();
-  await expect.poll(() => started.stream.view().extraDelayMs).toBe(20);
-  await change(started);
-  await expect.poll(() => started.stream.view().extraDelayMs).toBeUndefined();
-  expect(started.time.speed()).toBe(SLOW);
+  for (const usesPage of [false, true]) {
+    const started = start(true);
+    await started.elect();
+    await expect.poll(() => started.stream.view().extraDelayMs).toBe(20);
+    if (usesPage) {
+      await started.time.setSpeed(1, true);
+      expect(started.time.extraDelayMs()).toBe(0);
+      await started.time.setSpeed(SLOW, true);
+      await started.time.setTiming({ ...DEFAULT_TIMING, preVote: false, checkQuorum: false });
+      await started.stream.caughtUp();
+      expect(started.stream.view().extraDelayMs).toBe(20);
+    }
+    await change(started);
+    await expect.poll(() => started.stream.view().extraDelayMs).toBeUndefined();
+    expect(started.time.speed()).toBe(SLOW);
+  }
 });
 
 test("a lease does not change a speed that was given with --speed", async () => {

@@ -1,5 +1,6 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
 import { leaderOf } from "@raftarium/observer";
+import { unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
 import type { StoredMember } from "./members-file.ts";
@@ -26,6 +27,15 @@ export interface NodeSet extends Pick<GatewayBackend, "cluster" | "membership" |
   close(): Promise<void>;
 }
 
+interface LocalNodes {
+  readonly path: string;
+  readonly create: (stream: ObservationStream) => NodeSet;
+  /** Empties the directory of a closed cluster. Returns the path of the old data, if it is kept. */
+  readonly clear: () => Promise<string | null>;
+  /** Releases the directory once its last cluster is closed. */
+  readonly cleanUp: () => void;
+}
+
 /**
  * Prepares the cluster directory and the node program. Rejects if a port is in use or the directory
  * is unusable.
@@ -34,7 +44,7 @@ export async function prepareLocalNodes(
   options: StartOptions,
   assets: PlaygroundAssets,
   port: number,
-): Promise<{ readonly path: string; create(stream: ObservationStream): NodeSet }> {
+): Promise<LocalNodes> {
   const { speed, isSpeedDefault, leaseReads, keepRunning, report } = options;
   const { freshDir } = assets;
   const [directory, program, buggy] = await Promise.all([
@@ -46,6 +56,13 @@ export async function prepareLocalNodes(
     directory.specOf(node, node.id === buggy?.nodeId ? buggy.program : program);
   return {
     path: directory.path,
+    cleanUp: () => directory.cleanUp(),
+    async clear() {
+      await assets.rebuild?.();
+      const kept = await directory.clear();
+      if (kept !== null) report(`The data of the previous cluster was moved to ${kept}`);
+      return kept;
+    },
     create(stream) {
       const nodes = directory.nodes().map(specOf);
       const controller = createClusterController({
@@ -58,8 +75,10 @@ export async function prepareLocalNodes(
         isUnattended: options.isUnattended,
         buggy,
       });
+      let isClosed = false;
       const restart = async (nodeId: number): Promise<void> => {
         if (assets.rebuild !== undefined) await assets.rebuild();
+        if (isClosed) throw unavailable(`cannot start node ${nodeId}: its cluster has ended`);
         await controller.restart(nodeId);
       };
       const cluster = { ...controller, restart };
@@ -79,9 +98,10 @@ export async function prepareLocalNodes(
           replaceLostNodes({ cluster, stream, membership, report, nowMs });
         },
         async close() {
+          isClosed = true;
           membership.close();
           await cluster.close();
-          directory.cleanUp();
+          await membership.removalsEnded();
         },
       };
     },

@@ -116,6 +116,10 @@ export function createMembershipManager(options: MembershipOptions) {
     resume(): void {
       for (const { id, joining } of directory.nodes()) if (joining) promoteInBackground(id);
     },
+    /** Resolves once no removal is in progress, so that none deletes the files of a later cluster. */
+    async removalsEnded(): Promise<void> {
+      while (removing.size > 0) await sleep(POLL_MS);
+    },
     close: () => shutdown.abort(),
   };
 }

@@ -40,17 +40,19 @@ export class CatchUpLines {
     if (appliedIndexIn(body) < catchUp.targetIndex) return null;
     this.#open.delete(nodeId);
     const { targetIndex, fromUs, truncatedIndex, snapshotIndex } = catchUp;
+    const means = snapshotIndex === undefined ? "" : " by snapshot";
     return {
       id: `catch-up ${nodeId} ${fromUs}`,
       topic: "catch-up",
       atUs: timeUs,
-      title: richText`${strong(`Node ${nodeId} caught up`)} to entry ${targetIndex}`,
+      title: richText`${strong(`Node ${nodeId} caught up`)} to entry ${targetIndex}${means}`,
       steps: sentences(
         truncatedIndex !== undefined &&
           `It discarded its own entries from index ${truncatedIndex} on`,
         snapshotIndex !== undefined &&
           `It received a snapshot through index ${snapshotIndex} (InstallSnapshot)`,
-        "It received and applied what was committed without it",
+        (snapshotIndex ?? 0) < targetIndex &&
+          "It received and applied what was committed without it",
       ),
       replay: { kind: "catch-up", nodeId, index: targetIndex, fromUs, toUs: timeUs },
     };

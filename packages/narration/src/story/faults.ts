@@ -45,6 +45,22 @@ function healthVerb(before: ClusterNode, health: Health): string | null {
   }
 }
 
+/** Returns a line for a snapshot that keeps no trailing entries, unlike a periodic one. */
+function snapshotLine({ nodeId, timeUs: atUs, body }: Observation): StoryLine | null {
+  if (body.kind !== "log-compacted" || body.throughIndex < body.snapshotIndex) return null;
+  return {
+    id: `snapshot ${nodeId} ${atUs}`,
+    topic: "fault",
+    atUs,
+    title: richText`${strong(`Node ${nodeId} took a snapshot`)} through entry ${body.snapshotIndex}`,
+    steps: sentences(
+      "It saved its state machine, and discarded the entries that the snapshot covers",
+      "As a leader, it must send the snapshot to a follower that lacks any of them (InstallSnapshot)",
+    ),
+    replay: { momentsUs: [atUs] },
+  };
+}
+
 export class FaultLines {
   #count = 0;
   #lastKey = "";
@@ -53,6 +69,9 @@ export class FaultLines {
 
   take(observation: Observation, viewBefore: () => ClusterView): StoryLine | null {
     const { nodeId, timeUs: atUs, body } = observation;
+    // Other implementations have no address, and report a received snapshot in the same way.
+    if (body.kind === "log-compacted" && nodeById(viewBefore(), nodeId)?.address !== "")
+      return snapshotLine(observation);
     const lostQuorum = body.kind === "role-changed" && body.why?.kind === "heard-no-majority";
     if (!KINDS.has(body.kind) && !lostQuorum) return null;
     const view = viewBefore();

@@ -137,6 +137,7 @@ define(NodeControlService, {
   step: "root",
   campaign: "root",
   transferLeadership: "root",
+  takeSnapshot: "root",
   copy: "root",
 });
 // Health checks are open to everyone, because load balancers do not authenticate.

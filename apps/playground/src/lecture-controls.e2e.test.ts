@@ -1,0 +1,106 @@
+/** Tests the paper's elections, snapshots, paused endpoints and StartOver on real nodes. */
+import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createClient } from "@connectrpc/connect";
+import { createConnectTransport } from "@connectrpc/connect-node";
+import { DEFAULT_TIMING } from "@raftarium/faults";
+import { bytesOf } from "@raftarium/kv";
+import { leaderOf, nodeById } from "@raftarium/observer";
+import { KV } from "@raftarium/protocol/etcd";
+import { NODE_ID_HEADER, WAIT_IF_PAUSED_HEADER } from "@raftarium/protocol/headers";
+import { PlaygroundService } from "@raftarium/protocol/playground";
+import { expect, onTestFinished, test } from "vitest";
+import type { StartOptions } from "./assets.ts";
+import { parsePlaygroundOptions } from "./base/options.ts";
+import { bundleNode } from "./local/bundle.ts";
+import { startPlayground } from "./playground.ts";
+import { STUB_WEB_UI } from "./testing/playground.ts";
+
+const PAPER = { ...DEFAULT_TIMING, preVote: false, checkQuorum: false };
+const key = bytesOf("fruit");
+const makeDirectory = (): string => mkdtempSync(join(tmpdir(), "raftarium-lecture-"));
+const program = bundleNode(join(import.meta.dirname, "../../.."), null);
+
+async function start(options: Partial<StartOptions> = {}) {
+  const defaults = parsePlaygroundOptions(["--nodes=1", "--port=0", "--speed=1"]);
+  const running = await startPlayground({ ...defaults, ...options, report: () => {} }, () => ({
+    freshDir: makeDirectory(),
+    nodeProgram: () => program,
+    page: async () => STUB_WEB_UI,
+  }));
+  onTestFinished(() => running.close());
+  await running.ready;
+  const baseUrl = `http://127.0.0.1:${running.port}`;
+  const transport = createConnectTransport({ baseUrl, httpVersion: "1.1" });
+  return {
+    ...running,
+    rpc: createClient(PlaygroundService, transport),
+    kv: createClient(KV, transport),
+  };
+}
+
+test("with the paper's elections, a leader without a quorum stays until CheckQuorum is on again", async () => {
+  const { rpc, stream } = await start({ nodes: 2 });
+  await rpc.setTiming({ timing: PAPER });
+  await rpc.partition({ groups: [] });
+  const { nodeId, term } = leaderOf(stream.view())!;
+  // Three elections outlast the longest election timeout.
+  await stream.when(({ nodes }) => nodes.some((node) => node.term >= term + 3));
+  expect(nodeById(stream.view(), nodeId)).toMatchObject({ role: "leader", term });
+  await rpc.setTiming({});
+  await expect.poll(() => leaderOf(stream.view())).toBeUndefined();
+});
+
+test("lease reads rule out the paper's elections, and a drill rules out StartOver", async () => {
+  const { rpc, cluster } = await start({ leaseReads: true, isUnattended: true });
+  await expect(rpc.setTiming({ timing: PAPER })).rejects.toThrow("during the old leader's lease");
+  // The playground does not know whether an attached node serves lease reads.
+  const direct = cluster.route(1).control.configure({ speed: 1, timing: PAPER });
+  await expect(direct).rejects.toThrow("during the old leader's lease");
+  await expect(rpc.startOver({})).rejects.toThrow("a drill is using the cluster");
+});
+
+test("TakeSnapshot covers all applied entries", async () => {
+  const { rpc, kv, stream } = await start();
+  await kv.put({ key });
+  await rpc.takeSnapshot({ nodeId: 1n });
+  await expect.poll(() => stream.view().nodes[0]?.snapshotIndex).toBeGreaterThan(0);
+  const { snapshotIndex, lastIndex } = stream.view().nodes[0]!;
+  expect(snapshotIndex).toBe(lastIndex);
+});
+
+test("a request to a paused node fails at once, unless it asks to wait", async () => {
+  const { rpc, kv } = await start();
+  await rpc.pauseNode({ nodeId: 1n });
+  const headers = { [NODE_ID_HEADER]: "1" };
+  const waiting = kv.range({ key }, { headers: { ...headers, [WAIT_IF_PAUSED_HEADER]: "true" } });
+  await expect(kv.range({ key }, { headers })).rejects.toThrow("but it is paused");
+  await rpc.resumeNode({ nodeId: 1n });
+  expect(await waiting).toMatchObject({ count: 0n });
+});
+
+test("StartOver restores the initial members and settings, without keys", async () => {
+  const { rpc, kv, directory } = await start();
+  await kv.put({ key });
+  await rpc.addNode({});
+  await rpc.freeze({});
+  expect(await rpc.startOver({})).toMatchObject({ previousDataDir: "" });
+  expect(await rpc.getCluster({})).toMatchObject({ nodes: [{ id: 1n }], frozen: false });
+  expect(await kv.range({ key })).toMatchObject({ count: 0n });
+  expect(readdirSync(directory).join()).not.toMatch(/node-2|aside/);
+});
+
+test("with --data-dir, StartOver moves only the nodes' files, to a directory that can be opened", async () => {
+  const dataDir = makeDirectory();
+  const others = ["aside-1", "node-1.txt"];
+  for (const name of others) writeFileSync(join(dataDir, name), "");
+  const { rpc, kv } = await start({ dataDir });
+  await kv.put({ key });
+  const { previousDataDir } = await rpc.startOver({});
+  expect(previousDataDir).toBe(join(dataDir, "aside-2"));
+  expect(readdirSync(dataDir)).toEqual(expect.arrayContaining(others));
+  expect(await kv.range({ key })).toMatchObject({ count: 0n });
+  const previous = await start({ dataDir: previousDataDir });
+  expect(await previous.kv.range({ key })).toMatchObject({ count: 1n });
+});
