@@ -18,7 +18,11 @@ import type {
   RangeResponse,
   TxnResponse,
 } from "@raftarium/protocol/etcd";
-import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
+import {
+  NODE_ID_HEADER,
+  REQUEST_ID_HEADER,
+  WAIT_IF_PAUSED_HEADER,
+} from "@raftarium/protocol/headers";
 import { NO_RESPONSE, type ClientResponse, type ClusterCommands } from "./types.ts";
 import { formatRpcError } from "./rpc-error.ts";
 import { withConcurrencyLimit, tabFrozenSignal } from "./concurrency-limit.ts";
@@ -110,7 +114,9 @@ export function createRequestSender<Reply>(
     const signal = AbortSignal.any([callerSignal, tabFrozenSignal()]);
     const { operation, requestId } = request;
     const targetHeader =
-      request.nodeId === null ? {} : { [NODE_ID_HEADER]: String(request.nodeId) };
+      request.nodeId === null
+        ? {}
+        : { [NODE_ID_HEADER]: String(request.nodeId), [WAIT_IF_PAUSED_HEADER]: "true" };
     const options = { signal, headers: { [REQUEST_ID_HEADER]: requestId, ...targetHeader } };
     const once = { ...options, attemptsMax: 1 };
 

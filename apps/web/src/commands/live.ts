@@ -67,8 +67,11 @@ export function createLiveCommands(transport: Transport): ClusterCommands {
     },
     sendRequest,
     readKeys: createKeyReader(transport),
-    setSpeed: (speed) =>
-      command("change the speed", () => playground.setSpeed({ speed }, CALL_OPTIONS)),
+    setSpeed: (speed, keepExtraDelay = false) =>
+      command("change the speed", () =>
+        playground.setSpeed({ speed, keepExtraDelay }, CALL_OPTIONS),
+      ),
+    startOver: () => command("start over", () => playground.startOver({})),
     freeze: () => command("freeze", () => playground.freeze({}, CALL_OPTIONS)),
     thaw: () => command("thaw", () => playground.thaw({}, CALL_OPTIONS)),
     async runUntil(condition, signal) {

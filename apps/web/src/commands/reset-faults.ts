@@ -1,7 +1,7 @@
 /** Derives the actions that undo injected faults, for one category or for all of them. */
 import { hostFaultAction, DEFAULT_TIMING, isFaulty, type ClusterAction } from "@raftarium/faults";
 import type { ClusterNode, ClusterView, RaftTiming } from "@raftarium/observer";
-import { activeHostFaults } from "@raftarium/observer";
+import { activeHostFaults, hasSameTimeouts } from "@raftarium/observer";
 
 export type FaultCategory = "network" | "hosts" | "timing" | "load";
 
@@ -9,9 +9,16 @@ export function timingOf(view: ClusterView): RaftTiming {
   return view.timing ?? DEFAULT_TIMING;
 }
 
-function isDefault(timing: RaftTiming): boolean {
-  const names = Object.keys({ ...DEFAULT_TIMING, ...timing }) as (keyof RaftTiming)[];
-  return names.every((name) => timing[name] === DEFAULT_TIMING[name]);
+/**
+ * Returns the rules of elections that are in effect.
+ * @param startedBasic true for a simulation that started without PreVote and CheckQuorum.
+ */
+export function electionRulesOf(
+  timing: RaftTiming | undefined,
+  startedBasic = false,
+): { readonly preVote: boolean; readonly checkQuorum: boolean } {
+  const { preVote = !startedBasic, checkQuorum = !startedBasic } = timing ?? {};
+  return { preVote, checkQuorum };
 }
 
 export function hasDiskFault({ disk }: ClusterNode): boolean {
@@ -27,8 +34,12 @@ export function resetActions(category: FaultCategory, view: ClusterView): readon
       return view.nodes.flatMap((node) =>
         activeHostFaults(node).map((fault) => hostFaultAction(fault, node.nodeId)),
       );
-    case "timing":
-      return isDefault(timingOf(view)) ? [] : [{ kind: "timing", timing: DEFAULT_TIMING }];
+    case "timing": {
+      if (hasSameTimeouts(timingOf(view), DEFAULT_TIMING)) return [];
+      // The rules of elections are no fault, so they stay.
+      const { entriesPerAppendMax: _entries, ...timing } = timingOf(view);
+      return [{ kind: "timing", timing: { ...timing, ...DEFAULT_TIMING } }];
+    }
     case "load": {
       const { requestsPerSecond = 0 } = view.load ?? {};
       return requestsPerSecond === 0 ? [] : [{ kind: "load", requestsPerSecond: 0 }];

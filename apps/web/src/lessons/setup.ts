@@ -10,9 +10,9 @@ import {
   type Lesson,
   type LessonProgress,
 } from "@raftarium/lessons";
-import { customMachineOf, type ClusterView } from "@raftarium/observer";
+import { DEFAULT_TIMING, customMachineOf, type ClusterView } from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
-import { resetAllActions } from "../commands/reset-faults.ts";
+import { electionRulesOf, resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { wait } from "../base/wait.ts";
@@ -108,6 +108,8 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
   }
   await commands.thaw();
   for (const action of resetAllActions(view)) await commands.act(action);
+  const { preVote, checkQuorum } = electionRulesOf(view.timing);
+  if (!preVote || !checkQuorum) await commands.act({ kind: "timing", timing: DEFAULT_TIMING });
   for (const name of new Set(lesson.setUp?.flatMap(({ clientName }) => clientName ?? []))) {
     // The playground rejects this action if the client does not exist, which is harmless.
     await commands.act({ kind: "client", client: { name, does: "leave", key: "", nodeId: null } });

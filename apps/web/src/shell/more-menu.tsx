@@ -3,6 +3,8 @@ import { EXTRA_DELAY_MS } from "@raftarium/faults";
 import { showAllControls } from "../panels/first-screen.ts";
 import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { useServices, useStore } from "../state/hooks.ts";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { seekTo } from "../state/seek.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { chooseTheme, contrastQuery, uiStore } from "../state/ui.ts";
@@ -10,6 +12,7 @@ import { MenuButton, type OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
 import { IS_STATIC_BUILD, RealClusterLink } from "../ui/real-cluster-link.tsx";
+import { startProcessesOver, startSimulationOver } from "./start-over.ts";
 
 interface Item extends MenuItem {
   readonly run: () => void;
@@ -36,10 +39,26 @@ function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[]
   return items.map((item) => ({ ...item, rare: true }));
 }
 
+/** Returns no item for attached nodes, recordings and copies, or for lessons and challenges. */
+function useStartOverItems(): readonly Item[] {
+  const { timeline, simulation, source } = useServices();
+  const { commands } = source;
+  const { nodes } = timeline.getState().view;
+  const isAttached = nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined);
+  const isOwn = simulation === null ? commands.startOver !== undefined : simulation.origin === null;
+  const isGuided =
+    lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge";
+  if (isAttached || !isOwn || isGuided) return [];
+  const run = (): void =>
+    void (simulation === null ? startProcessesOver(commands) : startSimulationOver(simulation));
+  return [{ name: "Start over", hint: "with an empty cluster", final: true, run }];
+}
+
 function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const { timeline, simulation } = useServices();
   const { theme, hammer } = useStore(uiStore);
   const { live, connection, view } = timeline.getState();
+  const startOverItems = useStartOverItems();
   const clientId = view.clients?.at(-1)?.id;
   const other = theme === "dark" ? "light" : "dark";
   const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
@@ -63,6 +82,7 @@ function MoreItems({ anchor, onClose }: OpenMenuProps) {
       ? []
       : [{ name: `Use the ${other} theme`, hint: "", run: () => chooseTheme(other) }]),
     ...sourceItems(simulation !== null, connection.state === "recorded"),
+    ...startOverItems,
   ];
   const choose = (item: Item) => {
     onClose();

@@ -3,6 +3,7 @@ import { speedText } from "@raftarium/narration";
 import { formatLatency } from "@raftarium/scene";
 import { useState } from "react";
 import { useCommands, useTimeline } from "../state/hooks.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { reportResult } from "../ui/notices.tsx";
 
 const DIVISORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
@@ -31,7 +32,8 @@ export function SpeedSelect() {
 
   const choose = (next: number) => {
     setRequested(next);
-    const result = commands.setSpeed(next);
+    // The lessons do not expect the extra link delay.
+    const result = commands.setSpeed(next, lessonNavigation.get().name === null);
     reportResult(result);
     void result.then(({ ok }) => (ok ? undefined : setRequested(null)));
   };

@@ -12,6 +12,7 @@ import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
 import { openPanelsStore } from "../../state/open-panels.ts";
 import { AutomationGroup } from "./automation.tsx";
 import { DemoClients } from "./demo-clients.tsx";
+import { Elections } from "./elections.tsx";
 import { SettingsGroup, useActions } from "./fields.tsx";
 import { timingOf } from "../../commands/reset-faults.ts";
 import {
@@ -115,8 +116,6 @@ function DisksAndClocks() {
 const HEARTBEATS_MS = [10, 20, 50, 100, 200, 400];
 const TIMEOUTS_MS = [50, 100, 150, 300, 600, 1000, 2000];
 const SPREADS_MS = [0, 10, 50, 150, 300, 600, 1000];
-/** The dropdown values for PreVote, which determine what a node does on election timeout. */
-const [PRE_VOTE_ON, PRE_VOTE_OFF] = [1, 0];
 const formatMs = (ms: number) => `${ms} ms`;
 
 function Timing() {
@@ -124,7 +123,6 @@ function Timing() {
   const latencyMs = useTimeline((state) => maxLatencyMs(state.view));
   const act = useActions();
   const { heartbeatMs, electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
-  const { preVote = true, ...rest } = timing;
   const set = (change: Partial<RaftTiming>) =>
     act([{ kind: "timing", timing: { ...timing, ...change } }]);
   return (
@@ -152,22 +150,6 @@ function Timing() {
           value={longestMs - shortestMs}
           format={formatMs}
           onChange={(ms) => set({ electionTimeoutMaxMs: shortestMs + ms })}
-        />
-      </div>
-      <div className="control-row">
-        <NumberSelect
-          label="PreVote"
-          values={[PRE_VOTE_ON, PRE_VOTE_OFF]}
-          value={preVote ? PRE_VOTE_ON : PRE_VOTE_OFF}
-          format={(value) => (value === PRE_VOTE_ON ? "on" : "off")}
-          onChange={(value) =>
-            act([
-              {
-                kind: "timing",
-                timing: { ...rest, ...(value === PRE_VOTE_OFF && { preVote: false }) },
-              },
-            ])
-          }
         />
       </div>
       <p className="control-words" role="status">
@@ -214,6 +196,7 @@ export default function NetworkPanel() {
       headerExtra={<CloseButton onClick={() => openPanelsStore.change({ networkOpen: false })} />}
     >
       {unavailable === null ? null : <p className="empty">{unavailable}</p>}
+      <Elections />
       <Network />
       <DisksAndClocks />
       <Timing />

@@ -79,6 +79,15 @@ test("faults can be reset by category or all at once", () => {
   ]);
 });
 
+test("resetting all faults keeps the rules of elections", () => {
+  const paper = { ...DEFAULT_TIMING, preVote: false, checkQuorum: false };
+  expect(resetAllActions(five([0, { kind: "timing-changed", timing: paper }]))).toEqual([]);
+  const timing = { ...paper, heartbeatMs: 100, entriesPerAppendMax: 1 };
+  expect(resetAllActions(five([0, { kind: "timing-changed", timing }]))).toEqual([
+    { kind: "timing", timing: paper },
+  ]);
+});
+
 test("the stability assessment depends on Raft's timeouts and the message latency", () => {
   expect(describeStability(DEFAULT_TIMING, 0)).toMatch(/^Stable: a follower misses 6 heartbeats/);
   expect(describeStability(DEFAULT_TIMING, 160)).toMatch(/can outlive the election timer/);
