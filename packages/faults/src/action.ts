@@ -18,10 +18,10 @@ export type ActionKind = ClusterAction["kind"];
 export type ActionOf<Kind extends ActionKind> = ClusterAction & { readonly kind: Kind };
 
 /**
- * An action that maps to a PlaygroundService RPC: any action except a client request, which has its
- * own API.
+ * An action that maps to a PlaygroundService RPC: any action except a client request and its
+ * cancellation, which use the client API.
  */
-export type RpcAction = ActionOf<Exclude<ActionKind, "request">>;
+export type RpcAction = ActionOf<Exclude<ActionKind, "request" | "cancel-request">>;
 
 export type ClientRequest = ActionOf<"request">["request"];
 export type LongLivedClient = ActionOf<"client">["client"];

@@ -144,6 +144,7 @@ const ACTIONS = {
       `${operation} ${labelOf(bytesOf(key))}${operation === "put" ? ` = ${labelOf(bytesOf(value))}` : ""}`,
     check: ({ request }, nodeIds) => validateRequest(request, nodeIds),
   },
+  "cancel-request": { describe: () => "cancel a request", check: noValidation },
   client: {
     call: "setClient",
     describe({ client: { name, does, key } }) {

@@ -33,6 +33,7 @@ const OTHER_ACTION_FIELDS = {
   client: { client: { name: "w1", does: "watch", key: "fruit", nodeId: null } },
   "client-fault": { clientId: "pid-812", fault: "hold-responses" },
   "name-client": { clientId: "pid-812", name: "orders" },
+  "cancel-request": { requestId: "page-1" },
   "revoke-lease": { leaseId: "694d" },
   compact: { revision: 0 },
   step: { step: { what: "drop", messageId: { source: 1, incarnation: 1, sequence: 4 } } },

@@ -56,12 +56,22 @@ export function createLiveCommands(transport: Transport): ClusterCommands {
       ? withConcurrencyLimit(call)
       : call(CALL_OPTIONS.timeoutMs);
   }
+  /** The pending requests that were sent as actions, by id. */
+  const pending = new Map<string, AbortController>();
   const commands: ClusterCommands = {
     unavailable: null,
     async act(action) {
       if (action.kind === "request") {
-        const response = await sendRequest(action.request, AbortSignal.timeout(REQUEST_MS_MAX));
+        const stop = new AbortController();
+        pending.set(action.request.requestId, stop);
+        const signal = AbortSignal.any([stop.signal, AbortSignal.timeout(REQUEST_MS_MAX)]);
+        const response = await sendRequest(action.request, signal);
+        pending.delete(action.request.requestId);
         return { ok: response.outcome === "ok", message: response.message };
+      }
+      if (action.kind === "cancel-request") {
+        pending.get(action.requestId)?.abort();
+        return COMMAND_SUCCEEDED;
       }
       return command(formatAction(action), () => send(action));
     },

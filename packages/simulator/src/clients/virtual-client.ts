@@ -46,6 +46,7 @@ export interface CallPlan {
   readonly attemptMs: number;
   readonly retryMs: number;
   readonly attemptsMax: number;
+  readonly signal?: Signal;
 }
 
 /** Returns the plan for a single attempt at one node. */
