@@ -81,7 +81,8 @@ export const clusterDescribers: ObservationDescribers = {
     if (isSetTo(change.node ?? NO_HOST_FAULTS, fault, parameters)) return null;
     return feedEvent(change.nodeId, richText`${fault.event(parameters)}`);
   }),
-  "replacement-changed"({ body: { lostId, successorId, problem } }) {
+  "replacement-changed"({ body: { lostId, successorId, problem, wiped } }) {
+    if (wiped === true) return feedEvent(null, [strong(`The disk of node ${lostId} was wiped`)]);
     if (successorId !== null) {
       const successor = strong(`Node ${successorId}`);
       const did = `replaced node ${lostId}, and is catching up`;

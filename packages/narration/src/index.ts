@@ -1,7 +1,7 @@
 /** Turns observations and cluster views into English text for the web UI and for traces. */
 
 export { createFeed, type FeedLine } from "./feed.ts";
-export { Story } from "./story/story.ts";
+export { Story, type StoryDigest } from "./story/story.ts";
 export type { ReplaySubject, StoryLine } from "./story/line.ts";
 export * from "./story/request-line.ts";
 export { describeObservation } from "./describe.ts";

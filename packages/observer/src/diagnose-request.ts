@@ -52,12 +52,18 @@ function diagnoseProposedRequest(
   if (committedAt !== undefined) return diagnoseCommittedRequest(view, nodeId, index);
   const leader = leaderOf(view);
   if (leader === undefined) return diagnoseWaitAt(view, nodeId);
-  if (entryAt(leader, index)?.term !== term) {
+  // Under load, the view may lack an entry that the leader has.
+  if (
+    leader.term !== term &&
+    (index > leader.lastIndex || (entryAt(leader, index)?.term ?? term) !== term)
+  ) {
     return { kind: "overruled", index, leaderId: leader.nodeId };
   }
   const diagnosis = diagnoseNode(view, leader.nodeId);
   if (diagnosis !== null && severityOf(diagnosis) === "blocked") return diagnosis;
-  return diagnoseEntry(view, leader, index);
+  return index > leader.commitIndex
+    ? diagnoseEntry(view, leader, index)
+    : diagnoseWaitAt(view, nodeId);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { mostUpToDateNode, voterSetsOf } from "./reachability.ts";
-import { entryAt, type ClusterNode, type ClusterView } from "./view.ts";
+import { entryAt, lastTermOf, committedIndex, type ClusterNode, type ClusterView } from "./view.ts";
 
 /**
  * Returns the voter sets whose majorities are needed to commit the entry at `index`: one set, or
@@ -56,4 +56,35 @@ function hasDurableEntry(node: ClusterNode, index: LogIndex, term: Term): boolea
 export function durableReplicaCount(view: ClusterView, index: LogIndex, term: Term): number {
   const [voters = []] = voterSetsAt(view, index);
   return nodesStoringEntry(view, index, term).filter((nodeId) => voters.includes(nodeId)).length;
+}
+
+/**
+ * Returns false if every future leader must have an uncommitted entry (section 5.4.1), and true if
+ * a node without it leads or can still win. Returns null if the view does not show which holds.
+ */
+export function canBeOverwritten(view: ClusterView, index: LogIndex, term: Term): boolean | null {
+  const isUnknown = (node: ClusterNode): boolean =>
+    node.bug !== undefined ||
+    lastTermOf(node) === undefined ||
+    (node.lastIndex >= index && entryAt(node, index) === undefined);
+  if (view.nodes.some(isUnknown)) return null;
+  const others = view.nodes.filter((node) => !hasDurableEntry(node, index, term));
+  const newestTerm = Math.max(...view.nodes.map((node) => lastTermOf(node)!));
+  // A candidate may have votes from nodes that received the entry afterwards, from a later leader.
+  const rivalTerms = others.map((node) =>
+    node.role === "candidate" && node.term < newestTerm ? node.term : lastTermOf(node)!,
+  );
+  // A node that has the entry still votes for one whose log ends in a later term (Figure 8).
+  const refusers = view.nodes.filter((node) => {
+    const ownTerm = entryAt(node, node.durableIndex)?.term ?? term;
+    return !others.includes(node) && rivalTerms.every((rivalTerm) => rivalTerm <= ownTerm);
+  });
+  const mayGrant = (voter: NodeId): boolean => !refusers.some(({ nodeId }) => nodeId === voter);
+  // A node that lacks a committed entry cannot win, and its configuration may be outdated.
+  const rivals = others.filter(({ lastIndex }) => lastIndex >= committedIndex(view));
+  return rivals.some(({ configuration }) =>
+    voterSetsOf(view, configuration).every(
+      ({ voters, needed }) => voters.filter(mayGrant).length >= needed,
+    ),
+  );
 }

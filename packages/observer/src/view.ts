@@ -194,6 +194,14 @@ export interface ProposalView {
   readonly isSuperseded?: true;
 }
 
+/** A leader's permission to serve linearizable reads (ReadIndex, thesis 6.4). */
+export interface ReadConfirmation {
+  readonly leaderId: NodeId;
+  readonly atUs: number;
+  /** The nodes that confirmed the leadership. Omitted if the leader did not wait for a quorum. */
+  readonly quorum?: readonly NodeId[];
+}
+
 /** A client's request, as the nodes report it. */
 export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   /** The node that received the request from the client. */
@@ -210,6 +218,8 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly finishedAtUs: number | null;
   /** Set if the request was a serializable read that returned a stale value. */
   readonly stale?: StaleRead;
+  /** The last confirmation that the leader gave while this linearizable read was waiting. */
+  readonly confirmation?: ReadConfirmation;
   /** True if the process that received the request exited without responding. */
   readonly abandoned?: true;
   /** The log entries of all attempts. Read them with `proposalsOf`. */
@@ -389,6 +399,13 @@ export function committedIndex(view: ClusterView): LogIndex {
 export function entryAt({ entries }: ClusterNode, index: LogIndex): EntryView | undefined {
   const entry = entries[index - (entries[0]?.index ?? 0)];
   return entry?.index === index ? entry : undefined;
+}
+
+/** Returns the term of the node's last entry, or undefined if the view does not show it. */
+export function lastTermOf(node: ClusterNode): Term | undefined {
+  return node.lastIndex === node.snapshotIndex
+    ? node.snapshotTerm
+    : entryAt(node, node.lastIndex)?.term;
 }
 
 /**

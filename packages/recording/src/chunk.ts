@@ -11,7 +11,7 @@ import {
   type Observation,
   type TapeModel,
 } from "@raftarium/observer";
-import { createFeed, type FeedLine } from "@raftarium/narration";
+import { createFeed, Story, type FeedLine, type StoryDigest } from "@raftarium/narration";
 import { compressText, decompressText } from "./gzip.ts";
 import { parseRecordedJson } from "./recorded-json.ts";
 import { viewFromJson, viewToJson, type ViewJson } from "./view-json.ts";
@@ -26,6 +26,8 @@ export interface ChunkSummary {
   readonly tape: TapeModel;
   /** The chunk's event feed lines, newest first. */
   readonly lines: readonly FeedLine[];
+  /** Omitted by versions up to 0.5.0. */
+  readonly story?: StoryDigest;
   /**
    * The number of times that the chunk was downsampled. Omitted if it still has all its
    * observations.
@@ -48,11 +50,13 @@ function* summaryOf(chunk: Chunk): CooperativeTask<ChunkSummary> {
   const { keyframe, observations } = chunk;
   const folding = createFold(keyframe);
   const feed = createFeed();
+  const story = new Story();
   const tape = createTape(keyframe);
   const before = () => folding.glance();
   for (const [at, observation] of observations.entries()) {
     if (at % OBSERVATIONS_PER_YIELD === 0) yield;
     feed.take(observation, before);
+    story.take(observation, before);
     tape.take(observation);
     folding.apply(observation);
   }
@@ -63,6 +67,7 @@ function* summaryOf(chunk: Chunk): CooperativeTask<ChunkSummary> {
     toUs: folding.snapshot().timeUs,
     tape: tape.model(),
     lines: feed.lines(),
+    story: story.digest(),
   };
 }
 

@@ -79,6 +79,13 @@ function mergedSummary(first: ChunkSummary, second: ChunkSummary): ChunkSummary 
     toUs: second.toUs,
     tape: joinTapes([first.tape, second.tape]),
     lines: [...second.lines, ...first.lines].filter(isImportant).slice(0, LINES_MAX),
+    ...(first.story &&
+      second.story && {
+        story: {
+          lines: [...first.story.lines, ...second.story.lines].slice(-LINES_MAX),
+          requests: [...first.story.requests, ...second.story.requests].slice(-LINES_MAX),
+        },
+      }),
     thinnedTimes: Math.max(downsampleCountOf(first), downsampleCountOf(second)) + 1,
   };
 }

@@ -79,7 +79,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     await expect
       .poll(() => page.locator(`#${descriptionId}`).textContent())
       .toBe(
-        `fruit = pear; pear committed, stored on ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
+        `fruit = pear; pear committed, acknowledged by ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
       );
     await button("Freeze").click();
     const ids = Array.from({ length: nodeCount }, (_, at) => String(at + 1));

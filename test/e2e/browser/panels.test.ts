@@ -43,13 +43,24 @@ describe("panels on a simulated cluster", () => {
     await page.getByTitle("revision 2").waitFor();
     await page.getByText(/^Now click node \d, the leader/).waitFor();
     await sendRequest("Get", "fruit");
-    await expectResult(/^✓ Read fruit = pear Node \d responded.*revision 2/);
+    await expectResult(/^✓ Read fruit = pear A majority confirmed.*Node \d responded.*revision 2/);
     await sendRequest("Delete", "fruit");
     await expectResult(/^✓ Committed delete fruit Node.*took/);
     await page.getByTitle("revision 3").waitFor();
     await sendRequest("Get", "fruit");
     await expectResult(/^✓ Read fruit: no such key/);
     expect(await story().getByRole("listitem").count(), "four requests and one election").toBe(5);
+  });
+
+  test("the invitation to get stays after the leader's crash, until the get", async () => {
+    await sendRequest("Put", "fruit", "pear");
+    await expectResult(/^✓ Committed/);
+    await page.getByRole("button", { name: "Crash the leader" }).click();
+    await page.getByText(/^Now press Get/).waitFor();
+    await sendRequest("Get", "fruit");
+    await expectResult(/^✓ Read fruit = pear/);
+    expect(await eventFeedText()).not.toContain("press Get");
+    await page.getByRole("button", { name: "Heal all" }).click();
   });
 
   test("typing replaces a field's text after Tab, and extends it after a click", async () => {
@@ -177,22 +188,23 @@ describe("panels on a simulated cluster", () => {
     await expectResult(/^○ Waiting lost = write .*reaches 1 of 5.*Heal the partition/);
     await page.getByRole("button", { name: "Stop waiting" }).click();
     await expectResult(/^\? Unknown .*unknown to the client: you stopped waiting/);
+    await sendRequest("Put", "lost", "again");
+    await expectResult(/^○ Waiting lost = again Node \d appended/);
     await page.getByRole("button", { name: "Unfreeze" }).click();
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
     await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();
-    // A restart ends the request, which the node would otherwise retry until its timeout.
-    await clickNodeMenuItem(leaderId, "Crash");
-    await nodeButton(leaderId, "crashed").waitFor();
-    await clickNodeMenuItem(leaderId, "Restart");
-    await nodeButton(leaderId, "running").waitFor();
+    await expectResult(/^\? Unknown .*this page canceled the request/);
+    await chooseNode("");
+    await sendRequest("Put", "lost", "no more");
+    await expectResult(/^✓ Committed/);
     await page.getByRole("button", { name: "Heal all" }).click();
-    await expectResult(/^✗ Overwritten .*committed another entry at index \d+/);
+    await story().getByText("Overwritten lost = write").waitFor();
+    await story().getByText("Overwritten lost = again").waitFor();
     const catchUp = story()
       .getByRole("listitem")
       .filter({ hasText: `Node ${leaderId} caught up` });
     await catchUp.getByRole("button", { name: "Details" }).click();
     await catchUp.getByText("It discarded its own entries").waitFor();
-    await chooseNode("");
   });
 
   test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {

@@ -87,6 +87,13 @@ export function createMembershipManager(options: MembershipOptions) {
       const operation = `wipe node ${nodeId}`;
       const { address } = cluster.process(nodeId);
       await checkAndRemove(operation, nodeId);
+      stream.emit(0, 1, {
+        kind: "replacement-changed",
+        lostId: nodeId,
+        successorId: null,
+        problem: "",
+        wiped: true,
+      });
       const successorId = await join(operation, address);
       await promotion.promoteWithTimeout(successorId);
       return successorId;

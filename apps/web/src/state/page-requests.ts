@@ -7,6 +7,8 @@ import { createStore } from "../base/store.ts";
 export interface TrackedRequest extends Omit<ClientRequest, "once" | "timeoutMs"> {
   /** The response, or null while the request is pending. */
   readonly response: ClientResponse | null;
+  /** True if the page gave up, and told the node so. */
+  readonly isCanceled?: boolean;
   /** The time on the UI's timeline at which the request was sent. */
   readonly sentAtUs: number;
   /** The time of the latest observation when the response arrived. */

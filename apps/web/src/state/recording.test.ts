@@ -1,6 +1,16 @@
 /** Tests for the message latency estimate of a recording. */
-import type { ObservationBody } from "@raftarium/observer";
-import { message, createObservationStamper } from "@raftarium/observer/testing";
+import { spansToText } from "@raftarium/narration";
+import { createChunker, type ObservationBody, type Chunk } from "@raftarium/observer";
+import {
+  message,
+  createObservationStamper,
+  health,
+  killed,
+  runningClusterObservations,
+  stampObservations,
+  type ObservationSpec,
+} from "@raftarium/observer/testing";
+import { compressChunk } from "@raftarium/recording";
 import { expect, test } from "vitest";
 import { createUiRecording } from "./recording.ts";
 
@@ -26,4 +36,37 @@ test("the latency estimate ignores time spent frozen and scales with the speed",
   expect(recording.flightUs()).toBe(300_000);
   push(11_000, { kind: "speed-changed", speed: 1, frozen: false });
   expect(recording.flightUs()).toBeCloseTo(15_000);
+});
+
+test("the story of chunks that are not replayed keeps their faults, and has one line for a load", async () => {
+  const load = Array.from({ length: 300 }, (_, at): ObservationSpec => [
+    1,
+    { kind: "request-started", requestId: `load-${at}`, description: "k=v", write: true },
+  ]);
+  const chunks: Chunk[] = [];
+  const chunker = createChunker({ chunkSize: 50, onChunk: (chunk) => chunks.push(chunk) });
+  const faults: ObservationSpec[] = [
+    [2, health("running", { pid: 2 })],
+    [2, killed],
+    [2, health("starting")],
+    [2, health("running")],
+  ];
+  for (const each of stampObservations(
+    [...runningClusterObservations([{}, {}]), ...faults, ...load],
+    1000,
+  ))
+    chunker.append(each);
+  const { keyframe: start, observations } = chunker.current();
+  const recording = createUiRecording(null, {
+    start,
+    chunks: await Promise.all(chunks.map((chunk) => compressChunk(chunk))),
+  });
+  for (const each of observations) recording.append(each);
+  expect(recording.story.linesAt(recording.view()).map(({ title }) => spansToText(title))).toEqual([
+    "300 requests from other clients",
+    "Some earlier lines are missing. All events has more.",
+    "Node 2 restarted",
+    "Node 2 crashed",
+  ]);
+  expect(recording.story.listedRequests(recording.view())).toEqual([]);
 });

@@ -2,7 +2,7 @@
  * Plays simulated clusters as the web UI does, with random faults, and checks its summary, event
  * list, stage, inspector and story against the true state.
  */
-import type { ClientRequest, ClusterAction } from "@raftarium/faults";
+import { EXTRA_DELAY_MS, type ClusterAction } from "@raftarium/faults";
 import {
   clusterSummaryOf,
   createFeed,
@@ -13,7 +13,7 @@ import {
   type StoryLine,
   type FeedLine,
 } from "@raftarium/narration";
-import { alignWithLeader, createFold, type ClusterView } from "@raftarium/observer";
+import { alignWithLeader, createFold, isDueForResend, type ClusterView } from "@raftarium/observer";
 import {
   SessionDriver,
   GroundTruth,
@@ -47,9 +47,12 @@ export class Run {
   readonly #checkedTexts = new Map<string, string>();
   /** The writes of which the story has said that they do not take effect. */
   readonly #denied = new Set<string>();
+  /** The writes of which the story has said that no leader can overwrite them. */
+  readonly #promised = new Set<string>();
+  readonly #paused = new Set<number>();
   readonly #rng;
   readonly #speed: number;
-  readonly #requests: (SentRequest & { request: ClientRequest; response?: ClientResponse })[] = [];
+  readonly #requests: (SentRequest & { isCanceled?: boolean; response?: ClientResponse })[] = [];
   readonly #history: ReadonlyMap<number, RaftStatus>[] = [];
   readonly #values = new Map<number, readonly (string | null)[]>();
   #hasHadLoad = false;
@@ -61,7 +64,12 @@ export class Run {
     this.#rng = createRng(seed);
     this.#speed = speed;
     const run = { seed, nodeCount, actions: [], sabotage: { createRaft: this.#truth.createRaft } };
-    this.#driver.begin(run, "leader", { speed, frozen: false });
+    // The added delay causes split votes, and keeps more writes in flight when a fault strikes.
+    this.#driver.begin(
+      { ...run, ...(seed % 2 === 1 && { extraDelayMs: EXTRA_DELAY_MS }) },
+      "leader",
+      { speed, frozen: false },
+    );
   }
 
   act(action: ClusterAction): void {
@@ -73,6 +81,12 @@ export class Run {
     if (action.kind === "load") this.#hasHadLoad ||= action.requestsPerSecond > 0;
     if (action.kind === "heal") this.#sides = [];
     if (action.kind === "partition") this.#sides = action.groups;
+    if (
+      action.kind === "pause" &&
+      this.#driver.session.cluster!.keys(action.nodeId, { prefix: "k", after: null }) !== null
+    )
+      this.#paused.add(action.nodeId);
+    if (action.kind === "resume" || action.kind === "crash") this.#paused.delete(action.nodeId);
     this.#driver.send({ kind: "act", id: 0, action });
   }
 
@@ -132,6 +146,7 @@ export class Run {
       text: operation === "put" ? `put k = v${id}v` : "get k",
       nodeId,
       isRetried,
+      sentCount: this.#truth.sentCount,
       request,
     });
     this.#driver.send({ kind: "ask", id, request });
@@ -174,6 +189,13 @@ export class Run {
     }
     for (const problem of checkStage(view, world, "k")) this.#note(problem === null, `${problem}`);
     this.#checkStory(view, world);
+    // Half of the writes without a session are canceled as by the page, and the others are resent.
+    for (const sent of this.#requests.filter((_, at) => at % 4 === 0)) {
+      const { requestId, once } = sent.request;
+      if (once || sent.response || !isDueForResend(view.requests.get(requestId))) continue;
+      sent.isCanceled = true;
+      this.act({ kind: "cancel-request", requestId });
+    }
   }
 
   #note(isTrue: boolean, problem: string): void {
@@ -182,11 +204,22 @@ export class Run {
   }
 
   #requestLines(view: ClusterView): readonly RequestLine[] {
-    return this.#requests.map(({ text, request: { requestId, operation, nodeId }, response }) => {
-      const { outcome = null, message = "" } = response ?? {};
-      const write = operation === "put";
-      return requestLineOf(view, { requestId, text, write, nodeId, sentAtUs: 0, outcome, message });
-    });
+    return this.#requests.map(
+      ({ text, request: { requestId, operation, nodeId }, response, isCanceled }) => {
+        const { outcome = null, message = "" } = response ?? {};
+        const write = operation === "put";
+        return requestLineOf(view, {
+          requestId,
+          text,
+          write,
+          nodeId,
+          sentAtUs: 0,
+          outcome,
+          message,
+          isCanceled,
+        });
+      },
+    );
   }
 
   #checkStory(view: ClusterView, world: TrueClusterState): void {
@@ -195,11 +228,12 @@ export class Run {
     for (const line of lines) {
       const text = JSON.stringify(line);
       // A note is in the present tense, so it must stay true.
-      if (this.#checkedTexts.get(line.id) === text && !line.note) continue;
+      if (this.#checkedTexts.get(line.id) === text && !line.note && !line.caveat) continue;
       this.#checkedTexts.set(line.id, text);
       for (const problem of problemsOf(world, line)) this.#note(false, problem);
     }
-    for (const { id, outcome } of requests) {
+    for (const { id, outcome, note } of requests) {
+      if (note?.includes("Every node that can win")) this.#promised.add(id);
       if (outcome === "failed" || outcome === "overwritten") this.#denied.add(id);
     }
     for (const { request, response } of this.#requests) {
@@ -213,7 +247,14 @@ export class Run {
   #checkCompleteness(): void {
     const [world, { view }] = [this.#world(), this.#driver];
     for (const line of this.#requestLines(view)) {
-      if (entriesOf(world, line).committed.length === 0) continue;
+      const isCommitted = entriesOf(world, line).committed.length > 0;
+      this.#note(isCommitted || !this.#promised.has(line.id), `${line.id} was safe, but is lost`);
+      if (line.outcome === "read" && !view.requests.get(line.id)?.serializable)
+        this.#note(
+          !view.requests.has(line.id) || line.steps.join().includes("A majority confirmed"),
+          `${line.id} has no confirmation`,
+        );
+      if (!isCommitted) continue;
       const isTold = line.outcome === "committed" && !this.#denied.has(line.id);
       this.#note(
         isTold,
@@ -254,11 +295,19 @@ export class Run {
     return {
       truth: this.#truth,
       nodeIds,
+      paused: this.#paused,
       running: running.map((id) => this.#truth.statuses.get(id)!),
       requests: this.#requests,
       recent: this.#history.at(-LAG_STEPS) ?? new Map(),
       hasBeenBusy: this.#hasHadLoad || this.#driver.view.omittedCount > 0,
       recentValuesOf: (id) => this.#values.get(id)?.slice(-LAG_STEPS) ?? [null],
+      shortestLogOf: (id) =>
+        Math.min(
+          ...Array.from(
+            { length: LAG_STEPS },
+            (_, age) => this.#history.at(-1 - age)?.get(id)?.lastIndex ?? 0,
+          ),
+        ),
       areConnected: (a, b) => !isCut(a, b) && !isCut(b, a),
     };
   }

@@ -3,10 +3,14 @@
  * table lists sentences with what must hold for them. A sentence that no table lists is an error,
  * so a new kind of claim cannot go unchecked.
  */
+import type { ClientRequest } from "@raftarium/faults";
 import type { RaftStatus, GroundTruth } from "@raftarium/simulator/testing";
 
 /** A request that the test sent, and its response once it has arrived. */
 export interface SentRequest {
+  readonly request: ClientRequest;
+  /** The ground truth's `sentCount` when the request was sent. */
+  readonly sentCount: number;
   readonly text: string;
   readonly nodeId: number;
   /** True if the client retries, so that its response may differ from that to one attempt. */
@@ -19,6 +23,7 @@ export interface TrueClusterState {
   readonly truth: GroundTruth;
   readonly nodeIds: readonly number[];
   readonly running: readonly RaftStatus[];
+  readonly paused: ReadonlySet<number>;
   readonly requests: readonly SentRequest[];
   /**
    * The statuses of a moment ago. A busy node reports its indexes a few times per second, so a
@@ -29,11 +34,13 @@ export interface TrueClusterState {
   readonly hasBeenBusy: boolean;
   /** Returns the last few values of the test's key in a node's store, oldest first. */
   recentValuesOf(nodeId: number): readonly (string | null)[];
+  /** Returns the lowest last index since that moment, which a truncation can put in between. */
+  shortestLogOf(nodeId: number): number;
   areConnected(a: number, b: number): boolean;
 }
 
 /** Checks a sentence about `nodeId`. `found` has the groups of the sentence's pattern. */
-type Check = (world: TrueClusterState, nodeId: number, found: readonly string[]) => boolean;
+export type Check = (world: TrueClusterState, nodeId: number, found: readonly string[]) => boolean;
 export type SentenceChecks = readonly (readonly [RegExp, Check])[];
 
 export const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
@@ -172,7 +179,7 @@ export const EVENT_CLAIMS: SentenceChecks = [
   [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
 ];
 
-function reachesQuorum(world: TrueClusterState, { id, configuration }: RaftStatus): boolean {
+export function reachesQuorum(world: TrueClusterState, { id, configuration }: RaftStatus): boolean {
   const reached = world.running.filter((other) => world.areConnected(id, other.id));
   return [configuration.voters, configuration.votersOutgoing].every(
     (set) =>
@@ -180,7 +187,7 @@ function reachesQuorum(world: TrueClusterState, { id, configuration }: RaftStatu
   );
 }
 
-const leadersOf = ({ running }: TrueClusterState) =>
+export const leadersOf = ({ running }: TrueClusterState) =>
   running.filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
 
 function isLeader(
@@ -193,7 +200,7 @@ function isLeader(
   return isNewest && reachesQuorum(world, leader) === hasQuorum;
 }
 
-const haveRole = (
+export const haveRole = (
   world: TrueClusterState,
   ids: string | undefined,
   role: string,
@@ -202,6 +209,25 @@ const haveRole = (
   numbersIn(ids).every((id) =>
     world.running.some((n) => n.id === id && n.role === role && n.term === Number(term ?? n.term)),
   );
+
+/** Checks that several nodes voted for themselves in a term that none of them has won or can win. */
+export const isSplit: Check = (world, _, [ids, term]) =>
+  numbersIn(ids).length > 1 &&
+  world.nodeIds.every((id) => !world.truth.facts.has(`${id} is leader in ${term}`)) &&
+  numbersIn(ids).every((id) => {
+    const own = statusOf(world, id);
+    const running = world.running.filter((voter) =>
+      voter.term === own.term && voter.votedFor !== null
+        ? voter.votedFor === id
+        : voter.term <= own.term && isUpToDate(own, voter),
+    );
+    const canWin = own.role === "candidate" && reachesQuorum({ ...world, running }, own);
+    return own.term === Number(term) && own.votedFor === id && !canWin;
+  });
+
+export function isUpToDate(candidate: RaftStatus, voter: RaftStatus): boolean {
+  return (candidate.lastTerm - voter.lastTerm || candidate.lastIndex - voter.lastIndex) >= 0;
+}
 
 /** Checks that the leader keeps a quorum without that many more voters, but not without another. */
 const checkSpares: Check = (world, _, [word]) => {
@@ -256,9 +282,16 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     /^No leader: no side has/,
     (world) => world.running.every((node) => node.role !== "leader" || !reachesQuorum(world, node)),
   ],
+  [/^No leader: nodes (.*) split the vote in term (\d+)/, isSplit],
   [
-    /^No leader: nodes (.*) share the votes of term (\d+)/,
-    (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
+    /^The other side split its vote$/,
+    (world) =>
+      world.running.some(({ term }) => {
+        const rivals = world.running.filter(
+          (node) => node.term === term && node.votedFor === node.id && reachesQuorum(world, node),
+        );
+        return isSplit(world, 0, [rivals.map(({ id }) => id).join(), String(term)]);
+      }),
   ],
   [
     /^No leader$|^Writes must wait$|^The first election timeout/,
@@ -270,9 +303,6 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
   ],
 ];
-
-const isBetween = (shown: string, a: number, b: number): boolean =>
-  Number(shown) >= Math.min(a, b) && Number(shown) <= Math.max(a, b);
 
 const hasRole = (role: string): Check => {
   return (world, nodeId, [term]) => haveRole(world, `${nodeId}`, role, term);
@@ -302,7 +332,8 @@ export const INSPECTOR_CLAIMS: SentenceChecks = [
       // The web UI shows the leader's commit index for a follower slightly before the follower
       // learns it.
       return (
-        isBetween(last, before?.lastIndex ?? 0, now.lastIndex) &&
+        Number(last) >= world.shortestLogOf(nodeId) &&
+        Number(last) <= Math.max(before?.lastIndex ?? 0, now.lastIndex) &&
         Number(commit) >= Math.min(before?.commitIndex ?? 0, now.commitIndex) &&
         Number(commit) <= Math.min(Number(last), world.truth.committedTerms.size)
       );

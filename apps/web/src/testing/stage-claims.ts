@@ -1,6 +1,7 @@
 /** Checks each node's value, lag and mark on the stage against the truth. */
 import { nodeOutcomesOf } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
+import type { RaftStatus } from "@raftarium/simulator/testing";
 import {
   checkSentence,
   numbersIn,
@@ -21,11 +22,12 @@ function isCommitted({ truth }: TrueClusterState, { index, term }: Entry): boole
 }
 
 /** Returns the position of a node's log that its last report must at least have covered. */
-function reportedIndexOf(
+export function reportedIndexOf(
   world: TrueClusterState,
   nodeId: number,
   index: "lastIndex" | "durableIndex" | "commitIndex" | "appliedIndex",
 ): number {
+  if (world.hasBeenBusy && index === "lastIndex") return world.shortestLogOf(nodeId);
   const now = statusOf(world, nodeId)[index];
   return world.hasBeenBusy ? Math.min(now, world.recent.get(nodeId)?.[index] ?? 0) : now;
 }
@@ -42,17 +44,24 @@ function votersOf(world: TrueClusterState, nodeId: number, half?: string): reado
 
 const majorityOf = (voters: readonly number[]): number => Math.floor(voters.length / 2) + 1;
 
+/** Checks a count of the voters whose copy of an entry the leader knows of. */
 function isCount(
   world: TrueClusterState,
+  leaderId: number,
   voters: readonly number[],
   entry: Entry,
   count: number,
 ): boolean {
-  const holders = voters.filter((id) => stores(world, id, entry));
-  const reported = holders.filter(
-    (id) => reportedIndexOf(world, id, "durableIndex") >= entry.index,
-  );
-  return count <= holders.length && count >= reported.length;
+  const countIn = ({ progress, durableIndex }: RaftStatus): number =>
+    voters.filter(
+      (id) =>
+        (id === leaderId
+          ? durableIndex
+          : (progress.find((peer) => peer.nodeId === id)?.matchIndex ?? 0)) >= entry.index,
+    ).length;
+  const now = statusOf(world, leaderId);
+  const reported = world.hasBeenBusy ? world.recent.get(leaderId) : now;
+  return count <= countIn(now) && count >= (reported?.term === now.term ? countIn(reported) : 0);
 }
 
 const REFUSALS: Readonly<Record<string, string>> = {
@@ -61,7 +70,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   "had a later term": "later-term",
 };
 
-const MARK_CLAIMS: SentenceChecks = [
+export const MARK_CLAIMS: SentenceChecks = [
   [
     /^stored (v\d+v)(, not applied yet)?$/,
     (world, id, [value, unapplied]) =>
@@ -89,26 +98,29 @@ const MARK_CLAIMS: SentenceChecks = [
       ),
   ],
   [
-    /^(v\d+v) committed(?:, stored on (\d+)(?: (old|new))? (?:node|voter)s?)?$/,
+    /^(v\d+v) committed(?:, acknowledged by (\d+)(?: (old|new))? (?:node|voter)s?)?$/,
     (world, id, [value, count, half]) =>
       entriesOf(world, value).some(
         (entry) =>
           isCommitted(world, entry) &&
-          (count === undefined || isCount(world, votersOf(world, id, half), entry, Number(count))),
+          statusOf(world, id).commitIndex >= entry.index &&
+          (count === undefined ||
+            isCount(world, id, votersOf(world, id, half), entry, Number(count))),
       ),
   ],
   [
-    /^(v\d+v) stored on (\d+)(?: (old|new))? (?:node|voter)s?, (?:needs (\d+)|awaits replies)$/,
+    /^(v\d+v) acknowledged by (\d+)(?: (old|new))? (?:node|voter)s?, (?:needs (\d+)|from an older term)$/,
     (world, id, [value, count, half, needed]) => {
       const voters = votersOf(world, id, half);
       return (
         (needed === undefined
           ? Number(count) >= majorityOf(voters)
-          : Number(needed) === majorityOf(voters)) &&
+          : Number(needed) === majorityOf(voters) && Number(count) < Number(needed)) &&
         entriesOf(world, value).some(
           (entry) =>
             reportedIndexOf(world, id, "commitIndex") < entry.index &&
-            isCount(world, voters, entry, Number(count)),
+            (needed !== undefined || entry.term < statusOf(world, id).term) &&
+            isCount(world, id, voters, entry, Number(count)),
         )
       );
     },

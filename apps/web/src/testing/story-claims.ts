@@ -1,9 +1,9 @@
 /** Checks each sentence of a line of 'What happened' against the truth, as claims.ts does. */
 import { spansToText, type RequestLine, type StoryLine } from "@raftarium/narration";
-import { checkSentence, fact, noClaim, numbersIn } from "./claims.ts";
-import type { SentenceChecks, TrueClusterState } from "./claims.ts";
-
-type Check = SentenceChecks[number][1];
+import { checkSentence, fact, noClaim, numbersIn, statusOf } from "./claims.ts";
+import type { Check, SentenceChecks, TrueClusterState } from "./claims.ts";
+import { DIAGNOSIS_CLAIMS, prospectClaims, servingClaims } from "./explanation-claims.ts";
+import { reportedIndexOf } from "./stage-claims.ts";
 
 /** Returns a check that holds for each node that the pattern's first group lists. */
 function each(check: Check): Check {
@@ -19,10 +19,6 @@ function someFact(pattern: (nodeId: number, found: readonly string[]) => string)
 
 const hasCampaigned = someFact((id) => `^${id} is (pre-)?candidate`);
 const hasLed = someFact((id) => `^${id} is leader`);
-
-/** The diagnoses are checked where the inspector and the stage show them. */
-const DIAGNOSIS =
-  /^Node \d+ (?:reaches|is paused|is starting|is processing|is a learner|is excluded|does not|asks|asked|knows no|hears|has not|leads now|waits|receives|hands)|^(?:Index|No side|The log of|\d+ of \d+ )|share the votes/;
 
 function clusterClaims(title: string): SentenceChecks {
   const [subjectId = 0, term] = numbersIn(title);
@@ -108,9 +104,20 @@ function clusterClaims(title: string): SentenceChecks {
         return excess <= requests.filter(({ isRetried }) => isRetried).length;
       },
     ],
-    [/^It received and applied/, noClaim],
+    [/^It received and applied|^The next election timeout/, noClaim],
     [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
-    [DIAGNOSIS, noClaim],
+    [
+      /^No candidate can get (\d+) votes$/,
+      (world, _, [needed]) =>
+        Number(needed) ===
+        Math.floor(statusOf(world, subjectId).configuration.voters.length / 2) + 1,
+    ],
+    [
+      /^It still has entry (\d+), but cannot apply it/,
+      (world, _, [index]) =>
+        world.truth.disksWith(Number(index)).includes(subjectId) &&
+        reportedIndexOf(world, subjectId, "commitIndex") < Number(index),
+    ],
   ];
 }
 
@@ -222,11 +229,11 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
         ),
     ],
     // These sentences repeat what the client knows, or say that something is not known.
-    [
-      /^(?:Waiting|Unknown|Answered)$|^The (?:client|outcome|value is stale)|^No node has reported|^Another attempt|has not given up|^Node \d+ responded/,
-      noClaim,
-    ],
-    [line.outcome === "failed" ? /^/ : DIAGNOSIS, noClaim],
+    [/^(?:Waiting|Unknown|Answered)$|^No node has reported|^Another attempt/, noClaim],
+    ...prospectClaims(all),
+    ...servingClaims(world, line.id),
+    // A failed request's note begins with the error that the client received.
+    [/^(.*)$/, (_, __, [text]) => line.outcome === "failed" && line.note!.startsWith(text!)],
   ];
 }
 
@@ -236,8 +243,11 @@ export function problemsOf(
   line: StoryLine | RequestLine,
 ): readonly string[] {
   const title = spansToText(line.title);
-  const claims = "outcome" in line ? requestClaims(world, line) : clusterClaims(title);
-  return [title, ...line.steps, line.summary ?? "", line.note ?? ""]
+  const claims = [
+    ...DIAGNOSIS_CLAIMS,
+    ...("outcome" in line ? requestClaims(world, line) : clusterClaims(title)),
+  ];
+  return [title, ...line.steps, line.summary ?? "", line.note ?? "", line.caveat ?? ""]
     .flatMap((text) => text.split(/\.(?: |$)/))
     .flatMap((sentence) => {
       const verdict = sentence === "" ? null : checkSentence(claims, sentence, world, 0);

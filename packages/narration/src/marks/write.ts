@@ -113,33 +113,41 @@ function isStored(node: ClusterNode, write: FollowedWrite): boolean {
   return node.durableIndex >= write.index && isInLog(node, write);
 }
 
+/** Counts only the copies that the leader knows of, so that a majority of dots commits the write. */
 function progressMark(view: ClusterView, leader: ClusterNode, write: FollowedWrite): Mark {
-  const { name, state } = write;
-  const holders = view.nodes.filter((node) => isStored(node, write)).map(({ nodeId }) => nodeId);
+  const { name, index, term } = write;
+  const holders = leader.progress
+    .filter(({ matchIndex }) => matchIndex >= index)
+    .map(({ peerId }) => peerId);
+  if (isStored(leader, write)) holders.push(leader.nodeId);
   const tally = tallyOf(view, leader, holders);
   const { has, needed, half } = tally;
   const noun = has === holders.length && half === "" ? "node" : `${half && `${half} `}voter`;
   // A bare count would read like a node's id.
-  const on = `on ${has} ${noun}${has === 1 ? "" : "s"}`;
-  if (state === "committed") {
+  const acknowledged = `acknowledged by ${has} ${noun}${has === 1 ? "" : "s"}`;
+  const acks = `${has} ack${has === 1 ? "" : "s"}`;
+  if (leader.commitIndex >= index) {
     // A count below the majority would only mean that reports are late, or that members have changed.
     if (has < needed) return { wordings: [`${name} committed`, "committed"], tone: "yes" };
     return {
       wordings: [
-        `${name} committed, stored ${on}`,
-        `committed, stored ${on}`,
-        `committed ${on}`,
+        `${name} committed, ${acknowledged}`,
+        `${name} committed, ${acks}`,
+        `committed, ${acks}`,
         "committed",
       ],
       tally,
     };
   }
-  const wait =
-    has >= needed
-      ? "awaits replies"
-      : `${leader.bug === undefined ? "needs" : "a majority is"} ${needed}`;
+  const needs = `${leader.bug === undefined ? "needs" : "a majority is"} ${needed}`;
+  const wait = has >= needed && term < leader.term ? "from an older term" : needs;
   return {
-    wordings: [`${name} stored ${on}, ${wait}`, `stored ${on}, ${wait}`, `${on}, ${wait}`, wait],
+    wordings: [
+      `${name} ${acknowledged}, ${wait}`,
+      `${name}: ${acks}, ${wait}`,
+      `${acks}, ${wait}`,
+      wait,
+    ],
     tally,
   };
 }

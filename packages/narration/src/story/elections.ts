@@ -8,6 +8,7 @@ import {
   isParticipating,
   nodeById,
   reachesMajority,
+  diagnoseSplitVote,
 } from "@raftarium/observer";
 import type { ClusterView, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
@@ -185,6 +186,12 @@ export function withLateVotes(line: StoryLine, view: ClusterView): StoryLine {
 
 /** Rewrites the line of an open election to say who campaigns in this view, and what it lacks. */
 export function withCampaignState(line: StoryLine, view: ClusterView): StoryLine {
+  const split = diagnoseSplitVote(view);
+  if (split !== null) {
+    const words = `${formatSubject(split.candidates)} split the vote in `;
+    const note = `No candidate can get ${split.needed} votes. The next election timeout starts a new term.`;
+    return { ...line, note, title: [strong(words), strongTerm(split.term)] };
+  }
   const all = view.nodes.filter((node) => isParticipating(node) && isCampaigning(node));
   const viable = all.filter((node) => reachesMajority(view, node));
   const term = Math.max(...viable.map((node) => node.term));

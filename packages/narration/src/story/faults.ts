@@ -1,5 +1,5 @@
 /** Gives each fault, repair and violation a line. Most take their words from the event feed. */
-import { HOST_FAULTS, nodeById } from "@raftarium/observer";
+import { HOST_FAULTS, nodeById, isParticipating, mostUpToDateNode } from "@raftarium/observer";
 import type {
   ClusterNode,
   ClusterView,
@@ -7,6 +7,7 @@ import type {
   Observation,
   ObservationKind,
 } from "@raftarium/observer";
+import { membersOf, type NodeId } from "@raftarium/raft";
 import { describeObservation } from "../describe.ts";
 import { richText, spansToText, strong } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
@@ -57,23 +58,39 @@ function snapshotLine({ nodeId, timeUs: atUs, body }: Observation): StoryLine | 
       "It saved its state machine, and discarded the entries that the snapshot covers",
       "As a leader, it must send the snapshot to a follower that lacks any of them (InstallSnapshot)",
     ),
-    replay: { momentsUs: [atUs] },
   };
+}
+
+function isRemoved(view: ClusterView, nodeId: NodeId): boolean {
+  const informed = mostUpToDateNode(view);
+  return informed !== undefined && !membersOf(informed.configuration).includes(nodeId);
+}
+
+/** Explains why a restarted node shows an older state than before, for as long as it does. */
+export function withRestartState(line: StoryLine, view: ClusterView): StoryLine {
+  if (line.restart === undefined) return line;
+  const { nodeId, incarnation, commitIndex } = line.restart;
+  const node = nodeById(view, nodeId);
+  if (!isParticipating(node) || node.incarnation !== incarnation || node.commitIndex >= commitIndex)
+    return line;
+  const caveat = `It still has entry ${commitIndex}, but cannot apply it until it learns the commit index again from a leader.`;
+  return node.lastIndex < commitIndex ? line : { ...line, caveat };
 }
 
 export class FaultLines {
   #count = 0;
   #lastKey = "";
   /** The line of each node's latest restart, which is revised once the node runs. */
-  readonly #restarts = new Map<number, StoryLine>();
+  readonly #restarts = new Map<NodeId, { line: StoryLine; commitIndex: number }>();
 
   take(observation: Observation, viewBefore: () => ClusterView): StoryLine | null {
-    const { nodeId, timeUs: atUs, body } = observation;
+    const { nodeId, incarnation, timeUs: atUs, body } = observation;
     // Other implementations have no address, and report a received snapshot in the same way.
     if (body.kind === "log-compacted" && nodeById(viewBefore(), nodeId)?.address !== "")
       return snapshotLine(observation);
     const lostQuorum = body.kind === "role-changed" && body.why?.kind === "heard-no-majority";
     if (!KINDS.has(body.kind) && !lostQuorum) return null;
+    if (body.kind === "replacement-changed" && body.wiped === true) return null;
     const view = viewBefore();
     const event = describeObservation(observation, view);
     if (event === null) return null;
@@ -99,12 +116,22 @@ export class FaultLines {
     if (body.kind !== "health-changed") return line;
     const node = nodeById(view, nodeId);
     const verb = node === undefined ? null : healthVerb(node, body.health);
-    if (verb === null) return null;
+    // The line of a removal already implies that the node stops.
+    if (verb === null || (verb === "stopped" && isRemoved(view, nodeId))) return null;
     const role = node?.role === "leader" && node.health === "running" ? " as the leader" : "";
     const title = richText`${strong(`Node ${nodeId} ${verb}`)}${role}`;
-    if (body.health === "starting") this.#restarts.set(nodeId, { ...line, steps });
+    const earlier = this.#restarts.get(nodeId);
+    if (body.health === "starting") {
+      const commitIndex = Math.max(node!.commitIndex, earlier?.commitIndex ?? 0);
+      this.#restarts.set(nodeId, { line: { ...line, steps }, commitIndex });
+    }
     if (node?.health !== "starting" || body.health !== "running") return { ...line, steps, title };
-    const restart = this.#restarts.get(nodeId);
-    return restart === undefined ? null : { ...restart, title };
+    if (earlier === undefined) return null;
+    // The incarnation of a real process is known only once it runs.
+    return {
+      ...earlier.line,
+      title,
+      restart: { nodeId, incarnation, commitIndex: earlier.commitIndex },
+    };
   }
 }

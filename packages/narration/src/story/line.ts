@@ -1,5 +1,5 @@
 /** Defines the lines of the story, each of which tells one thing that happened. */
-import type { RequestView } from "@raftarium/observer";
+import type { ClusterNode, RequestView } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { TextSpan } from "../spans.ts";
 
@@ -23,6 +23,7 @@ export interface StoryLine {
     | "fault"
     | "catch-up"
     | "membership"
+    | "omission"
     | "violation";
   /** The time by which the line is ordered. */
   readonly atUs: number;
@@ -31,8 +32,12 @@ export interface StoryLine {
   /** A short form of the steps, for when they are collapsed. */
   readonly summary?: string;
   readonly steps: readonly string[];
-  /** Explains an outcome that is open or surprising. It is shown even if the steps are collapsed. */
+  /** Explains an outcome that is open or surprising. */
   readonly note?: string;
+  /** Prevents a wrong conclusion from the title, and is therefore always shown. */
+  readonly caveat?: string;
+  /** The process that a restart began, and the commit index that the node had known before. */
+  readonly restart?: Pick<ClusterNode, "nodeId" | "incarnation" | "commitIndex">;
   /** The winner of an election, and the votes that it had counted when it won. */
   readonly victory?: {
     readonly nodeId: NodeId;

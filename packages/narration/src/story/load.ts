@@ -9,10 +9,14 @@ const COUNTED_MIN = 6;
 const PAUSE_US = 5_000_000;
 const BURSTS_MAX = 500;
 
-interface Burst {
+/** The number of requests that followed each other without a pause. */
+export interface RequestCount {
   readonly fromUs: number;
   toUs: number;
   count: number;
+}
+
+interface Burst extends RequestCount {
   /** The time since which the burst has had its line, or Infinity while it is too small. */
   countedSinceUs: number;
 }
@@ -34,7 +38,16 @@ export class LoadLines {
     return burst !== undefined && burst.countedSinceUs <= atUs;
   }
 
-  #count(added: number, timeUs: number): StoryLine | null {
+  get bursts(): readonly RequestCount[] {
+    return this.#bursts.map(({ fromUs, toUs, count }) => ({ fromUs, toUs, count }));
+  }
+
+  /** Counts requests whose observations are not taken. */
+  takeCount({ count, fromUs, toUs }: RequestCount): StoryLine | null {
+    return this.#count(count, fromUs, toUs);
+  }
+
+  #count(added: number, timeUs: number, toUs = timeUs): StoryLine | null {
     let burst = this.#bursts.at(-1);
     // The playground's load keeps its line during an outage, in which its clients are blocked.
     const isBlocked = this.#isLoadOn && burst?.countedSinceUs !== Infinity;
@@ -43,10 +56,10 @@ export class LoadLines {
       if (this.#bursts.push(burst) > BURSTS_MAX) this.#bursts.shift();
     }
     burst.count += added;
-    burst.toUs = timeUs;
+    burst.toUs = toUs;
     if (burst.count < COUNTED_MIN && !this.#isLoadOn && burst.countedSinceUs > timeUs) return null;
     burst.countedSinceUs = Math.min(burst.countedSinceUs, timeUs);
     const title = richText`${strong(burst.count === 1 ? "1 request" : `${burst.count} requests`)} from other clients`;
-    return { id: `load ${burst.fromUs}`, topic: "load", atUs: timeUs, title, steps: [] };
+    return { id: `load ${burst.fromUs}`, topic: "load", atUs: toUs, title, steps: [] };
   }
 }

@@ -1,8 +1,8 @@
-/** Gives each committed membership change a line. A learner's promotion continues its line. */
+/** Gives each committed membership change a line. A promotion or a wipe continues a line. */
 import { mostUpToDateNode, type ClusterView, type Observation } from "@raftarium/observer";
 import { membersOf, type Configuration, type LogIndex, type NodeId } from "@raftarium/raft";
 import { capitalized, formatMembers, formatNodes } from "../format.ts";
-import { strong } from "../spans.ts";
+import { richText, strong } from "../spans.ts";
 import type { StoryLine } from "./line.ts";
 
 export class MembershipLines {
@@ -12,6 +12,10 @@ export class MembershipLines {
   #joining: { readonly line: StoryLine; readonly learners: readonly NodeId[] } | null = null;
   /** The time at which the first configuration after the committed one was appended. */
   #proposedUs: number | null = null;
+  /** The line of each node's removal. */
+  readonly #removals = new Map<NodeId, StoryLine>();
+  /** The line of the latest wipe, and whether a node has joined since. */
+  #wipe: { readonly line: StoryLine; hasSuccessor: boolean } | null = null;
   readonly #indexes = new Set<LogIndex>();
 
   /** Returns true if a configuration is committed at the index. */
@@ -20,6 +24,8 @@ export class MembershipLines {
   }
 
   take({ timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
+    if (body.kind === "replacement-changed" && body.wiped === true)
+      return this.#wiped(body.lostId, timeUs);
     if (body.kind !== "configuration-changed") return null;
     const { configuration, index, committed } = body;
     if (committed) this.#indexes.add(index);
@@ -37,22 +43,26 @@ export class MembershipLines {
     this.#committed = { configuration, index };
     const voters = without(configuration.voters, before.voters);
     const learners = without(configuration.learners, before.learners);
+    const removed = without(membersOf(before), membersOf(configuration));
     const changes = [
       ...formatChange(voters, "became a voter", "became voters"),
       ...formatChange(learners, "became a learner", "became learners"),
-      ...formatChange(
-        without(membersOf(before), membersOf(configuration)),
-        "was removed",
-        "were removed",
-      ),
+      ...formatChange(removed, "was removed", "were removed"),
     ];
     if (changes.length === 0) return null;
-    const earlier = this.#joining?.learners.join() === voters.join() ? this.#joining.line : null;
+    let earlier = this.#joining?.learners.join() === voters.join() ? this.#joining.line : null;
+    if (this.#wipe?.hasSuccessor === false && without(learners, before.voters).length > 0) {
+      this.#wipe.hasSuccessor = true;
+      earlier = this.#wipe.line;
+    }
+    const wipe = this.#wipe?.line.id === earlier?.id ? this.#wipe?.line : undefined;
+    const text = changes.join(", and ");
     const line: StoryLine = {
+      ...wipe,
       id: earlier?.id ?? `membership ${index}`,
       topic: "membership",
       atUs: timeUs,
-      title: [strong(capitalized(changes.join(", and ")))],
+      title: wipe ? richText`${wipe.title}, and ${text} in its place` : [strong(capitalized(text))],
       steps: [
         ...(earlier?.steps ?? []),
         `Entry ${index} was committed with ${formatMembers(configuration)}.`,
@@ -65,6 +75,23 @@ export class MembershipLines {
       },
     };
     this.#joining = learners.length > 0 && changes.length === 1 ? { line, learners } : null;
+    for (const nodeId of removed) this.#removals.set(nodeId, line);
+    return line;
+  }
+
+  #wiped(nodeId: NodeId, atUs: number): StoryLine {
+    const line: StoryLine = {
+      ...(this.#removals.get(nodeId) ?? {
+        id: `wipe ${nodeId}`,
+        topic: "membership",
+        atUs,
+        steps: [],
+      }),
+      title: [strong(`Node ${nodeId} was wiped`)],
+      caveat:
+        "It forgot its votes and its log, so it needs a new id: with the old one, it could vote twice in a term.",
+    };
+    this.#wipe = { line, hasSuccessor: false };
     return line;
   }
 }

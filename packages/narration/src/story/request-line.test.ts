@@ -128,7 +128,7 @@ test("a stale serializable read names the value that was committed at the time",
   const applied = (appliedIndex: number, value: string): ObservationBody => {
     return { kind: "applied", appliedIndex, rows: [{ key: "k", value }] };
   };
-  const noteOf = (newest: string) => {
+  const caveatOf = (newest: string) => {
     const view = clusterOf(2, [
       [1, applied(8, newest)],
       [2, applied(7, "pear")],
@@ -136,8 +136,8 @@ test("a stale serializable read names the value that was committed at the time",
       [2, finished("ok")],
       [1, applied(9, "fig")],
     ]);
-    return requestLineOf(view, { ...ACCOUNT, write: false, message: "" }).note;
+    return requestLineOf(view, { ...ACCOUNT, write: false, message: "" }).caveat;
   };
-  expect(noteOf("pear")).toBe("");
-  expect(noteOf("plum")).toContain("plum was committed");
+  expect(caveatOf("pear")).toBe("");
+  expect(caveatOf("plum")).toContain("plum was committed");
 });

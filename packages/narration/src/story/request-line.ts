@@ -10,13 +10,17 @@ import {
   isMajority,
   isQuorum,
   votersOf,
+  canBeOverwritten,
+  isDueForResend,
+  leaderOf,
+  nodeById,
   type ClusterView,
   type ProposalView,
   type RequestOutcome,
   type RequestView,
   type WriteOutcome,
 } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { LogIndex, NodeId } from "@raftarium/raft";
 import { requestText } from "../describe-requests.ts";
 import { formatDiagnosis } from "../format-diagnosis.ts";
 import {
@@ -29,6 +33,7 @@ import {
 import { displayedProgramName } from "../programs.ts";
 import { strong } from "../spans.ts";
 import { sentences, type Sentences, type StoryLine } from "./line.ts";
+import { committedProposalOf, formatReordering } from "./write-order.ts";
 
 /** A request as its client knows it. */
 export interface ClientAccount {
@@ -45,11 +50,15 @@ export interface ClientAccount {
   readonly outcome?: RequestOutcome | null;
   /** Says why the request failed or has an unknown outcome. */
   readonly message: string;
+  /** True if the client has told the node that it no longer waits. */
+  readonly isCanceled?: boolean | undefined;
 }
 
 export interface RequestLine extends StoryLine {
   readonly outcome: WriteOutcome | "read";
   readonly write: boolean;
+  /** The index of a committed write, which orders the writes of one commit. */
+  readonly index: LogIndex | undefined;
   /** The text that follows the outcome, such as "fruit = pear". */
   readonly subject: string;
 }
@@ -79,10 +88,13 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
   const isOver = ["committed", "read", "failed"].includes(outcome) && reported !== null;
   const end = isOver && { toUs: momentsUs.at(-1)! };
   const isUnknownToClient = write && response === "unknown";
+  const committed = request && committedProposalOf(request);
   return {
     id: requestId,
     topic: "request",
-    atUs: momentsUs.at(-1) ?? account.sentAtUs,
+    // A late response must not make a write look newer than those that were committed after it.
+    atUs: committed?.settledAtUs ?? momentsUs.at(-1) ?? account.sentAtUs,
+    index: committed?.index,
     title: [strong(outcome === "read" && key === undefined ? "Answered" : capitalized(outcome))],
     outcome,
     write,
@@ -94,8 +106,16 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
       isUnknownToClient &&
         `The outcome is unknown to the client${cause === "" ? "" : `: ${cause}`}`,
     ).join(" "),
+    caveat: sentences(
+      outcome === "read" ? formatStaleRead(request) : request && formatReordering(view, request),
+    ).join(""),
     ...(request && { replay: { kind: "request", request, fromUs: momentsUs[0]!, ...end } }),
   };
+}
+
+/** Orders lines by time, and the writes of one commit by index. */
+export function newestFirst(a: StoryLine & Partial<RequestLine>, b: typeof a): number {
+  return b.atUs - a.atUs || (b.index ?? 0) - (a.index ?? 0);
 }
 
 function readOutcomeOf(response: RequestOutcome | null): RequestLine["outcome"] {
@@ -121,15 +141,11 @@ function momentsOf(request: RequestView): readonly number[] {
 }
 
 function stepsOf(view: ClusterView, request: RequestView): Sentences {
-  const { nodeId, forwardedTo, write, outcome, serializable } = request;
+  const { nodeId, forwardedTo, write, outcome } = request;
   const forwarding = forwardedTo !== null && `Node ${nodeId} forwarded it to node ${forwardedTo}`;
-  if (!write) {
-    const source =
-      serializable === true ? " from its own copy, because the read is serializable" : "";
-    return [forwarding, outcome === "ok" && `Node ${nodeId} responded${source}`];
-  }
+  if (!write) return [forwarding, ...(outcome === "ok" ? readSteps(view, request) : [])];
   const proposals = proposalsOf(request);
-  const committed = proposals.find(({ fate }) => fate === "committed");
+  const committed = committedProposalOf(request);
   const attempts = proposals.map((proposal, at) => {
     const { leaderId, index, term, fate } = proposal;
     return [
@@ -141,6 +157,26 @@ function stepsOf(view: ClusterView, request: RequestView): Sentences {
   // Only the last forwarding is known. It precedes the last entry if it led to that entry.
   const position = proposals.at(-1)?.leaderId === forwardedTo ? -1 : attempts.length;
   return attempts.toSpliced(position, 0, [forwarding]).flat();
+}
+
+function readSteps(
+  view: ClusterView,
+  { nodeId, serializable, confirmation }: RequestView,
+): Sentences {
+  if (serializable === true)
+    return [`Node ${nodeId} responded from its own copy, because the read is serializable`];
+  if (confirmation === undefined) return [`Node ${nodeId} responded`];
+  const { leaderId, quorum } = confirmation;
+  const lease =
+    nodeById(view, leaderId)?.bug === undefined ? ", because it holds a leader lease" : "";
+  return [
+    leaderId !== nodeId &&
+      `Node ${nodeId} asked the leader, node ${leaderId}, for its commit index`,
+    quorum === undefined
+      ? `Node ${leaderId} did not wait for a majority${lease}`
+      : `A majority confirmed that node ${leaderId} still leads: ${formatNodes(quorum.toSorted((a, b) => a - b))}`,
+    `Node ${nodeId} responded${leaderId === nodeId ? "" : " once it had applied that index"}`,
+  ];
 }
 
 function commitSteps(view: ClusterView, proposal: ProposalView): Sentences {
@@ -174,7 +210,9 @@ function explain(
     isHeld &&
     open === undefined &&
     proposals.length > 0 &&
-    `Node ${request.nodeId} has not given up on it, and may retry it with the new leader`;
+    (account.isCanceled === true && isDueForResend(request)
+      ? `Its entry cannot commit, but node ${request.nodeId} has not reported that yet`
+      : `Node ${request.nodeId} has not given up on it, and may retry it with the new leader`);
   switch (outcome) {
     case "committed":
       return [
@@ -183,7 +221,7 @@ function explain(
           "The client still waits for the response",
       ];
     case "read":
-      return [formatStaleRead(request)];
+      return [];
     case "failed":
       return [account.write && "Nothing was changed"];
     case "overwritten":
@@ -191,7 +229,12 @@ function explain(
         `Node ${proposals.at(-1)?.leaderId} was replaced as the leader before it could commit the write, so it did not take effect`,
       ];
     case "waiting":
-      return [open && formatCopies(view, open), retry, formatWait(view, account, open)];
+      return [
+        open && formatCopies(view, open),
+        open && leaderOf(view)?.term !== open.term && formatProspect(view, open),
+        retry,
+        formatWait(view, account, open),
+      ];
     case "unknown":
       if (open?.isSuperseded === true) {
         return [
@@ -202,10 +245,7 @@ function explain(
         const isDecided = view.nodes.some(({ commitIndex }) => commitIndex >= open.index);
         if (isDecided)
           return [`No node has reported which entry was committed at index ${open.index}`];
-        return [
-          formatCopies(view, open),
-          "No commit has been seen, and a leader may still commit or overwrite it",
-        ];
+        return [formatCopies(view, open), formatProspect(view, open) ?? "No commit has been seen"];
       }
       return [
         proposals.length === 0
@@ -224,6 +264,16 @@ function formatCopies(view: ClusterView, { index, term }: ProposalView): string 
   return `It is stored ${isMajority(holders, votersOf(view)) ? "" : "only "}on ${formatNodes(holders)}`;
 }
 
+/** Says whether an uncommitted entry is safe. Returns null if the view does not show that. */
+function formatProspect(view: ClusterView, { index, term }: ProposalView): string | null {
+  const isAtRisk = canBeOverwritten(view, index, term);
+  if (isAtRisk === null) return null;
+  if (isAtRisk) return "A leader that lacks it may still overwrite it";
+  const result =
+    leaderOf(view) === undefined ? "the next leader will commit it" : "no leader can overwrite it";
+  return `Every node that can win an election has it, so ${result}`;
+}
+
 function formatWait(
   view: ClusterView,
   { requestId, nodeId }: ClientAccount,
@@ -240,6 +290,11 @@ function formatWait(
     open === undefined ? { ...request, index: null } : request,
   );
   if (diagnosis === null) return "The client still waits for the response";
+  const leaderId = nodeById(view, request.nodeId)?.leaderId ?? null;
+  const isRoutine = diagnosis.kind === "at-node" || diagnosis.kind === "few-copies";
+  if (isRoutine && !request.write && request.serializable !== true && leaderId !== null) {
+    return `Before node ${request.nodeId} responds, a majority must confirm that node ${leaderId} still leads`;
+  }
   if (diagnosis.kind === "few-reached") {
     return formatDiagnosis({ ...diagnosis, purpose: request.write ? "write" : "read" }, null);
   }

@@ -96,13 +96,15 @@ test("a node that joins has one line, even when a follower reports an older conf
 
 test("the leaders and crashes of a period that is not replayed come from its tape", () => {
   const band = { fromUs: 1, toUs: 2, term: 1, leaderId: 3 };
-  const story = new Story({
+  const tape = {
     bands: [band, { ...band, fromUs: 3, toUs: 4 }],
     writes: [],
     kills: [{ atUs: 4, nodeId: 3 }],
-  });
+  };
+  const story = new Story([{ tape, toUs: 5 }]);
   const lines = story.linesAt({ ...clusterOf(3), timeUs: 5 });
   expect(lines.map(({ title }) => spansToText(title))).toEqual([
+    "Some earlier lines are missing. All events has more.",
     "Node 3 crashed",
     "Node 3 won term 1",
   ]);

@@ -5,20 +5,39 @@
  * from the view instead (request-line.ts).
  */
 import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
-import { EMPTY_TAPE, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
+import { joinTapes, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
 import { isDescribedWithLease } from "../describe-requests.ts";
-import { strong } from "../spans.ts";
+import { richText, strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";
 import { ElectionLines, victoryTitle, withCampaignState, withLateVotes } from "./elections.ts";
-import { FaultLines } from "./faults.ts";
+import { FaultLines, withRestartState } from "./faults.ts";
 import type { StoryLine } from "./line.ts";
-import { LoadLines } from "./load.ts";
+import { LoadLines, type RequestCount } from "./load.ts";
 import { MembershipLines } from "./membership.ts";
 
 const LINES_MAX = 500;
 const REVISIONS_MAX = 200;
 
 const PREPARATORY = new Set(Object.values(PREPARATORY_REQUESTS));
+
+const OMISSION: Omit<StoryLine, "atUs"> = {
+  id: "omission",
+  topic: "omission",
+  title: richText`Some earlier lines are missing. All events has more.`,
+  steps: [],
+};
+
+/** The part of a period's story that a recording keeps, so that a new tab need not replay it. */
+export interface StoryDigest {
+  readonly lines: readonly StoryLine[];
+  readonly requests: readonly RequestCount[];
+}
+
+interface EarlierPeriod {
+  readonly toUs: number;
+  readonly tape: TapeModel;
+  readonly story?: StoryDigest;
+}
 
 interface Revision {
   readonly sinceUs: number;
@@ -38,9 +57,30 @@ export class Story {
   ];
   #timeUs = 0;
 
-  /** @param before the leaders and crashes of an earlier period whose observations are not taken. */
-  constructor(before: TapeModel = EMPTY_TAPE) {
-    for (const line of linesOfTape(before)) this.#revise(line, line.atUs);
+  /** @param before the earlier periods, whose observations are not taken, oldest first. */
+  constructor(before: readonly EarlierPeriod[] = []) {
+    const lines = [
+      ...victoriesOf(joinTapes(before.map(({ tape }) => tape))),
+      ...before
+        .flatMap(({ story, tape }) => story?.lines ?? crashesOf(tape))
+        .map((line, at) => ({ ...line, id: `earlier ${at}` })),
+      ...before
+        .flatMap(({ story }) => story?.requests ?? [])
+        .flatMap((count) => this.#load.takeCount(count) ?? []),
+      ...before.slice(-1).map(({ toUs }) => ({ ...OMISSION, atUs: toUs })),
+    ];
+    for (const line of lines.toSorted((a, b) => a.atUs - b.atUs)) this.#revise(line, line.atUs);
+  }
+
+  digest(): StoryDigest {
+    const lines = [...this.#revisions.values()].map((all) => all.at(-1)!.line);
+    return {
+      // Recordings outlive releases, so they keep only the text.
+      lines: lines
+        .filter(({ topic }) => ["fault", "membership", "violation"].includes(topic))
+        .map(({ replay: _replay, restart: _restart, ...text }) => text),
+      requests: this.#load.bursts,
+    };
   }
 
   /** @param viewBefore returns the view before the observation. Few observations need it. */
@@ -60,6 +100,7 @@ export class Story {
       .map((line) =>
         line.topic === "campaign" ? withCampaignState(line, view) : withLateVotes(line, view),
       )
+      .map((line) => withRestartState(line, view))
       .toReversed()
       .toSorted((a, b) => b.atUs - a.atUs);
   }
@@ -86,27 +127,24 @@ export class Story {
   }
 }
 
-function linesOfTape({ bands, kills }: TapeModel): readonly StoryLine[] {
+function victoriesOf({ bands }: TapeModel): readonly StoryLine[] {
   // A term has several bands if its leader was paused and resumed.
-  const victories = bands
+  return bands
     .filter((band) => band === bands.find(({ term }) => term === band.term))
-    .map(({ fromUs: atUs, leaderId, term }): StoryLine => {
-      return {
-        id: `term ${term}`,
-        topic: "election",
-        atUs,
-        title: victoryTitle(leaderId, term),
-        steps: [],
-      };
-    });
-  const crashes = kills.map(({ atUs, nodeId }, at): StoryLine => {
-    return {
-      id: `crash ${at}`,
-      topic: "fault",
+    .map(({ fromUs: atUs, leaderId, term }) => ({
+      id: `term ${term}`,
+      topic: "election",
       atUs,
-      title: [strong(`Node ${nodeId} crashed`)],
+      title: victoryTitle(leaderId, term),
       steps: [],
-    };
-  });
-  return [...victories, ...crashes].toSorted((a, b) => a.atUs - b.atUs);
+    }));
+}
+
+function crashesOf({ kills }: TapeModel): readonly Omit<StoryLine, "id">[] {
+  return kills.map(({ atUs, nodeId }) => ({
+    topic: "fault",
+    atUs,
+    title: [strong(`Node ${nodeId} crashed`)],
+    steps: [],
+  }));
 }

@@ -51,6 +51,15 @@ export function settleProposal(
   return { ...proposal, fate: "overwritten", settledAtUs };
 }
 
+/** Returns true if a write's entry cannot commit, so that its node will send the write again. */
+export function isDueForResend(request: RequestView | undefined): boolean {
+  if (request?.outcome !== null || request.abandoned === true) return false;
+  const last = proposalsOf(request).at(-1);
+  // A different leader means that the node has already sent it again.
+  if (last?.leaderId !== (request.forwardedTo ?? request.nodeId)) return false;
+  return last.fate === "overwritten" || last.isSuperseded === true;
+}
+
 /**
  * Returns what became of a write.
  *

@@ -172,9 +172,9 @@ describe("elections", () => {
     );
     const { term } = sim.node(b);
     expect(sim.diagnoseNode(b)).toBe(
-      `Nodes ${b} and ${c} share the votes of term ${term}; neither gets the 3 that are needed`,
+      `Nodes ${b} and ${c} split the vote in term ${term}; the next timeout starts a new term`,
     );
-    expect(sim.headline).toContain(`No leader: nodes ${b} and ${c} share the votes`);
+    expect(sim.headline).toContain(`No leader: nodes ${b} and ${c} split the vote`);
   });
 
   test("a follower of a crashed leader is diagnosed as waiting for the election timer", () => {

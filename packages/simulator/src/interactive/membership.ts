@@ -15,7 +15,10 @@ export interface ActionResult {
 
 export const ACTION_SUCCEEDED: ActionResult = { ok: true, message: "" };
 
-export interface MembershipChangerPorts extends Pick<ClusterServices, "timeline" | "fleet"> {
+export interface MembershipChangerPorts extends Pick<
+  ClusterServices,
+  "timeline" | "fleet" | "emit"
+> {
   /** Stops the process of a removed node and drops it from the cluster. */
   readonly forget: (nodeId: number) => void;
 }
@@ -97,7 +100,17 @@ export class MembershipChanger {
 
   /** Replaces a node with a new one that has no data. */
   replace(nodeId: number, done: ActionResultCallback): void {
-    this.remove(nodeId, (result) => (result.ok ? this.#add(done) : done(result)));
+    this.remove(nodeId, (result) => {
+      if (!result.ok) return done(result);
+      this.#ports.emit(0, {
+        kind: "replacement-changed",
+        lostId: nodeId,
+        successorId: null,
+        problem: "",
+        wiped: true,
+      });
+      this.#add(done);
+    });
   }
 
   setVoters(voters: readonly number[], done: ActionResultCallback): void {

@@ -25,7 +25,7 @@ test("a crashed node shows its stale value and the write that it missed", () => 
   const { sim, leaderId, a, b, put, said } = start();
   sim.act({ kind: "crash", nodeId: b });
   put("plum");
-  expect(said(leaderId)).toBe("fruit = plum; plum committed, stored on 2 nodes");
+  expect(said(leaderId)).toBe("fruit = plum; plum committed, acknowledged by 2 nodes");
   expect(said(a)).toBe("fruit = plum; stored plum");
   expect(said(b)).toBe("fruit = pear (stale); missed plum; 1 entry behind");
 });
@@ -34,7 +34,7 @@ test("an isolated leader shows what its write needs, and the other side shows it
   const { sim, leaderId, a, b, put, said } = start();
   sim.act({ kind: "partition", groups: [[leaderId], [a, b]] });
   put("fig");
-  expect(said(leaderId)).toContain("fruit = pear; fig stored on 1 node, needs 2");
+  expect(said(leaderId)).toContain("fruit = pear; fig acknowledged by 1 node, needs 2");
   expect(said(a)).toContain(`no heartbeat from ${leaderId}`);
   const winnerId = sim.run(2).leaderId;
   expect(said(winnerId)).toBe(`fruit = pear; elected by ${a} and ${b}`);
@@ -62,5 +62,5 @@ test("in a stream of writes, the stage follows the latest one that is committed"
   const { sim, leaderId, said } = start();
   sim.act({ kind: "load", requestsPerSecond: 200 });
   sim.run(0.5);
-  expect(said(leaderId)).toContain("committed, stored on 3 nodes");
+  expect(said(leaderId)).toContain("committed, acknowledged by 2 nodes");
 });

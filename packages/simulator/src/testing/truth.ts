@@ -25,6 +25,10 @@ export class GroundTruth {
   readonly durableIndexes = new Map<number, number>();
   /** The latest status of each node. A crashed node keeps its last one. */
   readonly statuses = new Map<number, RaftStatus>();
+  /** The number of messages so far, which serves as a clock. */
+  sentCount = 0;
+  /** The `sentCount` of the last message of each kind, keyed by "<source> <target> <type>". */
+  readonly lastSent = new Map<string, number>();
   /** The term of each entry that a node has appended, by node and index. */
   readonly #terms = new Map<number, number[]>();
   /** Every command that a node has appended, keyed by "<index> <term>". */
@@ -40,6 +44,10 @@ export class GroundTruth {
       const effects = raft.step(input);
       for (const effect of effects) {
         if (effect.kind === "persist") this.#appended(options.id, effect.entries);
+        if (effect.kind === "send") {
+          this.sentCount += 1;
+          this.lastSent.set(`${options.id} ${effect.to} ${effect.message.type}`, this.sentCount);
+        }
         if (effect.kind === "send" && effect.message.type === "request-vote-response") {
           const { refusal } = effect.message;
           if (refusal) this.facts.add(`${options.id} refused ${effect.to}: ${refusal.why}`);

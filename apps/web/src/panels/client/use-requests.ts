@@ -1,11 +1,19 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
-import { WEB_UI_REQUESTS_KEPT, nodeById } from "@raftarium/observer";
+import { WEB_UI_REQUESTS_KEPT, nodeById, isDueForResend } from "@raftarium/observer";
 import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
-import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
+import {
+  useCommands,
+  useServices,
+  useStore,
+  useTimeline,
+  type AppServices,
+} from "../../state/hooks.ts";
+import { challengeNavigation } from "../../state/challenge-navigation.ts";
+import { lessonNavigation } from "../../state/lesson-navigation.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
 import { createStore } from "../../base/store.ts";
 import { admitRequest, requestTimeoutMs } from "./client-model.ts";
@@ -18,7 +26,46 @@ type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | 
 const abortControllers = new Map<string, AbortController>();
 
 export function stopWaiting(requestId: string): void {
-  abortControllers.get(requestId)?.abort();
+  abortControllers.get(requestId)?.abort("you stopped waiting");
+}
+
+/** Returns true in a lesson or a challenge, whose steps and solutions rely on the nodes' retries. */
+function isGuided(): boolean {
+  return (
+    lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge"
+  );
+}
+
+/** Sends a request, and cancels it on the user's demand, at its timeout, or to prevent a retry. */
+async function sendUntilCanceled(
+  { timeline, source }: AppServices,
+  send: ClusterCommands["sendRequest"],
+  request: ClientRequest,
+): Promise<Pick<TrackedRequest, "response" | "isCanceled">> {
+  const { requestId, once } = request;
+  const view = () => timeline.getState().view;
+  const stop = new AbortController();
+  abortControllers.set(requestId, stop);
+  const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
+  const unsubscribe = timeline.subscribe(() => {
+    if (
+      !once &&
+      !isGuided() &&
+      isDueForResend(timeline.recording().glance().requests.get(requestId))
+    )
+      stop.abort("this page canceled the request, because Retry is off");
+  });
+  const signal = AbortSignal.any([stop.signal, timeout.signal]);
+  const response = await send(request, signal);
+  unsubscribe();
+  timeout.end();
+  abortControllers.delete(requestId);
+  if (!signal.aborted) return { response };
+  const isCanceled = !isGuided();
+  // As an action, the cancellation reaches a simulated node and is repeated by links and replays.
+  if (isCanceled) void source.commands.act({ kind: "cancel-request", requestId });
+  const message = stop.signal.aborted ? String(stop.signal.reason) : "no answer came in time";
+  return { response: { ...response, message }, isCanceled };
 }
 
 interface Refusal {
@@ -73,8 +120,8 @@ function useRequestSettings() {
  */
 export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
   const commands = useCommands();
-  const { timeline, simulation } = useServices();
-  const view = () => timeline.getState().view;
+  const services = useServices();
+  const { timeline, simulation } = services;
   /**
    * Returns the time and simulation branch of a new request. Sending a request while a past time is
    * displayed starts a new branch, and the request belongs to that branch.
@@ -96,8 +143,6 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
   const send = async (input: RequestInput) => {
     const { operation, key, value, nodeId, serializable, once, fence } = input;
     const requestId = nextRequestId();
-    const stop = new AbortController();
-    abortControllers.set(requestId, stop);
     const fields = {
       operation,
       key,
@@ -118,24 +163,11 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
         (other, at) => at < WEB_UI_REQUESTS_KEPT || other.response === null,
       ),
     );
-    const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
-    const signal = AbortSignal.any([stop.signal, timeout.signal]);
     const request = { ...REQUEST_DEFAULTS, ...fields, once };
-    const response = await (sendCustom?.(request, signal) ?? commands.sendRequest(request, signal));
-    timeout.end();
-    abortControllers.delete(requestId);
+    const result = await sendUntilCanceled(services, sendCustom ?? commands.sendRequest, request);
     // A refusal because of too many pending writes no longer holds.
     if (refusalStore.get()?.field === undefined) refusalStore.set(null);
-    const message = stop.signal.aborted
-      ? "you stopped waiting"
-      : timeout.signal.aborted
-        ? "no answer came in time"
-        : response.message;
-    const completed = {
-      ...tracked,
-      respondedAtUs: timeline.recording().lastUs(),
-      response: { ...response, message },
-    };
+    const completed = { ...tracked, ...result, respondedAtUs: timeline.recording().lastUs() };
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
 

@@ -53,6 +53,11 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
           />
         )}
       </div>
+      {line.caveat ? (
+        <p className="why">
+          <GlossaryText>{line.caveat}</GlossaryText>{" "}
+        </p>
+      ) : null}
       {isOpen && steps.length > 0 ? (
         // The steps are not list items, so that the region has one item for each thing that happened.
         <div className="steps" aria-live="off">

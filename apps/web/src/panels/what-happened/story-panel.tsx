@@ -1,7 +1,7 @@
 /** 'What happened': the latest result, and then one line for each other thing, newest first. */
-import { reportedAccountOf, requestLineOf } from "@raftarium/narration";
+import { reportedAccountOf, requestLineOf, newestFirst } from "@raftarium/narration";
 import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
-import { customMachineOf, isFromWebUi, leaderOf } from "@raftarium/observer";
+import { customMachineOf, isFromWebUi, leaderOf, type ClusterView } from "@raftarium/observer";
 import { memo, useEffect, useRef, useState } from "react";
 import {
   useCommands,
@@ -34,6 +34,22 @@ function requestLinesOf(story: Story, { view, sent }: SentRequests): readonly Re
   ].map((account) => requestLineOf(view, account));
 }
 
+/** Suggests the next step of the first experiment: after a put, crash the leader, and then get. */
+function invitationOf(view: ClusterView, lines: readonly StoryLine[]): string | null {
+  const [fault, ...others] = lines.filter(({ topic }) => topic === "fault");
+  const leaderId = leaderOf(view)?.nodeId;
+  const get = "press Get: did the write survive?";
+  if (fault === undefined)
+    return leaderId === undefined
+      ? null
+      : `Now click node ${leaderId}, the leader, and crash it. Then ${get}`;
+  const isCrash = others.length === 0 && view.nodes.some(({ health }) => health === "crashed");
+  const hasMovedOn = lines.some(
+    ({ id, atUs }) => isFromWebUi({ requestId: id }) && atUs >= fault.atUs,
+  );
+  return isCrash && !hasMovedOn ? `Now ${get}` : null;
+}
+
 export function StoryPanel() {
   const { story } = useServices().timeline.recording();
   const shown = useSentRequests();
@@ -56,17 +72,14 @@ export function StoryPanel() {
   // The user's last write stays on top, because the stage shows its outcome.
   const isPinned = (line: StoryLine): boolean =>
     line === lastWrite && isFromWebUi({ requestId: line.id });
-  const lines: readonly (StoryLine | RequestLine)[] = [...requests, ...story.linesAt(view)]
+  const all: readonly (StoryLine | RequestLine)[] = [...requests, ...story.linesAt(view)];
+  const lines = all
     .filter(({ id }) => id !== resultKey)
-    .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || b.atUs - a.atUs);
+    .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || newestFirst(a, b));
   const pinned = [resultKey && "request", lines.some(isPinned) && "write"].filter(Boolean);
   const lastVictory = lines.find(({ summary }) => summary !== undefined);
-  const leader = leaderOf(view);
-  const invitesCrash =
-    canAct &&
-    !isLoadingHistory &&
-    lastWrite?.outcome === "committed" &&
-    !lines.some(({ topic }) => topic === "fault");
+  const invitation =
+    canAct && !isLoadingHistory && lastWrite?.outcome === "committed" && invitationOf(view, all);
   return (
     <section className="panel story-panel" aria-labelledby="story-title">
       <h2 className="visually-hidden" id="story-title">
@@ -84,12 +97,7 @@ export function StoryPanel() {
             </p>
           ) : null}
         </Result>
-        {invitesCrash && leader !== undefined ? (
-          <p className="invitation">
-            Now click node {leader.nodeId}, the leader, and crash it. Then press Get: did the write
-            survive?
-          </p>
-        ) : null}
+        {invitation ? <p className="invitation">{invitation}</p> : null}
         {view.nodes.length === 0 ? <NoClusterData /> : null}
         <ol aria-labelledby="story-title">
           {lines
