@@ -175,6 +175,6 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await page.getByRole("row", { name: "Bo 1 of 2 Not correct Correct" }).waitFor();
   const [file] = await Promise.all([page.waitForEvent("download"), button("Download CSV").click()]);
   expect(readFileSync(await file.path(), "utf8")).toMatch(
-    /\nAnn,,,.*damaged.*\nBo,1,2,0,1,\d{6},,\nCy,,,.*Expected a link with answers/,
+    /\nAnn,,,.*damaged.*\nBo,1,2,0,1,\d{6},,,Bo,http.*\nCy,,,.*Expected a link with answers/,
   );
 });

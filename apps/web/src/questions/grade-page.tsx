@@ -4,13 +4,8 @@ import { Field } from "../challenges/fields.tsx";
 import { downloadFile } from "../share/save.ts";
 import { useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
-import {
-  formatGradesCsv,
-  gradeHandIn,
-  problemPositionsOf,
-  readHandIns,
-  type GradedHandIn,
-} from "./hand-ins.ts";
+import { formatGradesCsv, gradeHandIn, problemPositionsOf, type GradedHandIn } from "./hand-ins.ts";
+import { readPastedRows } from "./pasted-rows.ts";
 import { linkTo } from "../challenges/problem-sets.ts";
 
 function Mark({ grade }: { readonly grade: boolean | null }) {
@@ -82,7 +77,7 @@ function summaryOf(rows: readonly GradedHandIn[]): string {
 function Grades({ text }: { readonly text: string }) {
   const { simulation } = useServices();
   const [rows, setRows] = useState<readonly GradedHandIn[]>([]);
-  const handIns = useMemo(() => readHandIns(text), [text]);
+  const { header, handIns } = useMemo(() => readPastedRows(text), [text]);
   useEffect(() => {
     let isCurrent = true;
     void (async () => {
@@ -105,7 +100,9 @@ function Grades({ text }: { readonly text: string }) {
         <Button
           className="primary"
           aria-disabled={!isDone}
-          onClick={() => isDone && downloadFile([formatGradesCsv(rows)], "text/csv", "grades.csv")}
+          onClick={() =>
+            isDone && downloadFile([formatGradesCsv(rows, header)], "text/csv", "grades.csv")
+          }
         >
           Download CSV
         </Button>

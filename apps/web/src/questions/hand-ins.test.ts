@@ -1,12 +1,19 @@
 /** Tests how pasted rows are read, and how their grades are written as CSV. */
 import { expect, test } from "vitest";
-import { formatGradesCsv, readHandIns } from "./hand-ins.ts";
+import { formatGradesCsv } from "./hand-ins.ts";
+import { readPastedRows } from "./pasted-rows.ts";
 
 const query = "set=a-_1&answers=b2-";
 const link = `https://example.org/raft/?${query}`;
+const readHandIns = (text: string) => readPastedRows(text).handIns;
 
 test.each([
   [link, ""],
+  [`Ann,<p><a href="${link.replace("&", "&amp;")}">${link}</a>&nbsp;</p>`, "Ann"],
+  [`Ann;${link.replace("&", "&amp;amp;")}`, "Ann"],
+  [`Ann\thttps://example.org/?url=${encodeURIComponent(encodeURIComponent(link))}&data=05`, "Ann"],
+  [`https://example.org/v3/__${link}__`, ""],
+  [`Ann\t${link}<${link}>`, "Ann"],
   [`Ann Lee: <${link}>`, "Ann Lee"],
   [`Lee, Ann ${link}.`, "Lee, Ann"],
   [`${link}\tAnn\t\t`, "Ann"],
@@ -16,15 +23,15 @@ test.each([
   [`"Ann\nLee"\t"${link}\n"`, "Ann Lee"],
   [`"Ann\t${link}`, '"Ann'],
 ])("the row %j has the name %j, and does not affect the next row", (row, name) => {
-  expect(readHandIns(`${row}\r\n"Bo"\t${link}\n`)).toEqual([
+  expect(readHandIns(`${row}\r\n"Bo"\t${link}\n`)).toMatchObject([
     { name, query },
     { name: "Bo", query },
   ]);
 });
 
-test("a student without a link keeps a row, and each link of a line gets one", () => {
-  const rows = readHandIns(`Ann\t\nhttps://example.org/ra\n${link} ${link}`);
-  expect(rows.map((row) => row.query)).toEqual(["", "", query, query]);
+test("a student without a link keeps a row, and each distinct link of a line gets one", () => {
+  const rows = readHandIns(`Ann\t\nhttps://example.org/ra\n${link} ${link}c`);
+  expect(rows.map((row) => row.query)).toEqual(["", "", query, `${query}c`]);
 });
 
 test.each([
@@ -35,7 +42,40 @@ test.each([
   ["007", "'007"],
   ["Ann;-A1", "Ann;'-A1"],
 ])("the name %j is the CSV cell %j", (name, cell) => {
-  const row = { name, linkName: name, query, setCode: "123456", error: "" };
-  const csv = formatGradesCsv([{ ...row, grades: [true, false, null] }]);
+  const row = { name, linkName: name, query, cells: [], setCode: "123456", error: "" };
+  const csv = formatGradesCsv([{ ...row, grades: [true, false, null] }], []);
   expect(csv.split("\n")[1]).toBe(`${cell},1,3,1,0,,123456,${cell},`);
+});
+
+test.each([
+  ["Last name,Status,Response 1", "Lee,late; excused", true],
+  ["Matrikelnummer;Abgabe", "20261234", true],
+  ["Student,Answer", "Ann", true],
+  ["Bo Link,", "Ann", false],
+  ["Bo,student,no link", "Ann,student", false],
+  ["Bo,email follows", "Ann", false],
+  ["bo@name.org,absent", "ann@example.org", false],
+  ["Bo,,absent", "Ann,20261234", false],
+])("%j above the student %j is a header: %s", (first, student, isHeader) => {
+  const delimiter = first.includes(";") ? ";" : ",";
+  const { header, handIns } = readPastedRows(`${first}\n${student}${delimiter}${link}`);
+  const rows = [first.split(delimiter), [...student.split(delimiter), link]];
+  expect([header, ...handIns.map(({ cells }) => cells)]).toEqual(isHeader ? rows : [[], ...rows]);
+});
+
+test("the pasted columns follow the grades, with numbers unchanged and formulas as text", () => {
+  const { header, handIns } = readPastedRows(`ID\tName\t=A1\n007\t=1+1\t${link}\tlate\n008`);
+  const result = { name: "", linkName: "", setCode: "", grades: [], error: "" };
+  expect(
+    formatGradesCsv(
+      handIns.map((row) => ({ ...row, ...result })),
+      header,
+    )
+      .trim()
+      .split("\n"),
+  ).toEqual([
+    "Name,Correct,Out of,Set code,Name in link,Error,ID,Name (column 2),'=A1,Column 4",
+    `,0,0,,,,007,'=1+1,${link},late`,
+    ",0,0,,,,008,,,",
+  ]);
 });

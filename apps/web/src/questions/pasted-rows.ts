@@ -1,0 +1,130 @@
+/** Reads the list or the table that a lecturer pastes: its header, its cells and its hand-in links. */
+import { dsvFormat } from "d3";
+
+export interface HandIn {
+  /** The text beside the link. */
+  readonly name: string;
+  /** The link's query string, or empty if the row has no link to a set. */
+  readonly query: string;
+  /** The row as it was pasted. */
+  readonly cells: readonly string[];
+}
+
+export interface PastedRows {
+  /** The titles of the columns, or none if there is no header. */
+  readonly header: readonly string[];
+  readonly handIns: readonly HandIn[];
+}
+
+const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
+const QUOTED_CELL = /(?<=^|[\t,;])"(?:[^"\t]|"")*"(?=[\t,;]|$)/gm;
+const HTML_MARKUP = /<\/?(?:a|p|br|div|span)(?:\s[^<>]*|\/)?>|&(?:nbsp|lt|gt|quot);/gi;
+const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
+/** A redirect percent-encodes its target, and may itself be the target of another. */
+const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
+
+const LIST_TITLE = /^(?=.*\b(?:name|student)\b).*\b(?:link|url)\b/i;
+const LINK_TITLE = /^(?:hand-in )?(?:link|url)s?$/i;
+const STUDENT_TITLE = /\b(?:(?:sur|user|first|last|full)?_?name|id|timestamp)\b|^e-?mail\b/i;
+/** Matches an e-mail address, a student number or a date. */
+const IDENTIFIER = /\S@\S|^\S*\d{3}|^[\d\s./:-]+$/;
+
+const withAmpersands = (text: string): string => text.replaceAll(ESCAPED_AMPERSAND, "&");
+
+/** Returns the queries of the distinct links to sets. */
+function queriesOf(text: string): string[] {
+  const queries = (withAmpersands(text).match(LINK) ?? []).map((link) => {
+    const target = withAmpersands(
+      link.replaceAll(ENCODED_PUNCTUATION, (_, code: string) => decodeURIComponent(`%${code}`)),
+    )
+      // Proofpoint's mail filter encloses its target in underscores.
+      .replace(/\/__(http.*)__$/, "/$1");
+    const [set] = /(?<=[?&])set=[\w-]*/.exec(target) ?? [];
+    const [answers] = /(?<=[?&])answers=[\w-]*/.exec(target) ?? [];
+    return set === undefined || answers === undefined ? set : `${set}&${answers}`;
+  });
+  return [...new Set(queries)].filter((query) => query !== undefined);
+}
+
+function delimiterOf(line: string, preferred = "\t"): string {
+  const bare = withAmpersands(line.replaceAll(QUOTED_CELL, "")).replaceAll(HTML_MARKUP, "");
+  // Names contain commas more often than the other delimiters.
+  return ["\t", preferred, ";", "|"].find((each) => bare.includes(each)) ?? ",";
+}
+
+function cellsOf(line: string, preferredDelimiter?: string): string[] {
+  const delimiter = delimiterOf(line, preferredDelimiter);
+  const row = delimiter === ";" ? withAmpersands(line) : line;
+  // A CSV parser drops text around a quote that does not enclose a whole cell.
+  const cells = row.replaceAll(QUOTED_CELL, "").includes('"')
+    ? row.split(delimiter)
+    : dsvFormat(delimiter).parseRows(row).flat();
+  return cells.map((cell) => cell.trim());
+}
+
+/** Joins the cells of a row that are not links. */
+function nameOf(cells: readonly string[]): string {
+  return cells
+    .map((cell) =>
+      withAmpersands(cell)
+        .replaceAll(HTML_MARKUP, " ")
+        .replaceAll(LINK, "")
+        .replaceAll(/\s+/g, " ")
+        .trim()
+        .replace(/ ?:$| -$/, ""),
+    )
+    .filter((cell) => cell !== "")
+    .join(", ");
+}
+
+/**
+ * Tells a header from a student who has handed in no link. A doubtful row counts as a student.
+ *
+ * @param sample the first row with a link
+ */
+function isHeader(cells: readonly string[], sample: readonly string[]): boolean {
+  if (cells.some((cell) => IDENTIFIER.test(cell))) return false;
+  const linkAt = sample.findIndex((cell) => queriesOf(cell).length > 0);
+  if (LINK_TITLE.test(cells[linkAt] ?? "")) return true;
+  if (sample.length < 2) return LIST_TITLE.test(cells.join(" "));
+  if (cells.filter(Boolean).length < 2) return false;
+  const others = cells.with(Math.min(linkAt, cells.length - 1), "");
+  if (/^students?$/i.test(cells[0]!) || others.some((cell) => STUDENT_TITLE.test(cell)))
+    return true;
+  // In any language, a header fills every column, and has a word where students have an identifier.
+  const isFull = sample.every((cell, at) => cell === "" || Boolean(cells[at]));
+  return isFull && sample.some((cell, at) => at !== linkAt && IDENTIFIER.test(cell));
+}
+
+/** Reads each line on its own, so that a stray quote cannot swallow the rows after it. */
+export function readPastedRows(text: string): PastedRows {
+  const lines = text
+    .replace(/^\uFEFF/, "")
+    .replaceAll(QUOTED_CELL, (cell) =>
+      queriesOf(cell).length > 1 ? cell : cell.replaceAll(/[\r\n]+/g, " "),
+    )
+    .split(/[\r\n]+/);
+  // A header may follow a title, but not a link.
+  const sampleAt = lines.findIndex((line) => queriesOf(line).length > 0);
+  const headerAt = lines
+    .slice(0, sampleAt === -1 ? undefined : sampleAt)
+    .findIndex((line) =>
+      isHeader(cellsOf(line), cellsOf(lines[sampleAt] ?? "", delimiterOf(line))),
+    );
+  const headerLine = lines[headerAt] ?? "";
+  const header = cellsOf(headerLine);
+  const delimiter = header.length > 1 ? delimiterOf(headerLine) : undefined;
+  const handIns = lines.flatMap((line, at) => {
+    const cells = cellsOf(line, delimiter);
+    const filledCount = cells.filter(Boolean).length;
+    const isTitle = at < headerAt && (filledCount < 2 || cells.length < header.length);
+    if (filledCount === 0 || isTitle || line === headerLine) return [];
+    const queries = queriesOf(line);
+    return (queries.length > 0 ? queries : [""]).map((query) => ({
+      name: nameOf(cells),
+      query,
+      cells,
+    }));
+  });
+  return { header, handIns };
+}
