@@ -88,7 +88,9 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
       `The message comes from ${lineOf("send")} (called from raft_test.go:`,
     );
     expect(row("TestDeposedLeader")).toContain(`with a request built at ${lineOf("build")}`);
-    expect(row("TestPanic")).toContain("failed not explained");
+    expect(row("TestPanic")).toMatch(
+      new RegExp(`failed panic .* panicked at ${lineOf("panic")} .*: no command`),
+    );
     expect(row("TestAppliedTwice")).toContain(
       `applies index 3 after index 3. The entry is sent to applyCh at ${lineOf("apply")}`,
     );

@@ -100,6 +100,12 @@ func (m *mapping) bind(inferred binding, fields []field) *binding {
 		return existing
 	}
 	if expression, ok := m.corrections[inferred.Name]; ok {
+		// A correction that only adds to the inferred field, as in commitIndex+offset, keeps that field.
+		for _, operand := range strings.FieldsFunc(expression, func(r rune) bool { return strings.ContainsRune("+- ()", r) }) {
+			if operand == inferred.field.path {
+				fields = []field{inferred.field}
+			}
+		}
 		inferred = binding{Name: inferred.Name, Expression: expression, Evidence: "given with --bind"}
 		for _, each := range fields {
 			if strings.Contains(expression, each.path) && len(each.path) > len(inferred.field.path) {

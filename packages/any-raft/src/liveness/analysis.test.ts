@@ -263,3 +263,46 @@ test.each([
     expect(run.ending.includes("Keep that term check")).toBe(isWaiting);
   },
 );
+
+test.each([
+  ["missing commit", 0],
+  ["commit not propagated", 1],
+] as const)("%s is not reported if node %i has applied the entry", (name, node) => {
+  const applied = `{"raft":"applied","node":${node},"index":1,"command":"x"}\n`;
+  expect(namesIn(print(STALLS[name]) + applied)).not.toContain(name);
+});
+
+describe("a panic", () => {
+  const failure = "--- FAIL: TestOne (4s)";
+  const stack = `
+goroutine 34 [running]:
+math/rand.Intn(0x0)
+\t/go/src/math/rand/rand.go:180 +0x18
+lab/raft.raftariumLock.Unlock(...)
+\t/my lab/raft/raftarium_locks.go:46
+lab/raft.(*Raft).termAt(...)
+\t/my lab/raft/raft.go:93
+lab/raft.(*Raft).AppendEntries(0x1)
+\t/my lab/raft/raft.go:210 +0x42a
+`;
+
+  test.each([
+    [`panic: no entry${stack}FAIL\tlab/raft\t0.6s`, "no entry"],
+    [`${failure}\npanic: no entry [recovered]${stack}`, "no entry"],
+    [`fatal error: concurrent map writes${stack}${failure}`, "concurrent map writes"],
+    [`panic: (runtime.boundsError) 0x1${stack}`, "index or slice bounds out of range"],
+  ])("is reported with its message and the program's line: %#", (end, message) => {
+    const { findings } = runOf(new PrintedCluster().text, end);
+    expect(findings.map(({ sentence }) => spansToText(sentence))).toEqual([
+      `The program panicked at raft.go:93 (called from raft.go:210): ${message}.`,
+    ]);
+  });
+
+  test.each([
+    [`panic: no entry${stack}${failure}`, "panic"],
+    [`panic: only printed\n${failure}`, "missing commit"],
+    [`${failure}\n=== RUN   TestTwo\npanic: no entry${stack}`, "missing commit"],
+  ])("replaces the stall only if it has ended a process of that test: %#", (end, name) => {
+    expect(namesIn(print(STALLS["missing commit"]), end)).toEqual([name]);
+  });
+});

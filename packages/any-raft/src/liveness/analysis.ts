@@ -62,7 +62,9 @@ function describeWait(period: Period, leader: StateRecord, runEnd: RunEnd): stri
   const holders = period.connected.filter(
     ({ end }) => end?.term === last.term && end.index >= last.index,
   );
-  const mayBeCommitted = last.index <= commitIndex + Number(runEnd.mayUnderstateCommit);
+  const mayBeCommitted =
+    last.index <= commitIndex + Number(runEnd.mayUnderstateCommit) ||
+    period.recorder.hasApplied(leader.nodeId, last.index);
   if (mayBeCommitted || holders.length < period.quorum) return "";
   return ` A majority has entry ${last.index} of term ${last.term}, but the leader correctly waits for an entry of its own term before it commits (section 5.4.2). Keep that term check. If the test sends no further command, find out why the leader changed.`;
 }

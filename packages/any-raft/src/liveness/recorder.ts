@@ -134,6 +134,11 @@ export class ProgressRecorder {
     }
   }
 
+  /** Returns true if a node has applied an index. A lower commit index may then have been misread. */
+  hasApplied(nodeId: NodeId, index: LogIndex): boolean {
+    return this.nodes.get(nodeId)!.applied.index >= index;
+  }
+
   #addDelay(fromUs: number, toUs: number): void {
     this.#addInterval(this.delays, fromUs, toUs);
     this.#addInterval(this.pauses, fromUs + PAUSE_US_MIN, toUs);

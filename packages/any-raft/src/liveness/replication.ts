@@ -162,6 +162,7 @@ function* missingCommit(
   const appended = period.since(nodeId, ({ end }) => end?.term === term && end.index > commitIndex);
   if (appended === undefined || followers.length === 0) return;
   const { index } = appended.end!;
+  if (period.recorder.hasApplied(nodeId, index)) return;
   const acks = followers
     .filter((follower) => mayHave(follower, appended.end))
     .map((follower) =>
@@ -187,6 +188,7 @@ function* laggingCommit(
   follower: StateRecord,
 ): Generator<Stall> {
   const { nodeId, commitIndex } = follower;
+  if (period.recorder.hasApplied(nodeId, commitIndex + 1)) return;
   const committed = period.since(leader.nodeId, (state) => state.commitIndex > commitIndex);
   const accepted = repliesOf(period, leader, follower, committed?.atUs ?? Infinity).filter(
     ({ summary }) => summary.success && summary.matchIndex > commitIndex,
