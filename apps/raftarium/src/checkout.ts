@@ -6,8 +6,10 @@ import { createSubcommandRunners } from "./programs.ts";
 
 enableCodeCache();
 
+const commandName = "pnpm raftarium";
+
 const runProgram = createSubcommandRunners({
-  commandName: "pnpm raftarium",
+  commandName,
   nodeProgram: fileURLToPath(import.meta.resolve("@raftarium/app-node/main")),
   start: () => import("@raftarium/app-playground/main"),
   attach: () => import("@raftarium/app-playground/attach-main"),
@@ -16,5 +18,5 @@ const runProgram = createSubcommandRunners({
   see: () => import("@raftarium/app-see/main"),
 });
 
-const invocation = selectCommand(process.argv.slice(2), VERSION);
+const invocation = selectCommand(process.argv.slice(2), VERSION, commandName);
 if (invocation !== null) await runProgram(invocation);

@@ -4,7 +4,8 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { main as client } from "@raftarium/app-cli/program";
+import { CLIENT_COMMANDS } from "@raftarium/app-cli/command-names";
+import { createProgram, main as client } from "@raftarium/app-cli/program";
 import { processIo } from "@raftarium/app-cli/io";
 import { parseNodeOptions, restoreAsNodeArguments } from "@raftarium/app-node/options";
 import { parseAgentOptions } from "@raftarium/app-playground/agent/options";
@@ -158,3 +159,27 @@ test.each(["simulate --seed 1 --seconds 1", "completion bash", "--help"])(
     });
   },
 );
+
+test.each([
+  ["put fruit $pear", "client put fruit '$pear'"],
+  ["status", "client status"],
+  ["delete fruit", "client del fruit"],
+  ["--endpoints h:1 get fruit", "client --endpoints h:1 get fruit"],
+  [
+    "get a --user ann:secret --password=secret b",
+    "client get a --user ann:PASSWORD --password=PASSWORD b",
+  ],
+  ["client --endpoints h:1 set fruit set", "client --endpoints h:1 put fruit set"],
+  ["client add fruit pear", "client put fruit pear"],
+  ["node --check 1.yaml", "node --check --config 1.yaml"],
+])("raftarium %s suggests raftarium %s", async (line, corrected) => {
+  const { code, stderr } = await start(...wordsOf(line)).ended;
+  expect(stderr.split("\n")[1]?.replace("pnpm ", "")).toBe(`Run: raftarium ${corrected}`);
+  expect(code).toBe(64);
+});
+
+test("the suggestions know every command of the client", () => {
+  const program = createProgram(clientIo, async () => {});
+  const commands = program.createHelp().visibleCommands(program);
+  expect(CLIENT_COMMANDS.toSorted()).toEqual(commands.map((each) => each.name()).toSorted());
+});

@@ -2,7 +2,9 @@
  * Selects the subcommand of `raftarium`, and handles the top-level `help` and `--version`. Each
  * subcommand parses its own arguments. This file must run on a Node.js that is too old for the rest.
  */
+import { CLIENT_COMMANDS, intendedCommandOf } from "@raftarium/app-cli/command-names";
 import { escapeControlCharacters } from "@raftarium/bytes";
+import { suggestCommand } from "@raftarium/system/suggestion";
 import { closestMatch } from "leven";
 import { COMMANDS, helpText, type CommandName } from "./commands.ts";
 
@@ -18,7 +20,11 @@ export interface Invocation {
 }
 
 /** Returns the subcommand to run, or null after printing the help, the version or a usage error. */
-export function selectCommand(argv: readonly string[], version: string): Invocation | null {
+export function selectCommand(
+  argv: readonly string[],
+  version: string,
+  commandName: string = "raftarium",
+): Invocation | null {
   const isHelp = HELP_WORDS.includes(argv[0] ?? "");
   const words = argv.slice(isHelp ? 1 : 0);
   const [first = "start", ...others] = words;
@@ -27,18 +33,22 @@ export function selectCommand(argv: readonly string[], version: string): Invocat
     return print(process.stdout, helpText());
   }
   const help = isHelp ? ["--help"] : [];
-  if (first.startsWith("-")) return { name: "start", args: [...words, ...help] };
+  const isClientOption = /^--(?:endpoints|action)(?:=|$)/.test(first);
+  if (first.startsWith("-") && !isClientOption) return { name: "start", args: [...words, ...help] };
   const names = COMMANDS.map((each) => each.name);
   const name = names.find((each) => each === first);
   if (name !== undefined) return { name, args: [...others, ...help] };
 
+  process.exitCode = EXIT_USAGE;
+  const error = `expected a command, got '${escapeControlCharacters(first)}'.`;
+  const intended = intendedCommandOf(words) ?? first;
+  if (isClientOption || CLIENT_COMMANDS.includes(intended)) {
+    const advice = suggestCommand(commandName, ["client", intended, ...others, ...help]);
+    return print(process.stderr, `${error}\n${advice}\n`);
+  }
   const suggestion = closestMatch(first, names, { maxDistance: 3 });
   const hint = suggestion === undefined ? "" : ` Did you mean ${suggestion}?`;
-  process.exitCode = EXIT_USAGE;
-  return print(
-    process.stderr,
-    `expected a command, got '${escapeControlCharacters(first)}'.${hint}\n\n${helpText()}`,
-  );
+  return print(process.stderr, `${error}${hint}\n\n${helpText()}`);
 }
 
 function print(stream: NodeJS.WriteStream, text: string): null {

@@ -36,7 +36,7 @@ const runProgram = createSubcommandRunners({
   see: () => import("./see.ts"),
 });
 
-const invocation = selectCommand(process.argv.slice(2), version);
+const invocation = selectCommand(process.argv.slice(2), version, commandName);
 if (invocation !== null) {
   if (isVersionAtLeast(TOLERATED_NODE_VERSION)) await runProgram(invocation);
   else rerunOnNewerNode(engines.node.replace(">=", ""));
