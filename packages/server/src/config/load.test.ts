@@ -246,6 +246,16 @@ describe("hand-written files", () => {
     expect(errorsIn(`${good}${written}: 1\n`)).toContain(`Did you mean ${expected}?`);
   });
 
+  test.each([
+    [good.replace("id: 1", "id:1"), 'line 3: expected a space after "id:"'],
+    [`${good}log:\n  level:info`, 'line 8: expected a space after "level:"'],
+    [`${good}log:\n\u00A0 level: info`, "line 8: found a non-ASCII space"],
+    ["peers:\n\u00A0 - id: 1\n\u00A0 - id: 2", "line 2: found a non-ASCII space"],
+  ])("a wrong space is named, whether or not the file is valid YAML: %#", (source, cause) => {
+    expect(errorsIn(source)).toContain(cause);
+    expect(errorsIn(source)).not.toMatch(/duplicate key|not YAML/);
+  });
+
   test("an unknown key that resembles no valid key gets no suggestion", () => {
     expect(errorsIn(`${good}remarks: 1\n`)).not.toContain("Did you mean");
   });

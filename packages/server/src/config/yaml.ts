@@ -13,6 +13,27 @@ export interface ParsedYaml {
  */
 const TOO_DEEP = /(?:[[{]\s*|- ){100}/;
 
+const ODD_SPACE = /[\u00A0\u2000-\u200B\u202F\u3000\uFEFF]/g;
+/** A list item such as `host:7101` is valid, so only the keys of a peer count there. */
+const KEY_WITHOUT_SPACE =
+  /(?:^ *(?!localhost)([a-z]{2,})|(?:- |[{,]) *(id|address)):(?!\s|$|\/\/)/gim;
+
+/** Finds missing and non-ASCII spaces around keys. Such a file may be valid YAML with another meaning. */
+export function findSpacingErrors(source: string): string[] {
+  return source
+    .replace(/^\uFEFF/, "")
+    .split("\n")
+    .flatMap((line, at) => {
+      const code = line.replace(/#.*/, "");
+      const [match] = code.matchAll(KEY_WITHOUT_SPACE);
+      const cause =
+        match === undefined
+          ? oddSpaceIn(/^[^:]*:?\s*/.exec(code)![0])
+          : `expected a space after "${match[1] ?? match[2]}:", found none; add one`;
+      return cause === null ? [] : [`line ${at + 1}: ${cause}`];
+    });
+}
+
 export function readYaml(source: string): ParsedYaml {
   const deep = TOO_DEEP.exec(source);
   if (deep === null) return withoutToken(readDocument(source), source);
@@ -44,6 +65,11 @@ function readDocument(source: string): ParsedYaml {
       return { value: null, errors: [`not YAML: ${(error as Error).message}`] };
     }
   }
+  // The parser reports a wrong space on another line, or as a duplicate key.
+  const respaced = source.replaceAll(ODD_SPACE, " ").replaceAll(KEY_WITHOUT_SPACE, "$& ");
+  const spacing = findSpacingErrors(source);
+  if (spacing.length > 0 && parseDocument(respaced).errors.length === 0)
+    return { value: null, errors: spacing };
   // Later errors usually result from the first one, but each duplicate key is a separate error.
   const errors = document.errors.filter(({ code }, at) => at === 0 || code === "DUPLICATE_KEY");
   return { value: null, errors: errors.map((error) => describeSyntaxError(error, source)) };
@@ -91,7 +117,11 @@ function describeSyntaxError(error: YAMLParseError, source: string): string {
 function causeIn(line: string): string | null {
   if (/^\s*```/.test(line)) return "``` is a Markdown code fence; remove this line";
   if (/^\s*\/[/*]/.test(line)) return "a YAML comment begins with #";
-  const space = /[\u00A0\u2000-\u200B\u202F\u3000\uFEFF]/.exec(line)?.[0];
+  return oddSpaceIn(line);
+}
+
+function oddSpaceIn(text: string): string | null {
+  const space = text.match(ODD_SPACE)?.[0];
   if (space === undefined) return null;
   const code = space.codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0");
   return `found a non-ASCII space (U+${code}); replace it with an ordinary space`;
