@@ -21,6 +21,7 @@ spec:
       containers:
         - name: simulate
           image: raftarium
+          imagePullPolicy: IfNotPresent
           # Shards are numbered from 1, but the Job's completion indexes start at 0.
           command:
             - sh

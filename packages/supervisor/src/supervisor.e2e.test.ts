@@ -346,3 +346,18 @@ function firstLine(child: ChildProcess): Promise<string> {
     child.once("exit", () => reject(new Error(`the process exited after printing: ${text}`)));
   });
 }
+
+test("with a restart delay, only a process that ends without a request is restarted", async () => {
+  await supervisor.close();
+  supervisor = createSupervisor({ onChange: () => {}, restartDelayMs: 0 });
+  for (const nodeId of [1, 2, 3]) add(nodeId);
+  await Promise.all([1, 2, 3].map((nodeId) => supervisor.start(nodeId)));
+  await Promise.all([supervisor.crash(1), supervisor.stop(2), supervisor.crash(3)]);
+  const { pid } = await supervisor.start(3);
+  process.kill(pid, "SIGKILL");
+  await vi.waitUntil(
+    () => supervisor.view(3).pid !== pid && supervisor.view(3).health === "running",
+    TIMEOUT_MS,
+  );
+  expect(supervisor.views().map(({ health }) => health)).toEqual(["crashed", "stopped", "running"]);
+});

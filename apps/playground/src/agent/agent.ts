@@ -2,7 +2,7 @@
  * Implements `raftarium agent`, which starts nodes from configuration files and supervises them.
  */
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
-import { EXIT_USAGE } from "@raftarium/system/command-line";
+import { EXIT_USAGE, UsageError } from "@raftarium/system/command-line";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
@@ -12,6 +12,8 @@ import { startAgentServer } from "./server.ts";
 
 /** The startup timeout. A slow host can take minutes to load a large data directory. */
 const START_MS_MAX = 300_000;
+/** The pause keeps a node that cannot start from occupying the host. */
+const RESTART_DELAY_MS = 5000;
 /** Node.js flags for a node process. See "Memory" in docs/guides/troubleshooting.md. */
 const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalWarning"];
 
@@ -23,7 +25,7 @@ export async function agent(args: readonly string[], program: string): Promise<v
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode);
     printLine(process.stderr, (error as Error).message);
-    process.exit(error instanceof ConfigError ? EXIT_USAGE : 1);
+    process.exit(error instanceof ConfigError || error instanceof UsageError ? EXIT_USAGE : 1);
   }
 }
 
@@ -33,6 +35,7 @@ async function start(options: AgentOptions, program: string): Promise<void> {
   const supervisor = createSupervisor({
     onChange: (view) => printLine(process.stdout, formatHealth(view)),
     startMsMax: START_MS_MAX,
+    ...(options.restart === true && { restartDelayMs: RESTART_DELAY_MS }),
   });
   for (const spec of specs) supervisor.add(spec);
   const listener = await startAgentServer(supervisor, options);
@@ -53,7 +56,13 @@ async function start(options: AgentOptions, program: string): Promise<void> {
     process.on(signal, () => void shutDown());
   onLauncherExit(() => void shutDown());
 
-  await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
+  try {
+    await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
+  } catch (error) {
+    // Only the node checks its certificates, and a service manager must not retry a bad configuration.
+    const isMisconfigured = supervisor.views().some(({ cause }) => cause === `exit ${EXIT_USAGE}`);
+    throw isMisconfigured ? new UsageError((error as Error).message) : error;
+  }
   printLine(process.stdout, `The agent is ready at ${host}:${port}`);
 }
 
