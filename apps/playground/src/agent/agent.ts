@@ -2,7 +2,7 @@
  * Implements `raftarium agent`, which starts nodes from configuration files and supervises them.
  */
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
-import { EXIT_USAGE, UsageError } from "@raftarium/system/command-line";
+import { EXIT_USAGE } from "@raftarium/system/command-line";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
@@ -25,7 +25,7 @@ export async function agent(args: readonly string[], program: string): Promise<v
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode);
     printLine(process.stderr, (error as Error).message);
-    process.exit(error instanceof ConfigError || error instanceof UsageError ? EXIT_USAGE : 1);
+    process.exit(error instanceof ConfigError ? EXIT_USAGE : 1);
   }
 }
 
@@ -56,13 +56,7 @@ async function start(options: AgentOptions, program: string): Promise<void> {
     process.on(signal, () => void shutDown());
   onLauncherExit(() => void shutDown());
 
-  try {
-    await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
-  } catch (error) {
-    // Only the node checks its certificates, and a service manager must not retry a bad configuration.
-    const isMisconfigured = supervisor.views().some(({ cause }) => cause === `exit ${EXIT_USAGE}`);
-    throw isMisconfigured ? new UsageError((error as Error).message) : error;
-  }
+  await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
   printLine(process.stdout, `The agent is ready at ${host}:${port}`);
 }
 
