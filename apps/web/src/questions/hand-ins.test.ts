@@ -50,6 +50,7 @@ test.each([
 test.each([
   ["Last name,Status,Response 1", "Lee,late; excused", true],
   ["Matrikelnummer;Abgabe", "20261234", true],
+  ["name,id,4711: Paste your link", "Ann,7", true],
   ["Student,Answer", "Ann", true],
   ["Bo Link,", "Ann", false],
   ["Bo,student,no link", "Ann,student", false],

@@ -83,7 +83,10 @@ function nameOf(cells: readonly string[]): string {
  * @param sample the first row with a link
  */
 function isHeader(cells: readonly string[], sample: readonly string[]): boolean {
-  if (cells.some((cell) => IDENTIFIER.test(cell))) return false;
+  const words = cells.filter((cell) => !IDENTIFIER.test(cell));
+  // A quiz's export may have the number of a question, or its points, as a title.
+  if (words.length < cells.length)
+    return words.filter((cell) => STUDENT_TITLE.test(cell)).length >= 2;
   const linkAt = sample.findIndex((cell) => queriesOf(cell).length > 0);
   if (LINK_TITLE.test(cells[linkAt] ?? "")) return true;
   if (sample.length < 2) return LIST_TITLE.test(cells.join(" "));
