@@ -3,7 +3,7 @@
  * promoted once it has caught up. A removed node leaves the configuration before its process is
  * stopped.
  */
-import { nodeById } from "@raftarium/observer";
+import { nodeById, wipeReportOf } from "@raftarium/observer";
 import type { NodeSpec } from "@raftarium/supervisor";
 import { createSerialQueue, sleep } from "../base/clock.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
@@ -87,13 +87,7 @@ export function createMembershipManager(options: MembershipOptions) {
       const operation = `wipe node ${nodeId}`;
       const { address } = cluster.process(nodeId);
       await checkAndRemove(operation, nodeId);
-      stream.emit(0, 1, {
-        kind: "replacement-changed",
-        lostId: nodeId,
-        successorId: null,
-        problem: "",
-        wiped: true,
-      });
+      stream.emit(0, 1, wipeReportOf(nodeId));
       const successorId = await join(operation, address);
       await promotion.promoteWithTimeout(successorId);
       return successorId;

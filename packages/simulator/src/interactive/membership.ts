@@ -3,6 +3,7 @@
  * a learner until it catches up, and a node is removed from the configuration before it is stopped.
  */
 import { NODES_MAX } from "@raftarium/faults";
+import { wipeReportOf } from "@raftarium/observer";
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
 import type { ClusterServices } from "./options.ts";
@@ -102,13 +103,7 @@ export class MembershipChanger {
   replace(nodeId: number, done: ActionResultCallback): void {
     this.remove(nodeId, (result) => {
       if (!result.ok) return done(result);
-      this.#ports.emit(0, {
-        kind: "replacement-changed",
-        lostId: nodeId,
-        successorId: null,
-        problem: "",
-        wiped: true,
-      });
+      this.#ports.emit(0, wipeReportOf(nodeId));
       this.#add(done);
     });
   }
