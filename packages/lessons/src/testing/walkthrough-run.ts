@@ -8,6 +8,8 @@ import { SessionDriver, createRng } from "@raftarium/simulator/testing";
 import { WalkthroughBuilder, type Walkthrough } from "../walkthrough/index.ts";
 import { WalkthroughTruth } from "./walkthrough-truth.ts";
 
+const commits = (entry: string) => `(commits|with it|knows that) ${entry}( is committed)?\\.`;
+
 export class WalkthroughRun {
   readonly #truth = new WalkthroughTruth();
   readonly #driver = new SessionDriver();
@@ -101,7 +103,6 @@ export class WalkthroughRun {
   #endingOf({ title, replay, topic }: StoryLine, { missing }: Walkthrough): RegExp {
     const text = spansToText(title);
     const [nodeId, number] = text.match(/\d+/g) ?? [];
-    const commits = (entry: string) => `(commits|with it|knows that) ${entry}( is committed)?\\.`;
     if (text.includes(" won ")) return new RegExp(`Node ${nodeId} wins term ${number}\\.$`);
     if (topic === "election") return /follows? node \d+[^.]*\.$/;
     if (topic === "catch-up")

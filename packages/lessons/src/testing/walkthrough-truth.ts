@@ -103,19 +103,12 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b: number) => boole
 const OUTSIDE_THE_CORE =
   /^(forwards|cannot serve|responds|ends the|crashes|stops|is paused|does not receive|lacks a majority)/;
 
-/** Returns the true value of an operand, or the nodes that it counts. */
+const node = (id: number | null) => (id === null ? "none" : `node ${id}`);
+
+/** Returns the true value of an operand. */
 function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: string): unknown {
   const { before, after, input, cluster } = step;
   const number = Number(/\d+/.exec(name)?.[0]);
-  const index = Number(/\d+/.exec(action)?.[0]);
-  const node = (id: number | null) => (id === null ? "none" : `node ${id}`);
-  const { voters, votersOutgoing } = before.configuration;
-  /** Returns `value` if the operand lists exactly the voters of one set that pass the test. */
-  const counting = (test: (id: number) => boolean) =>
-    [voters, votersOutgoing].some((set) => set.filter(test).join() === nodeIds.join()) &&
-    nodeIds.length;
-  const answered = (id: number, success: boolean) =>
-    input?.from === id && input.message.success === success;
   switch (name.replaceAll(/\d+/g, "N")) {
     case "lastLogIndex":
     case "prevLogIndex":
@@ -161,6 +154,24 @@ function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
       return progressOf(after, number)?.nextIndex;
     case "rejected nextIndex":
       return progressOf(before, input?.from ?? 0)?.nextIndex;
+    default:
+      return trueCountOf({ name, value, nodeIds }, step, action);
+  }
+}
+
+/** Returns the true value of an operand that counts nodes, or false if it lists the wrong ones. */
+function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: string): unknown {
+  const { before, after, input, cluster } = step;
+  const number = Number(/\d+/.exec(name)?.[0]);
+  const index = Number(/\d+/.exec(action)?.[0]);
+  const { voters, votersOutgoing } = before.configuration;
+  /** Returns the count if the operand lists exactly the voters of one set that pass the test. */
+  const counting = (test: (id: number) => boolean) =>
+    [voters, votersOutgoing].some((set) => set.filter(test).join() === nodeIds.join()) &&
+    nodeIds.length;
+  const answered = (id: number, success: boolean) =>
+    input?.from === id && input.message.success === success;
+  switch (name.replaceAll(/\d+/g, "N")) {
     case "votes":
     case "PreVotes":
       return counting(

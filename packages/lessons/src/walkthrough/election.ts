@@ -9,6 +9,9 @@ import { campaignDecision, demotion, failureOf, lossOf, roleDecision } from "./r
 
 const isVote = (kind: string | undefined): boolean => kind === "vote" || kind === "pre-vote";
 
+const lacksMajority = ({ comparisons = [] }: Decision) =>
+  comparisons.some(({ tone }) => tone === "no");
+
 export class ElectionSelector implements Selector {
   readonly #subject: Extract<ReplaySubject, { kind: "election" }>;
   readonly #contenders = new Set<NodeId>();
@@ -89,9 +92,7 @@ export class ElectionSelector implements Selector {
           rule: "win-election",
         });
       });
-    const isLost = ({ comparisons = [] }: Decision) =>
-      comparisons.some(({ tone }) => tone === "no");
-    if (tallies.length < 2 || !tallies.every(isLost)) return [];
+    if (tallies.length < 2 || !tallies.every(lacksMajority)) return [];
     this.#openTerm = null;
     return tallies;
   }

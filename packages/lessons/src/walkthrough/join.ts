@@ -25,9 +25,10 @@ interface Repeated extends TimedDecision {
 const textOf = ({ action, reason = "", violation }: TimedDecision): string =>
   violation ?? action + reason;
 
+const keyOf = ({ nodeId, series }: TimedDecision): string => `${nodeId} ${series}`;
+
 /** Keeps the first and the last decision of each series, or only the last of a growing count. */
 function withoutRepetitions(decisions: readonly TimedDecision[]): readonly Repeated[] {
-  const keyOf = ({ nodeId, series }: TimedDecision): string => `${nodeId} ${series}`;
   const allSeries = new Map<string, TimedDecision[]>(decisions.map((each) => [keyOf(each), []]));
   for (const each of decisions) {
     const series = allSeries.get(keyOf(each))!;
@@ -70,10 +71,11 @@ function grouped(decisions: readonly Repeated[]): readonly (readonly Repeated[])
   return groups;
 }
 
+const union = ({ name, value, nodeIds }: Operand, other?: Operand): Operand =>
+  operand(name, value, ...new Set([...nodeIds, ...(other?.nodeIds ?? [])]));
+
 /** Joins comparisons that differ only in the nodes that hold the same values. */
 function merged(comparisons: readonly Comparison[]): readonly Comparison[] {
-  const union = ({ name, value, nodeIds }: Operand, other?: Operand): Operand =>
-    operand(name, value, ...new Set([...nodeIds, ...(other?.nodeIds ?? [])]));
   const byValues = new Map<string, Comparison>();
   for (const each of comparisons) {
     const key = JSON.stringify([each.left, each.right.name, each.right.value]);
