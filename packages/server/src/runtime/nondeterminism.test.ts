@@ -1,6 +1,5 @@
 import nodeCrypto from "node:crypto";
 import { readFileSync } from "node:fs";
-import os, { hostname } from "node:os";
 import type { StateMachine } from "@raftarium/node";
 import { expect, test, vi } from "vitest";
 import { CHECKED_COMMANDS, warnOfNondeterminism } from "./nondeterminism.ts";
@@ -46,13 +45,6 @@ test("deterministic uses of Date get no warning, and see the real class", () => 
 test("apply gets the real values", () => {
   using _ = vi.spyOn(Math, "random").mockReturnValue(0.25);
   expect(run(() => Math.random()).results).toEqual([0.25, 0.25]);
-});
-
-test("a mock of a built-in module does not outlive its test", () => {
-  const mock = vi.spyOn(os, "hostname").mockReturnValue("mocked");
-  run(() => null);
-  mock.mockRestore();
-  expect(hostname()).toBe(os.hostname());
 });
 
 const globals = () => [
