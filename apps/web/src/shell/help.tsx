@@ -58,6 +58,7 @@ const ACTIONS = {
   "click a link": "cuts one direction, or adds delay or loss; the arrow keys move between links",
   "click a message": "shows its fields; while time is frozen, delivers or drops it",
   "click the timeline": "shows a past moment; Space pauses or resumes playback",
+  "arrow keys": "move through the lines of What happened",
   C: "moves the keyboard focus to the first node",
   K: "turns on click to crash: one click crashes a node, and another restarts it",
   N: "runs the next event while time is frozen",

@@ -27,7 +27,7 @@ const TITLES: Record<MessageSummary["kind"], string> = {
 };
 
 /** Returns the fields that apply to the message's type, named as in the Raft paper. */
-function fieldsOf(message: MessageSummary): readonly (readonly [string, string | number])[] {
+export function fieldsOf(message: MessageSummary): readonly (readonly [string, string | number])[] {
   const fields: [string, string | number][] = [["term", message.term]];
   const appends = message.kind === "append" || message.kind === "heartbeat";
   const votes = message.kind === "vote" || message.kind === "pre-vote";

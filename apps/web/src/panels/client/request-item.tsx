@@ -2,7 +2,7 @@
 import { labelOf } from "@raftarium/bytes";
 import type { RequestLine } from "@raftarium/narration";
 import { proposalsOf, type ClusterView } from "@raftarium/observer";
-import { memo } from "react";
+import { memo, type MouseEvent } from "react";
 import { combineResults, type ClientResponse } from "../../commands/types.ts";
 import { useCommands } from "../../state/hooks.ts";
 import { responseAt, type TrackedRequest } from "../../state/page-requests.ts";
@@ -87,6 +87,14 @@ function RemedyButton({ line, view, tracked }: RequestItemProps) {
   return <Button onClick={() => reportResult(repair())}>{remedy.label}</Button>;
 }
 
+/** Moves the focus from a remedy, which disappears once it has worked, to its line. */
+function keepFocusOnLine({ currentTarget }: MouseEvent): void {
+  const line = currentTarget.closest("li");
+  // A lesson hides the line's button, so the line itself is the fallback.
+  for (const target of [line, line?.querySelector<HTMLElement>(".expand")])
+    target?.focus({ preventScroll: true });
+}
+
 export function RequestItem(props: RequestItemProps) {
   const { line, view, tracked, detail } = props;
   const response = tracked === undefined ? null : responseAt(tracked, view);
@@ -106,7 +114,7 @@ export function RequestItem(props: RequestItemProps) {
         </>
       }
     >
-      <p className="remedies">
+      <p className="remedies" onClickCapture={keepFocusOnLine}>
         {detail !== "title" ? <RemedyButton {...props} /> : null}
         {tracked?.response === null ? (
           <TextButton onClick={() => stopWaiting(line.id)}>Stop waiting</TextButton>

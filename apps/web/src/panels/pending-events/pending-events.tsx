@@ -15,7 +15,8 @@ import { useEffect, useRef, useState } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { messageActionsFor } from "../../stage/message-popover.tsx";
+import { MessageRule } from "../../rules/message-rule.tsx";
+import { fieldsOf, messageActionsFor } from "../../stage/message-popover.tsx";
 import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
 import { uiStore } from "../../state/ui.ts";
 import { activeRunUntilStore } from "./step-button.tsx";
@@ -49,11 +50,13 @@ interface RowProps {
   readonly due: PendingEvent;
   readonly isNext: boolean;
   readonly isOpen: boolean;
+  /** True if the user opened the row. The first row is open by default, without its fields. */
+  readonly isChosen: boolean;
   readonly onOpen: (key: string) => void;
   readonly onStep: (step: ManualStep) => void;
 }
 
-function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
+function Row({ due, isNext, isOpen, isChosen, onOpen, onStep }: RowProps) {
   const text = formatPendingEvent(due);
   return (
     <li className={isNext ? "next" : undefined}>
@@ -82,6 +85,14 @@ function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
             </TextButton>
           ))}
         </span>
+      ) : null}
+      {isChosen && due.kind === "message" ? (
+        <div className="message-fields">
+          {fieldsOf(due.flight.message)
+            .map((field) => field.join("\u00a0"))
+            .join(", ")}
+          <MessageRule flight={due.flight} />
+        </div>
       ) : null}
     </li>
   );
@@ -145,6 +156,7 @@ export default function PendingEvents() {
               due={each}
               isNext={at === 0 && each.leftUs !== null}
               isOpen={isChosen ? keyOf(each) === chosen : at === 0}
+              isChosen={keyOf(each) === chosen}
               onOpen={(key) => {
                 setChosen(key);
                 uiStore.change({ markedMessage: each.kind === "message" ? each.flight : null });

@@ -38,7 +38,7 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
   const isSummarized = !isOpen && detail === "summary";
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
   return (
-    <li ref={item} className="story-line" data-topic={line.topic} data-line={line.id}>
+    <li ref={item} className="story-line" data-topic={line.topic} tabIndex={-1} data-line={line.id}>
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
         {line.topic === "load" ? null : (

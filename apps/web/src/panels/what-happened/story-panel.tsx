@@ -11,6 +11,7 @@ import {
   useTimeline,
 } from "../../state/hooks.ts";
 import { TextButton } from "../../ui/button.tsx";
+import { ROVING_FOCUS } from "../../ui/roving-focus.ts";
 import { accountOf } from "../client/client-model.ts";
 import { Result, useSentRequests, type SentRequests } from "../client/client-result.tsx";
 import { RequestItem } from "../client/request-item.tsx";
@@ -99,7 +100,7 @@ export function StoryPanel() {
         </Result>
         {invitation ? <p className="invitation">{invitation}</p> : null}
         {view.nodes.length === 0 ? <NoClusterData /> : null}
-        <ol aria-labelledby="story-title">
+        <ol aria-labelledby="story-title" {...ROVING_FOCUS}>
           {lines
             .slice(0, showsAll ? undefined : INITIAL_LINES)
             .map((line) =>
