@@ -2,12 +2,14 @@
 import type { NodeOutcome } from "@raftarium/narration";
 import { clusterOf } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { isInsideDrawing, nodeBox, overlapArea } from "./boxes.ts";
+import { dotBox, isInsideDrawing, nodeBox, overlapArea } from "./boxes.ts";
 import { lineBox, withCaptions } from "./captions.ts";
+import { laneOf, pointAt } from "./lanes.ts";
 import { stageOf } from "./stage.ts";
 import type { Size, Stage } from "./types.ts";
 
 const LAPTOP = { width: 947, height: 399 };
+const PROJECTOR = { width: 1420, height: 690 };
 const PHONE = { width: 390, height: 270 };
 
 function captioned(count: number, size: Size, value = "pear"): Stage {
@@ -25,7 +27,7 @@ function captioned(count: number, size: Size, value = "pear"): Stage {
 }
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("with %d nodes, no added line covers anything", (count) => {
-  for (const size of [LAPTOP, PHONE]) {
+  for (const size of [LAPTOP, PROJECTOR, PHONE]) {
     const { layout, nodes } = captioned(count, size, "長".repeat(40));
     const lines = nodes.flatMap(({ caption = [] }) => caption);
     for (const line of lines.filter(({ text }) => text !== "follower")) {
@@ -42,6 +44,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("with %d nodes, no added line covers anyt
 test("no line is dropped for up to nine nodes on a laptop, or five on a phone", () => {
   for (const [size, countMax] of [
     [LAPTOP, 9],
+    [PROJECTOR, 9],
     [PHONE, 5],
   ] as const) {
     for (let count = 1; count <= countMax; count += 1) {
@@ -53,5 +56,25 @@ test("no line is dropped for up to nine nodes on a laptop, or five on a phone", 
         expect(text, `${count} nodes at ${size.width}`).toMatch(/behind,fruit = pear.*2 PreVotes/);
       }
     }
+  }
+});
+
+test("captions are half again as large on a projector as on a laptop", () => {
+  const [small, large] = [LAPTOP, PROJECTOR].map(
+    (size) => captioned(5, size).nodes[0]!.caption![0]!.size,
+  );
+  expect(large).toBeGreaterThan(1.5 * small!);
+});
+
+test("a leader's long mark keeps its dots, and stays off the path of its messages", () => {
+  const mark = {
+    wordings: ["pear committed, stored on 5 nodes", "committed"],
+    tally: { has: 5, of: 5, needed: 3, half: "" },
+  } as const;
+  for (const size of [LAPTOP, PROJECTOR]) {
+    const { layout, nodes } = withCaptions(stageOf(clusterOf(5), size), [{ nodeId: 2, mark }]);
+    const box = lineBox(nodes[1]!.caption!.find(({ tally }) => tally !== undefined)!);
+    const path = Array.from({ length: 100 }, (_, at) => pointAt(laneOf(layout, 1, 2)!, at / 100));
+    expect(path.filter((point) => overlapArea(dotBox(point), box) > 0)).toEqual([]);
   }
 });

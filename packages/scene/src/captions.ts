@@ -3,7 +3,15 @@
  * and then dropped.
  */
 import { formatEntryCount, formatRow, type NodeOutcome } from "@raftarium/narration";
-import { controlBoxes, isInsideDrawing, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
+import {
+  controlBoxes,
+  crossesBox,
+  isInsideDrawing,
+  nodeBox,
+  overlapArea,
+  textBox,
+  type Box,
+} from "./boxes.ts";
 import { truncateToRow } from "./clients/rows.ts";
 import { LINE_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
 import type { CaptionLine, Layout, NodeMark, Stage } from "./types.ts";
@@ -13,6 +21,8 @@ export const DOT_PITCH = 0.75;
 /** How far a line may move sideways to avoid an obstacle, as a fraction of its width. */
 const NEAR_SHIFTS = [0, 0.08, -0.08, 0.16, -0.16];
 const SHIFTS = [...NEAR_SHIFTS, 0.25, -0.25, 0.4, -0.4, 0.6, -0.6];
+/** How far messages reach to either side of their link, at scale 1. */
+const LINK_CLEARANCE = 13;
 const TONE_SIGNS = { yes: "✓ ", no: "✗ " };
 
 type Wording = Pick<CaptionLine, "text" | "tally" | "isWarning">;
@@ -64,7 +74,8 @@ function lineOf(
   part: CaptionLine["part"],
   wording: Wording,
 ): CaptionLine {
-  const size = layout.size.width < WIDE_STAGE_WIDTH || part === "word" ? 12 : 13;
+  const size =
+    (layout.size.width < WIDE_STAGE_WIDTH || part === "word" ? 12 : 13) * layout.textScale;
   const dots = wording.tally === undefined ? 0 : (wording.tally.of + 0.5) * DOT_PITCH;
   const width =
     size *
@@ -73,13 +84,18 @@ function lineOf(
   return { ...wording, part, size, width, x, y: wordAt.y };
 }
 
-export function lineBox({ x, y, width }: CaptionLine): Box {
-  return { x, y: y - 4, halfWidth: width / 2 + 3, halfHeight: LINE_HEIGHT / 2 - 0.5 };
+export function lineBox({ x, y, width, size }: CaptionLine): Box {
+  return { x, y: y - size * 0.32, halfWidth: width / 2 + 3, halfHeight: size * 0.62 };
 }
 
 /** Returns the stage with a caption for each node that has an outcome. */
 export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): Stage {
   const { layout, walls, links } = stage;
+  const lineHeight = LINE_HEIGHT * layout.textScale;
+  const isOnLink = (line: CaptionLine): boolean =>
+    links.some(({ from, to }) =>
+      crossesBox(from, to, lineBox(line), LINK_CLEARANCE * layout.scale),
+    );
   const fixed = [
     ...stage.nodes.map((node) => nodeBox(layout, node)),
     ...controlBoxes(layout),
@@ -96,7 +112,7 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
     ];
     const node = {
       ...mark,
-      wordAt: { ...mark.wordAt, y: mark.wordAt.y - rise * (rows.length - 1) * LINE_HEIGHT },
+      wordAt: { ...mark.wordAt, y: mark.wordAt.y - rise * (rows.length - 1) * lineHeight },
     };
     const outcome = outcomes.find(({ nodeId }) => nodeId === node.nodeId);
     return { node, outcome, lines: [lineOf(layout, node, "word", { text: node.word })] };
@@ -113,20 +129,27 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
       ...fixed,
       ...captions.flatMap((other) => (other === caption ? [] : other.lines.map(lineBox))),
     ];
-    for (const wording of wordingsOf(part, node, outcome).slice(isBrief ? -1 : 0)) {
+    const wordings = wordingsOf(part, node, outcome).slice(isBrief ? -1 : 0);
+    const candidates = wordings.flatMap((wording) => {
       const centered = lineOf(layout, node, part, wording);
-      const y = centered.y + rows.indexOf(part) * LINE_HEIGHT;
-      // A tally that moves far lands on a link, where its dots look like messages.
+      const y = centered.y + rows.indexOf(part) * lineHeight;
+      // A tally that moves far from its node looks like messages.
       const shifts = wording.tally === undefined ? SHIFTS : NEAR_SHIFTS;
-      for (const shift of node.textAnchor === "middle" ? shifts : [0]) {
-        const line = { ...centered, x: centered.x + shift * centered.width, y };
-        const box = lineBox(line);
-        if (!isInsideDrawing(layout, box) || taken.some((other) => overlapArea(box, other) > 0))
-          continue;
-        caption.lines = [...caption.lines.filter((other) => other.part !== part), line];
-        return;
-      }
-    }
+      return (node.textAnchor === "middle" ? shifts : [0]).map((shift) => ({
+        ...centered,
+        x: centered.x + shift * centered.width,
+        y,
+      }));
+    });
+    const isFree = (line: CaptionLine): boolean => {
+      const box = lineBox(line);
+      return isInsideDrawing(layout, box) && taken.every((other) => overlapArea(box, other) === 0);
+    };
+    // A crowded ring may have no room off the links. The line's backdrop then interrupts them.
+    const line =
+      candidates.find((each) => isFree(each) && !isOnLink(each)) ?? candidates.find(isFree);
+    if (line !== undefined)
+      caption.lines = [...caption.lines.filter((other) => other.part !== part), line];
   }
 
   const leadersFirst = captions.toSorted(

@@ -1,7 +1,7 @@
 /** Draws links, their labels, and the dotted walls that mark partitions. */
 import type { Font, Pen } from "./pen.ts";
 import { termColor, type Palette } from "./palette.ts";
-import type { LinkMark, Point, WallMark } from "./types.ts";
+import type { Label, LinkMark, WallMark } from "./types.ts";
 
 export function drawLink(pen: Pen, mark: LinkMark, palette: Palette): void {
   const isDotted = mark.dead || (mark.cutAb && mark.cutBa);
@@ -21,13 +21,9 @@ export function drawLink(pen: Pen, mark: LinkMark, palette: Palette): void {
   }
 }
 
-function drawLabel(
-  pen: Pen,
-  part: string,
-  label: Point & { readonly text: string },
-  { ground, muted }: Palette,
-): void {
-  const font: Font = { family: "sans", size: 11, weight: 500, rim: ground };
+function drawLabel(pen: Pen, part: string, label: Label, { ground, muted }: Palette): void {
+  const size = 11 * (label.textScale ?? 1);
+  const font: Font = { family: "sans", size, weight: 500, rim: ground };
   pen.text(part, label, label.text, font, { fill: muted });
 }
 

@@ -74,10 +74,10 @@ export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readon
   });
 }
 
-/** Erases the outlines behind a node's label. */
+/** Erases the outlines and links behind a node's label. */
 export function drawLabelBackdrop(pen: Pen, mark: NodeMark, { ground }: Palette): void {
-  // A label beside its node lies outside every hull.
-  if (mark.textAnchor !== "middle") return;
+  // A bare status beside its node lies outside every hull.
+  if (mark.caption === undefined && mark.textAnchor !== "middle") return;
   const boxes = mark.caption?.map(lineBox) ?? [textBox({ ...mark.wordAt, text: mark.word })];
   for (const { x, y, halfWidth, halfHeight } of boxes) {
     pen.rect(

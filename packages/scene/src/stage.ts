@@ -15,17 +15,18 @@ import {
 } from "@raftarium/observer";
 import { formatNodeStatus, formatDuration } from "@raftarium/narration";
 import { LABEL_GAP } from "./boxes.ts";
+import { hasOtherClients } from "./clients/rows.ts";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";
 import { wallsOf } from "./walls.ts";
 import type {
+  Label,
   Layout,
   LinkMark,
   NodeId,
   NodeMark,
   NodePosition,
-  Point,
   Size,
   Stage,
   Term,
@@ -42,11 +43,13 @@ function bendOf(delayMs: number, scale: number): number {
 
 /** Returns the anchor point and the alignment of a node's status. */
 function labelOf(
-  { timerRadius }: Layout,
+  { timerRadius, textScale }: Layout,
   { x, y, labelSide }: NodePosition,
 ): Pick<NodeMark, "wordAt" | "textAnchor"> {
   const side = labelSide === "left" ? -1 : labelSide === "right" ? 1 : 0;
-  const down = side !== 0 ? 4 : labelSide === "above" ? -timerRadius - 10 : timerRadius + 18;
+  const beyond =
+    labelSide === "above" ? -timerRadius - 10 * textScale : timerRadius + 18 * textScale;
+  const down = side === 0 ? beyond : 4 * textScale;
   return {
     wordAt: { x: x + side * (timerRadius + LABEL_GAP), y: y + down },
     textAnchor: side === 0 ? "middle" : side < 0 ? "end" : "start",
@@ -131,7 +134,7 @@ function linkMark(
   b: ClusterNode,
   isLabeled: boolean,
 ): LinkMark {
-  const labels: (Point & { text: string })[] = [];
+  const labels: Label[] = [];
   const lanes: { path: string; lossy: boolean }[] = [];
   for (const [source, target] of [
     [a.nodeId, b.nodeId],
@@ -149,8 +152,9 @@ function linkMark(
     const straight = pointAt(laneOf(layout, source, target) ?? lane, 0.5);
     const middle = pointAt(laneOf(layout, target, source) ?? lane, 0.5);
     const { along: away } = vectorBetween(middle, straight);
-    const { x, y } = translate(at, away, 13 + Math.abs(away.x) * text.length * 2.6);
-    labels.push({ x, y: y + 4, text });
+    const { textScale } = layout;
+    const { x, y } = translate(at, away, (13 + Math.abs(away.x) * text.length * 2.6) * textScale);
+    labels.push({ x, y: y + 4 * textScale, text, textScale });
   }
   const from = layout.positions.get(a.nodeId) ?? layout.center;
   const to = layout.positions.get(b.nodeId) ?? layout.center;
@@ -174,10 +178,11 @@ function linkMark(
 
 type Network = Omit<Stage, "nodes">;
 
-function networkOf(view: ClusterView, size: Size): Network {
+function networkOf(view: ClusterView, size: Size, hasClients: boolean): Network {
   const layout = layoutOf(
     view.nodes.map((node) => node.nodeId),
     size,
+    hasClients,
   );
   // If all links have the same fault, omit the individual labels. The caller shows the fault once
   // instead.
@@ -202,9 +207,10 @@ function cachedNetworkOf(view: ClusterView, size: Size): Network {
   const nodeKeys = view.nodes.map(
     (node) => `${node.nodeId} ${node.health} ${node.role} ${node.term} ${isExcluded(node)}`,
   );
-  const key = [view.links, size.width, size.height, size.isUnlabeled, ...nodeKeys];
+  const hasClients = hasOtherClients(view);
+  const key = [view.links, hasClients, size.width, size.height, size.isUnlabeled, ...nodeKeys];
   const isSame = last?.key.length === key.length && key.every((part, at) => part === last?.key[at]);
-  if (last === null || !isSame) last = { key, network: networkOf(view, size) };
+  if (last === null || !isSame) last = { key, network: networkOf(view, size, hasClients) };
   return last.network;
 }
 

@@ -52,17 +52,23 @@ export interface Layout {
   readonly timerRadius: number;
   /** The scale factor for the shapes of messages. */
   readonly scale: number;
+  /** The scale factor for labels, which exceeds 1 in a large drawing. */
+  readonly textScale: number;
   /**
    * The top right corner of the client list or, if the list is not shown, the point from which all
    * client requests are drawn.
    */
   readonly clients: Point;
-  /**
-   * True if the drawing is large enough for a list of clients beside the nodes, with one row per
-   * client.
-   */
+  /** True if clients other than the web UI exist, and their list fits beside the nodes. */
   readonly hasColumn: boolean;
   readonly positions: ReadonlyMap<NodeId, NodePosition>;
+}
+
+/** The label of a link or a wall, positioned by the midpoint of its baseline. */
+export interface Label extends Point {
+  readonly text: string;
+  /** Defaults to 1. */
+  readonly textScale?: number;
 }
 
 /** One line of a node's caption, positioned by the midpoint of its baseline. */
@@ -116,14 +122,14 @@ export interface LinkMark {
   /** The term of the leader or candidate that uses the link, or null if it is idle. */
   readonly activeTerm: Term | null;
   /** At most one fault label per direction, such as "+120 ms" or "30 % lost". */
-  readonly labels: readonly (Point & { readonly text: string })[];
+  readonly labels: readonly Label[];
 }
 
 /** A row of dots that marks where a cut stops messages. */
 export interface WallMark {
   readonly key: string;
   readonly dots: readonly Point[];
-  readonly label: (Point & { readonly text: string }) | null;
+  readonly label: Label | null;
 }
 
 export interface TimerMark extends Point {

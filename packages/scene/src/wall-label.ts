@@ -9,9 +9,7 @@ import {
   type Box,
 } from "./boxes.ts";
 import { vectorBetween } from "./geometry.ts";
-import type { Layout, Point, WallMark } from "./types.ts";
-
-type Label = NonNullable<WallMark["label"]>;
+import type { Label, Layout, Point, WallMark } from "./types.ts";
 
 /** The gaps that are tried between the end of a wall and the edge of its label. */
 const GAPS = [5, 16, 30];
@@ -35,7 +33,7 @@ function candidatesFor(label: Label, dots: readonly Point[]): readonly Label[] {
       if (end === undefined || before === undefined) return [];
       const { along } = vectorBetween(before, end);
       return DIRECTIONS.map((turn) => ({
-        text: label.text,
+        ...label,
         x: end.x + (along.x * turn.x - along.y * turn.y) * (gap + halfWidth),
         y: end.y + (along.x * turn.y + along.y * turn.x) * (gap + halfHeight) + 4,
       }));
@@ -54,7 +52,8 @@ export function placeWallLabels(layout: Layout, walls: readonly WallMark[]): rea
     isInsideDrawing(layout, box) && taken.every((other) => overlapArea(box, other) === 0);
   return walls.map((wall) => {
     if (wall.label === null) return wall;
-    const label = candidatesFor(wall.label, wall.dots).find((each) => isFree(textBox(each)));
+    const scaled = { ...wall.label, textScale: layout.textScale };
+    const label = candidatesFor(scaled, wall.dots).find((each) => isFree(textBox(each)));
     if (label !== undefined) taken.push(textBox(label));
     return { ...wall, label: label ?? null };
   });

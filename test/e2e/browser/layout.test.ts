@@ -10,7 +10,7 @@ const PHONE = { width: 390, height: 667 };
 
 /** Everything in the cluster drawing that must not overlap. */
 const MARKS = `.node-button, .node .word, .node .value, .node .outcome, .wall-label, .stage-corner,
-  .stage-notes, .clients-title, .client-name, .client-state`;
+  .stage-notes, .clients-title, .client-name, .client-state, .autopilot`;
 const BARS = `.wordmark, .sentence, .controls > .button, .toolbar > *, .stage, .side, .log-area,
   .tape-area, .status-bar`;
 
@@ -56,7 +56,9 @@ async function layoutProblems(): Promise<readonly string[]> {
     ...findOverlaps(marks),
     ...findOverlaps(await boxesOf(page, BARS)),
     ...marks.filter((mark) => !contains(stage!, mark)).map(({ name }) => `${name} is outside`),
-    ...(marks.some(({ name }) => name.includes("This page")) ? [] : ["no clients are shown"]),
+    ...(marks.some(({ name }) => name.includes("This page"))
+      ? ["the page is listed as the only client"]
+      : []),
     ...(isCutOff ? ["the summary is cut off"] : []),
   ];
 }
@@ -146,6 +148,41 @@ test("the first screen has at most 21 controls, and the More menu reveals the ot
   await page.getByRole("tab", { name: "Store" }).waitFor();
   await page.getByRole("slider", { name: "Moment shown" }).waitFor();
   await page.getByText("Options", { exact: true }).waitFor();
+});
+
+test("the autopilot's button and the changed options cover no text", async () => {
+  await simulate(3);
+  await button("Put").click();
+  await page.locator(".node .outcome", { hasText: "committed" }).waitFor();
+  for (const name of ["Freeze", "Faults and settings", "Autopilot", "close"])
+    await button(name).click();
+  await page.getByText("Options", { exact: true }).click();
+  await page.getByLabel("Reads").selectOption("local");
+  await page.getByText("Options", { exact: true }).click();
+  await page.getByText("Options: serializable").waitFor();
+  expect(findOverlaps(await boxesOf(page, ".client label, .options + p"))).toEqual([]);
+  await expectCleanLayout("autopilot");
+});
+
+test("the keyboard keeps its place in What happened, and opens a pending message's fields", async () => {
+  await simulate(3);
+  for (const name of ["Freeze", "Put", "Put"]) await button(name).click();
+  const list = page.getByRole("list", { name: "What happened" });
+  const [request, election] = [list.locator("li").first(), list.locator("li").last()];
+  await request.getByRole("button", { name: "Stop waiting" }).press("Enter");
+  await request.getByText("Unknown", { exact: true }).waitFor();
+  expect(await request.locator(":focus").count()).toBe(1);
+  await page.keyboard.press("Tab");
+  expect(await list.locator(":focus").count()).toBe(0);
+  await page.keyboard.press("Shift+Tab");
+  expect(await request.locator(":focus").count()).toBe(1);
+  await page.keyboard.press("End");
+  expect(await election.locator(":focus").count()).toBe(1);
+  await page
+    .getByRole("button", { name: /^Due: .*→/ })
+    .first()
+    .press("Enter");
+  await page.locator(".due-details", { hasText: /term\s1, (prevLogIndex|success)/ }).waitFor();
 });
 
 test("on a phone, Put and a lesson's Next are on the first screen", async () => {

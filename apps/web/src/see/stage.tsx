@@ -98,8 +98,8 @@ export function OutputStage() {
   const selected = useSelector(uiStore, ({ selectedNodeId }) => selectedNodeId);
   const [stageFor] = useState(createStageComputer);
   const stage = useStage(stageFor, size);
-  usePainter(canvas, stageFor, size, palette);
   const marks = withCustomNodeNames(withCaptions(stage, useOutcomes()));
+  usePainter(canvas, stageFor, size, marks.nodes, palette);
   return (
     <div ref={element} className="stage">
       {marks.nodes.map(({ nodeId, x, y, timerRadius: radius }) => (

@@ -85,10 +85,6 @@ export function StageSvgLayer(props: DrawingProps) {
       {outlinesOf(marks.layout, groups).map((mark) => (
         <SceneMark key={mark.rank} mark={mark} palette={palette} draw={drawOutline} />
       ))}
-      {groups.length > 0 &&
-        marks.nodes.map((mark) => (
-          <SceneMark key={mark.nodeId} mark={mark} palette={palette} draw={drawLabelBackdrop} />
-        ))}
       {/* Nine nodes have 36 links, so they share one tab stop. */}
       <g role="toolbar" aria-label="Links" onKeyDown={(event) => moveFocus(event, ".link-hit")}>
         {marks.links.map((mark, at) => (
@@ -101,12 +97,18 @@ export function StageSvgLayer(props: DrawingProps) {
           />
         ))}
       </g>
+      <ClientColumn layout={marks.layout} palette={palette} />
       <g aria-hidden="true">
         {marks.walls.map((mark) => (
           <g key={mark.key} className="wall">
             <SceneMark mark={mark} palette={palette} draw={drawWall} />
           </g>
         ))}
+        {marks.nodes
+          .filter(({ caption }) => caption !== undefined || groups.length > 0)
+          .map((mark) => (
+            <SceneMark key={mark.nodeId} mark={mark} palette={palette} draw={drawLabelBackdrop} />
+          ))}
         {marks.links.map((mark) => (
           <SceneMark
             key={`${mark.a}-${mark.b}`}
@@ -125,7 +127,6 @@ export function StageSvgLayer(props: DrawingProps) {
           );
         })}
       </g>
-      <ClientColumn layout={marks.layout} palette={palette} />
       {stroke === "" ? null : <path className="cut-stroke" d={stroke} />}
     </svg>
   );

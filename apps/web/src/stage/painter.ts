@@ -6,7 +6,9 @@ import type { MessageFlight } from "@raftarium/observer";
 import {
   drawHighlightedMessage,
   drawMotion,
+  lineBox,
   motionOf,
+  type CaptionLine,
   type Layout,
   type MessageMark,
   type Motion,
@@ -22,7 +24,7 @@ import {
 import { least } from "d3";
 import { withoutSymbols } from "../state/direction.ts";
 import type { TimelineFrame } from "../state/timeline.ts";
-import { canvasContextOf, createCanvasPen, resizeCanvas } from "./canvas-pen.ts";
+import { canvasContextOf, createCanvasPen, resizeCanvas, type CanvasPen } from "./canvas-pen.ts";
 import type { StageComputer } from "./use-stage.ts";
 
 export type StagePainter = ReturnType<typeof createStagePainter>;
@@ -57,6 +59,28 @@ function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean
   );
 }
 
+/**
+ * Sizes the canvas to the full height of the cluster drawing, but only as wide as the ring of
+ * nodes, its margin and the clients. A smaller canvas is faster, because a frame's cost is
+ * proportional to the pixel count.
+ */
+function fitCanvas(canvas: HTMLCanvasElement, pen: CanvasPen, layout: Layout, ratio: number): void {
+  const half = layout.ringX + layout.timerRadius + RING_MARGIN;
+  const { hasColumn, clients, center, size } = layout;
+  const beside = Math.min(clients.x - 10, center.x - half);
+  const left = Math.max(0, Math.floor(beside));
+  // Without a column for the clients, requests come from an edge or a corner.
+  const right = hasColumn ? Math.ceil(center.x + half) : Infinity;
+  const width = Math.min(size.width, right) - left;
+  resizeCanvas(canvas, width, size.height, ratio);
+  canvas.style.left = `${left}px`;
+  // print.css uses these percentages, because the cluster drawing has a different size when
+  // printed.
+  canvas.style.setProperty("--left", `${(100 * left) / size.width}%`);
+  canvas.style.setProperty("--width", `${(100 * width) / size.width}%`);
+  pen.fit(ratio, left);
+}
+
 export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageComputer) {
   const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
@@ -67,29 +91,6 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
   let clientMotion: ClientMotion = NO_CLIENTS;
   let painted = false;
   let lastInputs: readonly unknown[] = [];
-
-  /**
-   * Sizes the canvas to the full height of the cluster drawing, but only as wide as the ring of
-   * nodes, its margin and the clients. A smaller canvas is faster, because a frame's cost is
-   * proportional to the pixel count.
-   */
-  function fitTo(layout: Layout): void {
-    const half = layout.ringX + layout.timerRadius + RING_MARGIN;
-    const { hasColumn, clients, center } = layout;
-    const beside = Math.min(hasColumn ? clients.x - 10 : Infinity, center.x - half);
-    const left = Math.max(0, Math.floor(beside));
-    // If the layout has no column for the clients, their count is drawn in the corner, so the
-    // canvas needs the full width.
-    const right = hasColumn ? Math.ceil(center.x + half) : Infinity;
-    const width = Math.min(size.width, right) - left;
-    resizeCanvas(canvas, width, size.height, ratio);
-    canvas.style.left = `${left}px`;
-    // print.css uses these percentages, because the cluster drawing has a different size when
-    // printed.
-    canvas.style.setProperty("--left", `${(100 * left) / size.width}%`);
-    canvas.style.setProperty("--width", `${(100 * width) / size.width}%`);
-    pen.fit(ratio, left);
-  }
 
   return {
     resize(next: Size, pixelRatio: number): void {
@@ -102,6 +103,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
      * @param reducedMotion true if the user prefers reduced motion.
      * @param marked the message highlighted in the cluster drawing or in the time diagram.
      * @param hidden the symbols that a directed view omits.
+     * @param captions the lines of text beneath the canvas, which nothing may cover.
      * @returns true if anything moved.
      */
     draw(
@@ -109,17 +111,18 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
       palette: Palette,
       reducedMotion: boolean,
       marked: MessageFlight | null,
-      hidden?: readonly StageSymbol[],
+      hidden: readonly StageSymbol[] | undefined,
+      captions: readonly CaptionLine[],
     ): boolean {
       const { view, timeUs, flightUs, playbackRate } = frame;
       if (size.width === 0 || size.height === 0) return false;
       // Skip the frame if no input has changed, as when playback is paused.
-      const fonts = document.fonts.status;
-      const inputs = [view, timeUs, size, ratio, palette, reducedMotion, fonts, marked, hidden];
+      const appearance = [size, ratio, palette, reducedMotion, document.fonts.status];
+      const inputs = [view, timeUs, marked, hidden, captions, ...appearance];
       if (inputs.every((value, at) => value === lastInputs[at])) return false;
       lastInputs = inputs;
       const stage = stageFor(view, size);
-      if (stage.layout !== fitted) fitTo(stage.layout);
+      if (stage.layout !== fitted) fitCanvas(canvas, pen, stage.layout, ratio);
       fitted = stage.layout;
       const before = motion;
       motion = motionOf(withoutSymbols(view, hidden), timeUs, stage, {
@@ -145,6 +148,8 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
       context.clearRect(0, 0, size.width, size.height);
       drawClientMotion(pen, clientMotion, palette);
       drawMotion(pen, { timeUs, stage, motion }, palette, reducedMotion);
+      for (const { x, y, halfWidth, halfHeight } of captions.map(lineBox))
+        context.clearRect(x - halfWidth, y - halfHeight - 1, 2 * halfWidth, 2 * halfHeight + 2);
       if (marked !== null) drawHighlightedMessage(pen, marked, { stage, motion }, palette);
       return moves;
     },

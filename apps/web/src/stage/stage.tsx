@@ -9,6 +9,7 @@ import {
   type Layout,
   type LinkMark,
   type NodeGroup,
+  type NodeMark,
   type Palette,
   type Size,
 } from "@raftarium/scene";
@@ -55,6 +56,7 @@ export function usePainter(
   canvas: React.RefObject<HTMLCanvasElement | null>,
   stageFor: StageComputer,
   size: Size,
+  nodes: readonly NodeMark[],
   palette: Palette,
   hidden?: readonly StageSymbol[],
 ) {
@@ -67,10 +69,17 @@ export function usePainter(
     painter.current.resize(size, devicePixelRatio * scale);
   }, [canvas, stageFor, size]);
   const reducedMotion = useMediaQuery("(prefers-reduced-motion: reduce)");
+  const captions = nodes.flatMap(({ caption = [] }) => caption);
   useFrame(
     (frame) =>
-      painter.current?.draw(frame, palette, reducedMotion, uiStore.get().markedMessage, hidden) ??
-      false,
+      painter.current?.draw(
+        frame,
+        palette,
+        reducedMotion,
+        uiStore.get().markedMessage,
+        hidden,
+        captions,
+      ) ?? false,
   );
   return painter;
 }
@@ -128,9 +137,10 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const size = useMemo(() => ({ ...measured, isUnlabeled }), [measured, isUnlabeled]);
   const palette = usePalette();
   const [stageFor] = useState(createStageComputer);
-  const marks = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
+  const stage = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
   const outcomes = useOutcomes();
-  const painter = usePainter(canvas, stageFor, size, palette, directed?.hidden);
+  const marks = directed === undefined ? withCaptions(stage, outcomes) : stage;
+  const painter = usePainter(canvas, stageFor, size, marks.nodes, palette, directed?.hidden);
   const popup = usePopup();
   const { open, show, close } = popup;
   const voters = useTimeline(({ view }) => voterGroupsOf(view), isJsonEqual);
@@ -186,7 +196,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
         ))}
         <ClientButtons layout={marks.layout} onPress={pressClient} />
         <StageSvgLayer
-          marks={directed === undefined ? withCaptions(marks, outcomes) : marks}
+          marks={marks}
           groups={directed?.groups ?? voters}
           palette={palette}
           selectedNodeId={selected}

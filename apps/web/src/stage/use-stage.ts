@@ -16,14 +16,8 @@ export function createStageComputer(): StageComputer {
   let last: { readonly view: ClusterView; readonly size: Size; readonly stage: Stage } | null =
     null;
   return (view, size) => {
-    // The static part of the drawing does not depend on the messages in flight, so compare only
-    // size, nodes and links.
-    const same =
-      last !== null &&
-      last.size === size &&
-      last.view.nodes === view.nodes &&
-      last.view.links === view.links;
-    if (last === null || !same) last = { view, size, stage: stageOf(view, size) };
+    if (last?.view !== view || last.size !== size)
+      last = { view, size, stage: stageOf(view, size) };
     return last.stage;
   };
 }

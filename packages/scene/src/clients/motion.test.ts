@@ -2,7 +2,8 @@
 import type { ClusterView } from "@raftarium/observer";
 import { clusterOf, cut, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { sceneOf } from "../index.ts";
+import { dotBox, overlapArea } from "../boxes.ts";
+import { lineBox, pointAt, sceneOf } from "../index.ts";
 import { fractionEnteringCircle } from "../lanes.ts";
 import { clientsOf } from "./column.ts";
 
@@ -25,9 +26,9 @@ test("a forwarded request stops at a cut link unless the leader has already prop
 
 test("a request's status follows its text even if the text is right-to-left and truncated", () => {
   const description = `put \u2068${"שלום ".repeat(8)}שלום\u2069 = 1`;
-  const view = clusterOf(3, [[1, { ...STARTED, description }]]);
+  const view = clusterOf(3, [[1, { ...STARTED, requestId: "1", description }]]);
   const { layout } = sceneOf(view, view.timeUs, SIZE, OPTIONS).stage;
-  const [row] = clientsOf(view, view.timeUs, layout).rows;
+  const [, row] = clientsOf(view, view.timeUs, layout).rows;
   expect(row?.state).toMatch(/^put \u2068[\u0590-\u05ff ]+\u2069…: waiting at node 1$/);
 });
 
@@ -53,6 +54,48 @@ test("the route of a client request to any node does not cross another node", ()
     }
   }
 });
+
+test("the route of a request to one of five nodes crosses no caption", () => {
+  const mark = { wordings: ["committed, stored on 5 nodes"] } as const;
+  const outcomes = [1, 2, 3, 4, 5].map((nodeId) => ({ nodeId, mark }));
+  for (const { nodeId } of outcomes) {
+    const view = clusterOf(5, [[nodeId, { ...STARTED, description: "put" }]]);
+    const { stage, clientMotion } = sceneOf(
+      view,
+      view.timeUs,
+      { width: 947, height: 410 },
+      OPTIONS,
+      outcomes,
+    );
+    const dots = Array.from({ length: 200 }, (_, at) =>
+      dotBox(pointAt(clientMotion.requests[0]!.route, at / 200)),
+    );
+    const lines = stage.nodes.flatMap(({ caption = [] }) => caption);
+    expect(lines.filter((line) => dots.some((dot) => overlapArea(dot, lineBox(line)) > 0))).toEqual(
+      [],
+    );
+  }
+});
+
+test.each([
+  ["the web UI's put", "page-1", "put", 1, false],
+  ["the start of a session", "1", "open a session", 1, false],
+  ["a membership change", "1", "promote 3", 1, false],
+  ["another client's put", "1", "put", 20, true],
+  ["another client's put", "1", "put", 40, false],
+])(
+  "after %s (%s, %s) %d s ago, the client list is shown: %s",
+  (_, requestId, description, seconds, isShown) => {
+    const view = clusterOf(3, [
+      [1, { ...STARTED, requestId, description }, 1],
+      [1, { kind: "request-finished", requestId, outcome: "ok", detail: "", durationUs: 1 }, 2],
+      [0, links(), seconds * 1e6],
+    ]);
+    const { stage, clients } = sceneOf(view, view.timeUs, SIZE, OPTIONS);
+    expect(clients.title !== null).toBe(isShown);
+    expect(stage.layout.center.x > SIZE.width / 2).toBe(isShown);
+  },
+);
 
 test("leases that are too many to list are shown as a count", () => {
   const many = { kind: "leases-changed", leases: [], otherCount: 8, expired: [] } as const;
@@ -99,7 +142,7 @@ test("the row for unidentified clients disappears a few seconds after their last
   const asked = { kind: "request-started", requestId: "1", write: true } as const;
   const response = { requestId: "1", outcome: "ok", detail: "", durationUs: 1 } as const;
   const view = clusterOf(3, [
-    [1, { ...asked, description: "promote 3" }, 1],
+    [1, { ...asked, description: "put" }, 1],
     [1, { kind: "request-finished", ...response }, 2],
   ]);
   const namesAt = (timeUs: number) => {

@@ -58,7 +58,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
     return [id, `node ${id}`, Number(id) === leaderId ? `node ${id}, leader` : `node ${id}`];
   });
   const isDirected = useDirectedView() !== null;
-  // The collapsed section's summary lists the non-default options, so that none is hidden.
+  // The non-default options stay visible while the section is collapsed.
   const changed = [choice.serializable && "serializable", choice.once && "retry"].filter(Boolean);
   return (
     <div className="picks">
@@ -69,7 +69,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
         onPick={(id) => onChange({ ...choice, nodeId: id === "" ? null : Number(id) })}
       />
       <details className="options" open={isDirected}>
-        <summary>Options{changed.length === 0 ? "" : `: ${changed.join(", ")}`}</summary>
+        <summary>Options</summary>
         <InlineSelect
           name="Reads"
           options={READS}
@@ -86,6 +86,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
           <GlossaryText>A linearizable read is never stale.</GlossaryText>
         </p>
       </details>
+      {changed.length === 0 ? null : <p className="explanation">Options: {changed.join(", ")}</p>}
     </div>
   );
 }

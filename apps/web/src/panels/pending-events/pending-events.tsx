@@ -87,7 +87,7 @@ function Row({ due, isNext, isOpen, isChosen, onOpen, onStep }: RowProps) {
         </span>
       ) : null}
       {isChosen && due.kind === "message" ? (
-        <div className="message-fields">
+        <div className="due-details">
           {fieldsOf(due.flight.message)
             .map((field) => field.join("\u00a0"))
             .join(", ")}
