@@ -19,8 +19,14 @@ const CACHED_BYTES_MAX = knob("watchEncoder.cachedBytesMax", 8 * 1024 * 1024, [3
 /** A smaller segment is copied into one array, so that it does not retain a large write buffer. */
 const JOINED_BYTES_MAX = knob("watchEncoder.joinedBytesMax", 16 * 1024, [50]);
 
+/** Identifies a cached event without its values, which would retain blocks of the store. */
+interface EventId extends Pick<KvEvent, "key" | "revision" | "order"> {
+  readonly isPut: boolean;
+  readonly hasPrevious: boolean;
+}
+
 interface Segment {
-  readonly events: readonly KvEvent[];
+  readonly events: readonly EventId[];
   readonly withPrevious: boolean;
   readonly chunks: readonly Uint8Array[];
 }
@@ -79,11 +85,10 @@ export class WatchResponseEncoder {
       this.#cachedBytes = 0;
     }
     const segments = this.#segments.get(revision) ?? [];
-    segments.push({ events, withPrevious, chunks });
+    segments.push({ events: events.map(idOf), withPrevious, chunks });
     this.#segments.set(revision, segments);
     this.#segmentCount += 1;
-    // Count previous values even if they are not encoded, because the cached events retain them.
-    for (const event of events) this.#cachedBytes += sizeOf(event, true);
+    for (const event of events) this.#cachedBytes += sizeOf(event, withPrevious);
     return chunks;
   }
 }
@@ -137,7 +142,11 @@ function sizeOf({ key, kv, prevKv }: KvEvent, withPrevious: boolean): number {
   return bytes + KEY_VALUE_BYTES + key.length + prevKv.value.length;
 }
 
-function areSame(left: readonly KvEvent[], right: readonly KvEvent[]): boolean {
+function idOf({ key, revision, order, kv, prevKv }: KvEvent): EventId {
+  return { key, revision, order, isPut: kv !== null, hasPrevious: prevKv !== null };
+}
+
+function areSame(left: readonly EventId[], right: readonly KvEvent[]): boolean {
   return left.length === right.length && left.every((event, at) => isSame(event, right[at]!));
 }
 
@@ -145,14 +154,13 @@ function areSame(left: readonly KvEvent[], right: readonly KvEvent[]): boolean {
  * Compares events by revision, order and key, because a watch that catches up has its own event
  * objects.
  */
-function isSame(a: KvEvent, b: KvEvent): boolean {
+function isSame(a: EventId, b: KvEvent): boolean {
   return (
-    a === b ||
-    (a.revision === b.revision &&
-      a.order === b.order &&
-      (a.kv === null) === (b.kv === null) &&
-      (a.prevKv === null) === (b.prevKv === null) &&
-      a.key.length === b.key.length &&
-      (a.key === b.key || a.key.every((byte, at) => byte === b.key[at])))
+    a.revision === b.revision &&
+    a.order === b.order &&
+    a.isPut === (b.kv !== null) &&
+    a.hasPrevious === (b.prevKv !== null) &&
+    a.key.length === b.key.length &&
+    (a.key === b.key || a.key.every((byte, at) => byte === b.key[at]))
   );
 }
