@@ -15,10 +15,13 @@ export interface Allocation {
 /** Every allocation size is a multiple of this. */
 const STEP_BYTES = 1024;
 const BLOCK_BYTES_MAX = knob("pageAllocator.blockBytesMax", 1024 * 1024, [8192]);
+/** A size class without live allocations is reset if it has more free ones than this. */
+const UNUSED_RESERVE_MAX = 16;
 
 /** The free list for allocations of one size. */
 interface SizeClass {
   free: Allocation[];
+  liveCount: number;
   /**
    * The number of allocations that the next memory block will hold. The number doubles with each
    * block, until the block size reaches `BLOCK_BYTES_MAX`.
@@ -35,10 +38,11 @@ export class PageAllocator {
   /** Allocates at least `length` bytes. The memory is not zeroed. */
   allocate(length: number): Allocation {
     const steps = Math.ceil(length / STEP_BYTES);
-    const sizeClass = (this.#sizeClasses[steps] ??= { free: [], allocationsPerBlock: 1 });
+    const sizeClass = (this.#sizeClasses[steps] ??= createSizeClass());
     if (sizeClass.free.length === 0) addBlock(sizeClass, steps * STEP_BYTES);
     const allocation = sizeClass.free.pop()!;
     this.#liveCounts.set(allocation.block, (this.#liveCounts.get(allocation.block) ?? 0) + 1);
+    sizeClass.liveCount += 1;
     return allocation;
   }
 
@@ -47,11 +51,21 @@ export class PageAllocator {
     sizeClass.free.push({ block, start, size });
     const liveCount = this.#liveCounts.get(block)! - 1;
     this.#liveCounts.set(block, liveCount);
+    sizeClass.liveCount -= 1;
+    if (sizeClass.liveCount === 0 && sizeClass.free.length > UNUSED_RESERVE_MAX) {
+      for (const allocation of sizeClass.free) this.#liveCounts.delete(allocation.block);
+      this.#sizeClasses[size / STEP_BYTES] = createSizeClass();
+      return;
+    }
     // Keep one empty block in reserve for the next allocation.
     if (liveCount > 0 || sizeClass.free.length * size < block.length * 2) return;
     this.#liveCounts.delete(block);
     sizeClass.free = sizeClass.free.filter((allocation) => allocation.block !== block);
   }
+}
+
+function createSizeClass(): SizeClass {
+  return { free: [], liveCount: 0, allocationsPerBlock: 1 };
 }
 
 function addBlock(sizeClass: SizeClass, size: number): void {
