@@ -4,6 +4,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
+import { withKnobs, type KnobValues } from "@raftarium/bytes";
 import { decodeResult } from "./codec/result.ts";
 import {
   decodeCommand,
@@ -45,7 +46,15 @@ function bytesOfSnapshot(machine: KvMachine): Buffer {
   return Buffer.concat([...machine.snapshot()]);
 }
 
-test("the store matches the reference model, before and after a restore from its snapshot", () => {
+test.each<[string, KnobValues]>([
+  ["packed keys", {}],
+  ["shared value blocks", { "store.packedVersionsMax": 1, "valueBlocks.blockBytes": 16 }],
+])("a store with %s matches the reference model, before and after a restore", (_, knobs) => {
+  expect(withKnobs(knobs, compareWithModel)).toBeGreaterThan(5000);
+});
+
+/** Returns the number of results that were compared. */
+function compareWithModel(): number {
   let compared = 0;
   fc.assert(
     fc.property(stepsArbitrary, (steps) => {
@@ -86,8 +95,8 @@ test("the store matches the reference model, before and after a restore from its
     }),
     { numRuns: 2000 },
   );
-  expect(compared).toBeGreaterThan(5000);
-});
+  return compared;
+}
 
 test("stores that applied the same commands write identical snapshots, even if pruning differs", () => {
   fc.assert(

@@ -62,8 +62,7 @@ function keysOf(store: Store, { id, keys }: Lease): readonly LeasedKey[] {
   const views: LeasedKey[] = [];
   for (const name of keys) {
     if (views.length === KEYS_MAX) break;
-    const entry = store.find(name);
-    const version = entry === undefined ? null : store.at(entry, store.revision);
+    const version = store.valueAt(name, store.revision);
     if (version === null) continue;
     const { key, value, createRevision } = version;
     // The name of a lock is labeled separately, so that it is the same for all contenders.

@@ -276,7 +276,7 @@ export function readEntry(bytes: Uint8Array): KeyEntry {
   for (;;) {
     const fields = readVersion(reader);
     if (fields === null || typeof fields === "number") return entry;
-    addVersion(entry, fields, fields.value);
+    addVersion(entry, fields);
   }
 }
 

@@ -14,18 +14,21 @@ export interface VersionFields {
   readonly lease?: bigint | undefined;
 }
 
-/** One version of one key. It is also used directly as a `KeyValue` and as a change. */
-export interface Version extends VersionFields {
+/** One version of one key. It keeps no view of its value, which would double its size. */
+export interface Version extends Omit<VersionFields, "value"> {
   readonly entry: KeyEntry;
-  readonly key: Uint8Array;
+  /** The array that contains the value (see `value-blocks.ts`), or null for a tombstone. */
+  block: Uint8Array | null;
+  valueStart: number;
+  readonly valueLength: number;
+  /** The mod revision of the next version, or null if this is the newest. */
+  replacedRevision: number | null;
   /**
    * The previous version, or null if there is none or it was pruned. Invariant: it is not newer
    * than this version.
    */
   older: Version | null;
 }
-
-export type LiveVersion = Version & KeyValue;
 
 export interface KeyEntry {
   /** The key as a string: `nameOf(key)`. */
@@ -41,11 +44,43 @@ export interface KeyEntry {
  */
 export function addVersion(
   entry: KeyEntry,
-  { createRevision, modRevision, version, order, lease }: VersionFields,
-  value: Uint8Array | null,
+  { value, createRevision, modRevision, version, order, lease }: VersionFields,
 ): Version {
-  const { key, newest: older } = entry;
-  const added = { entry, key, value, createRevision, modRevision, version, order, lease, older };
-  entry.newest = added;
-  return added;
+  const older = entry.newest;
+  if (older !== null) older.replacedRevision = modRevision;
+  entry.newest = {
+    entry,
+    block: value,
+    valueStart: 0,
+    valueLength: value?.length ?? 0,
+    createRevision,
+    modRevision,
+    replacedRevision: null,
+    version,
+    order,
+    // Each decoded lease id is a heap object, so equal ids share one.
+    lease: lease === older?.lease ? older?.lease : lease,
+    older,
+  };
+  return entry.newest;
+}
+
+/** Returns the value of a version, or null for a tombstone. The array stays valid. */
+export function valueOf({ block, valueStart, valueLength }: Version): Uint8Array | null {
+  if (block === null || block.length === valueLength) return block;
+  return block.subarray(valueStart, valueStart + valueLength);
+}
+
+/** Returns a version in the form that the codec writes. */
+export function fieldsOf(stored: Version): VersionFields {
+  const { createRevision, modRevision, version, order, lease } = stored;
+  return { value: valueOf(stored), createRevision, modRevision, version, order, lease };
+}
+
+/** Returns a version as a key-value pair, or null if it is absent or a tombstone. */
+export function keyValueOf(stored: Version | null): KeyValue | null {
+  if (stored === null) return null;
+  const { entry, createRevision, modRevision, version, lease } = stored;
+  const value = valueOf(stored);
+  return value && { key: entry.key, value, createRevision, modRevision, version, lease };
 }

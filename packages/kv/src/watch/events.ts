@@ -7,7 +7,7 @@ import { partitionPoint } from "../mvcc/binary-search.ts";
 import { WORK_UNITS_PER_READ, type WorkBudget, type Steps } from "../steps.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";
-import type { LiveVersion, Version } from "../mvcc/version.ts";
+import { keyValueOf, type Version } from "../mvcc/version.ts";
 
 /** A put or delete of one key at one revision. */
 export interface KvEvent {
@@ -38,15 +38,11 @@ export function containsKey({ key, rangeEnd }: KeyRange): (candidate: Uint8Array
 }
 
 function eventOf(version: Version): KvEvent {
-  const { key, modRevision: revision, createRevision, order } = version;
+  const { entry, modRevision: revision, createRevision, order } = version;
   let before: Version | null = version;
   while (before?.modRevision === revision) before = before.older;
-  const prevKv = createRevision === revision ? null : liveOf(before);
-  return { key, revision, order, kv: liveOf(version), prevKv };
-}
-
-function liveOf(version: Version | null): LiveVersion | null {
-  return version === null || version.value === null ? null : (version as LiveVersion);
+  const prevKv = createRevision === revision ? null : keyValueOf(before);
+  return { key: entry.key, revision, order, kv: keyValueOf(version), prevKv };
 }
 
 /**
