@@ -4,7 +4,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { withKnobs, type KnobValues } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/bytes";
 import { decodeResult } from "./codec/result.ts";
 import {
   decodeCommand,
@@ -17,6 +17,8 @@ import { createKv } from "./state-machine.ts";
 import type { KvMachine } from "./state-machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";
 import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/reference-model.ts";
+import { apply, del, put, WHOLE_STORE_RANGE } from "./testing/requests.ts";
+import type { KeyCommand } from "./types.ts";
 import { validate } from "./validate.ts";
 
 // Each test has thousands of runs, which take many seconds on a busy host.
@@ -46,15 +48,7 @@ function bytesOfSnapshot(machine: KvMachine): Buffer {
   return Buffer.concat([...machine.snapshot()]);
 }
 
-test.each<[string, KnobValues]>([
-  ["packed keys", {}],
-  ["shared value blocks", { "store.packedVersionsMax": 1, "valueBlocks.blockBytes": 16 }],
-])("a store with %s matches the reference model, before and after a restore", (_, knobs) => {
-  expect(withKnobs(knobs, compareWithModel)).toBeGreaterThan(5000);
-});
-
-/** Returns the number of results that were compared. */
-function compareWithModel(): number {
+test("the store matches the reference model, before and after a restore from its snapshot", () => {
   let compared = 0;
   fc.assert(
     fc.property(stepsArbitrary, (steps) => {
@@ -95,8 +89,36 @@ function compareWithModel(): number {
     }),
     { numRuns: 2000 },
   );
-  return compared;
-}
+  expect(compared).toBeGreaterThan(5000);
+});
+
+const historyStepArbitrary = fc.record({
+  action: fc.constantFrom("put", "put", "put", "leased put", "delete", "compact", "restore"),
+  key: fc.constantFrom("a", "b", "c"),
+  value: fc.string({ maxLength: 10 }),
+  age: fc.nat(15),
+});
+
+test("long histories in shared value blocks match the reference model at past revisions", () => {
+  const property = fc.property(fc.array(historyStepArbitrary, { minLength: 80 }), (steps) => {
+    const model = new ReferenceModel();
+    let machine = createKv();
+    const run = (command: Parameters<typeof apply>[1]): void =>
+      expect(normalizeResult(apply(machine, command))).toEqual(model.apply(command as KeyCommand));
+    run({ kind: "lease-grant", id: 7n, ttl: 10 });
+    for (const { action, key, value, age } of steps) {
+      const revision = Math.max(1, model.compacted, model.revision - age);
+      if (action === "restore") machine = copyOf(machine, 50);
+      else if (action === "compact") run({ kind: "compact", revision });
+      else if (action === "delete") run(del(key));
+      else run(put(key, value, { prevKv: true, ...(action === "leased put" && { lease: 7n }) }));
+      const request = { kind: "range", ...WHOLE_STORE_RANGE, revision } as const;
+      expect(normalizeResult(machine.range(request))).toEqual(model.range(request));
+    }
+  });
+  const knobs = { "store.packedVersionsMax": 3, "valueBlocks.blockBytes": 96 };
+  withKnobs(knobs, () => fc.assert(property));
+});
 
 test("stores that applied the same commands write identical snapshots, even if pruning differs", () => {
   fc.assert(

@@ -16,7 +16,7 @@ export interface Allocation {
 const STEP_BYTES = 1024;
 const BLOCK_BYTES_MAX = knob("pageAllocator.blockBytesMax", 1024 * 1024, [8192]);
 /** A size class without live allocations is reset if it has more free ones than this. */
-const UNUSED_RESERVE_MAX = 16;
+const UNUSED_RESERVE_MAX = knob("pageAllocator.unusedReserveMax", 16, [1]);
 
 /** The free list for allocations of one size. */
 interface SizeClass {
@@ -52,7 +52,7 @@ export class PageAllocator {
     const liveCount = this.#liveCounts.get(block)! - 1;
     this.#liveCounts.set(block, liveCount);
     sizeClass.liveCount -= 1;
-    if (sizeClass.liveCount === 0 && sizeClass.free.length > UNUSED_RESERVE_MAX) {
+    if (sizeClass.liveCount === 0 && sizeClass.free.length > UNUSED_RESERVE_MAX.value) {
       for (const allocation of sizeClass.free) this.#liveCounts.delete(allocation.block);
       this.#sizeClasses[size / STEP_BYTES] = createSizeClass();
       return;
