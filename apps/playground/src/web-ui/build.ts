@@ -139,7 +139,8 @@ function copySourcesIfNeeded(root: string): string | null {
   // copied.
   writeFileSync(join(copy, PROGRAMS, "tsconfig.json"), "{}");
   for (const name of ["packages", join(WEB_UI_DIRECTORY, "node_modules")]) {
-    symlinkSync(join(root, name), join(copy, name));
+    // On Windows, a junction needs no privilege. Other systems ignore the type.
+    symlinkSync(join(root, name), join(copy, name), "junction");
   }
   const fonts = join(root, WEB_UI_DIRECTORY, "node_modules", FONTS);
   for (const name of readdirSync(fonts)) {
