@@ -42,10 +42,14 @@ jobs:
           path: .test-reports
           include-hidden-files: true
 
-  macos:
-    name: pnpm test on macOS
-    runs-on: macos-15
+  platforms:
+    name: pnpm test on ${{ matrix.os }}
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
     steps:
       - uses: actions/checkout@v7.0.0
         with:
@@ -54,10 +58,13 @@ jobs:
         with:
           node-version: 24
       # With CI=true, a test that needs Linux would fail instead of being skipped.
-      - run: CI=false npx --yes pnpm@12 test
+      - run: npx --yes pnpm@12 test
+        env:
+          CI: "false"
+      - run: npx --yes pnpm@12 pack:release --out packed
       - uses: actions/upload-artifact@v7.0.1
         if: ${{ failure() }}
         with:
-          name: test-reports-macos
+          name: test-reports-${{ matrix.os }}
           path: .test-reports
           include-hidden-files: true
