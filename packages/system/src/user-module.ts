@@ -40,10 +40,13 @@ export async function importUserModule(
   }
 }
 
+/** Matches a file URL or an absolute path, and a line number. A folder's name may have parentheses. */
+const PLACE = /(?:file:\/\/\S+?|(?<![\w:])(?:\/|[A-Za-z]:\\)[^\n:]*):\d+/;
+
 /** Returns an error's message and, if its stack names one, the line of the user's code. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const [place] = /(?:file:\/\/)?(?<![\w:])\/[^\n():]*:\d+/.exec(error.stack ?? "") ?? [];
+  const [place] = PLACE.exec(error.stack ?? "") ?? [];
   const isOwnCode = place === undefined || place.startsWith(import.meta.url);
   return isOwnCode ? error.message : `${error.message} (${place})`;
 }
