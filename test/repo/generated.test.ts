@@ -8,6 +8,7 @@ import { globSync, mkdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { scriptOf } from "../support/subprocess.ts";
 
 const root = join(import.meta.dirname, "../..");
 
@@ -16,8 +17,8 @@ const PATH = [dirname(process.execPath), ...process.env["PATH"]!.split(delimiter
   .filter((folder) => !folder.endsWith(".bin"))
   .join(delimiter);
 
-function expectSuccess(program: string, ...args: string[]): void {
-  const { status, stdout, stderr, error } = spawnSync(program, args, {
+function expectSuccess(...args: string[]): void {
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, args, {
     cwd: root,
     env: { ...process.env, PATH },
     encoding: "utf8",
@@ -38,7 +39,7 @@ function expectUpToDate(folder: string): void {
 }
 
 test("the code generated from the protos is up to date (if not, run `pnpm generate`)", () => {
-  expectSuccess(join(root, "node_modules/.bin/buf"), "generate", "--output", tmpdir());
+  expectSuccess(scriptOf("buf"), "generate", "--output", tmpdir());
   expectUpToDate("packages/protocol/src/gen");
 });
 
@@ -46,6 +47,6 @@ test("the history viewer's bundle is up to date (if not, run `pnpm generate`)", 
   const folder = "packages/linearizability/src/gen";
   const output = join(tmpdir(), folder);
   mkdirSync(output, { recursive: true });
-  expectSuccess(process.execPath, "packages/linearizability/bin/bundle-page.ts", output);
+  expectSuccess("packages/linearizability/bin/bundle-page.ts", output);
   expectUpToDate(folder);
 });

@@ -1,14 +1,13 @@
 /** Checks that seeds vary every threshold of the simulated packages, unless a reason is recorded. */
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { filesMatching } from "../support/files.ts";
 
 const root = join(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-const sources = globSync("packages/{raft,node,storage,kv,services,protocol}/src/**/*.ts", {
-  cwd: root,
-})
+const sources = filesMatching("packages/{raft,node,storage,kv,services,protocol}/src/**/*.ts")
   .filter((file) => !/\.test\.ts$|\/(testing|gen)\b/.test(file))
   .map((file) => ({ module: file.replaceAll(/^packages\/|src\/|\.ts$/g, ""), text: read(file) }));
 

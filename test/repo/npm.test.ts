@@ -8,8 +8,8 @@ import { expect, test } from "vitest";
 test.each(["dev", "start", "test"])("`npm run %s` names the pnpm command to use", (script) => {
   const cwd = join(tmpdir(), script);
   for (const file of ["package.json", "tools/require-workspace.mjs"]) cpSync(file, join(cwd, file));
-  const args = ["run", "--no-update-notifier", script];
-  const { status, stderr } = spawnSync("npm", args, { cwd, encoding: "utf8" });
+  const command = `npm run --no-update-notifier ${script}`;
+  const { status, stderr } = spawnSync(command, { cwd, shell: true, encoding: "utf8" });
   expect(status).toBe(1);
   expect(stderr).toContain(`npx --yes pnpm@12 ${script}\n`);
   expect(stderr).not.toMatch(/^ +at /m);

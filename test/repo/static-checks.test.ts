@@ -1,6 +1,6 @@
 /** Runs the type checker, the linters and the formatters. */
 import { expect, test } from "vitest";
-import { runToEnd } from "../support/subprocess.ts";
+import { runToEnd, scriptOf } from "../support/subprocess.ts";
 
 /** The type checker and the linter are Go programs. They run faster with fewer garbage collections. */
 const env = { GOGC: "400", GOMEMLIMIT: "2GiB" };
@@ -16,7 +16,9 @@ test.each([
     "buf",
     ["format", "--diff", "--exit-code"],
   ],
-])("%s", async (_, program, args) => {
-  const { passed, output } = await runToEnd([`node_modules/.bin/${program}`, ...args], { env });
+] as const)("%s", async (_, program, args) => {
+  const { passed, output } = await runToEnd([process.execPath, scriptOf(program), ...args], {
+    env,
+  });
   expect(passed, output).toBe(true);
 });

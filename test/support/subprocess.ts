@@ -1,5 +1,13 @@
 /** Runs a subprocess and collects its output. */
 import { spawn } from "node:child_process";
+import { join } from "node:path";
+
+const PACKAGES = { buf: "@bufbuild/buf", oxfmt: "oxfmt", oxlint: "oxlint", tsc: "typescript" };
+
+/** Returns a tool's JavaScript entry point. On Windows, its file in node_modules/.bin needs a shell. */
+export function scriptOf(tool: keyof typeof PACKAGES): string {
+  return join(import.meta.dirname, "../../node_modules", PACKAGES[tool], "bin", tool);
+}
 
 export interface SubprocessResult {
   readonly passed: boolean;

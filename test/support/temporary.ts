@@ -7,12 +7,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll } from "vitest";
 
+const VARIABLE = process.platform === "win32" ? "TEMP" : "TMPDIR";
 const shared = tmpdir();
 const own = mkdtempSync(join(shared, "raftarium-test-"));
 // Child processes inherit the directory through the environment.
-process.env["TMPDIR"] = own;
+process.env[VARIABLE] = own;
 
 afterAll(() => {
-  process.env["TMPDIR"] = shared;
+  process.env[VARIABLE] = shared;
   rmSync(own, { recursive: true, force: true, maxRetries: 5 });
 });

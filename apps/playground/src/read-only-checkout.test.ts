@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { buildDirectory } from "./web-ui/build-directory.ts";
 import { prepareClusterDirectory } from "./local/cluster-directory.ts";
 
@@ -16,6 +16,10 @@ beforeAll(() => {
   // Root ignores file permissions, so switch to an unprivileged user.
   if (isRoot) process.seteuid?.(65_534);
 });
+
+beforeEach(({ skip }) =>
+  skip(process.platform === "win32", "folders have no mode bits on Windows"),
+);
 
 afterAll(() => {
   if (isRoot) process.seteuid?.(0);

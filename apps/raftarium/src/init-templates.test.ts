@@ -1,5 +1,6 @@
 /** Tests the configuration files that `raftarium init` generates, and its shell quoting. */
 import { execFileSync } from "node:child_process";
+import { resolve } from "node:path";
 import { parseConfig } from "@raftarium/server/config/load";
 import { expect, test } from "vitest";
 import { shellQuote } from "@raftarium/system/command-line";
@@ -14,11 +15,11 @@ test.each(NAMES)("the generated dataDir is inside the directory named %s", (name
     exists: () => false,
   };
   const { config, warnings } = parseConfig(
-    localConfig(2, `/${name}`, 7101),
+    localConfig(2, resolve(`/${name}`), 7101),
     "node2.yaml",
     environment,
   );
-  expect(config.dataDir).toBe(`/${name}/node-2`);
+  expect(config.dataDir).toBe(resolve(`/${name}/node-2`));
   expect(warnings).toEqual([]);
 });
 
@@ -39,7 +40,13 @@ test.each([
   },
 );
 
-test.each([...NAMES, "-x", "two\nlines"])("a shell reads the quoted path %s literally", (name) => {
-  const script = `printf %s ${shellQuote(name)}`;
-  expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(name.replace(/^-/, "./-"));
-});
+test.for([...NAMES, "-x", "two\nlines"])(
+  "a shell reads the quoted path %s literally",
+  (name, { skip }) => {
+    skip(process.platform === "win32", "Windows has no POSIX shell");
+    const script = `printf %s ${shellQuote(name)}`;
+    expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(
+      name.replace(/^-/, "./-"),
+    );
+  },
+);

@@ -28,6 +28,8 @@ import { rerunOnNewerNode } from ${JSON.stringify(new URL("runtime.ts", import.m
 rerunOnNewerNode("99.1");
 `;
 
+const NO_DOWNLOAD = "the command does not download Node.js on Windows";
+
 let directory = "";
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "raftarium-runtime-"));
@@ -42,7 +44,8 @@ function start(npm: string) {
   return spawnSync(process.execPath, args, { env, encoding: "utf8" });
 }
 
-test("a newer Node.js is downloaded once and runs the same command line", () => {
+test("a newer Node.js is downloaded once and runs the same command line", ({ skip }) => {
+  skip(process.platform === "win32", NO_DOWNLOAD);
   const first = start(NPM);
   expect(first.stderr).toMatch(
     /^Node\.js [\d.]+ is too old for Raftarium\. Downloading \d+\S+ with npm \(only once\)\.\n$/,
@@ -51,7 +54,8 @@ test("a newer Node.js is downloaded once and runs the same command line", () => 
   expect(start(FAILING_NPM)).toMatchObject({ stdout: first.stdout, stderr: "", status: 7 });
 });
 
-test("a failed Node.js download exits with 1 and prints npm's error", () => {
+test("a failed Node.js download exits with 1 and prints npm's error", ({ skip }) => {
+  skip(process.platform === "win32", NO_DOWNLOAD);
   const { status, stderr } = start(FAILING_NPM);
   expect(status).toBe(1);
   expect(stderr).toMatch(

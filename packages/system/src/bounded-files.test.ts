@@ -1,22 +1,26 @@
 /** Tests that endless files and streams are rejected in bounded memory. */
 import { mkdtempSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readCertificates, readSmallFile, limitStream } from "./bounded-files.ts";
 
-test("readSmallFile rejects an endless device and reports a missing file", () => {
+test("an endless device is rejected", ({ skip }) => {
+  skip(process.platform === "win32", "Windows has no /dev/zero");
   expect(() => readSmallFile("/dev/zero")).toThrow("expected at most 256 KiB, got more");
-  expect(readSmallFile("/dev/null")).toHaveLength(0);
-  expect(() => readSmallFile("/dev/none")).toThrow("ENOENT");
+  expect(() => readCertificates("/dev/zero")).toThrow("expected at most 4 MiB, got more");
 });
 
-test("readCertificates accepts a large CA bundle but rejects an endless device", () => {
+test("readSmallFile reads an empty device and reports a missing file", () => {
+  expect(readSmallFile(devNull)).toHaveLength(0);
+  expect(() => readSmallFile(join(tmpdir(), "none"))).toThrow("ENOENT");
+});
+
+test("readCertificates accepts a large CA bundle", () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-authorities-"));
   const file = join(directory, "ca.crt");
   writeFileSync(file, "A".repeat(500_000));
   expect(readCertificates(file)).toHaveLength(500_000);
-  expect(() => readCertificates("/dev/zero")).toThrow("expected at most 4 MiB, got more");
 });
 
 test("limitStream stops reading an endless stream as soon as it exceeds the limit", async () => {

@@ -4,15 +4,16 @@
  * it.
  */
 import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runScenario } from "./run.ts";
 
-const directory = new URL("./", import.meta.url);
+const directory = import.meta.dirname;
 
 for (const name of readdirSync(directory).toSorted()) {
   if (!name.endsWith(".txt")) continue;
   test(`scenario ${name} produces its recorded output`, async () => {
-    const path = new URL(name, directory).pathname;
+    const path = join(directory, name);
     const actual = runScenario(readFileSync(path, "utf8"));
     await expect(
       actual,

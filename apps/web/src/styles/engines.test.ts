@@ -3,14 +3,15 @@ import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
 
-const FILES = globSync(join(import.meta.dirname, "../**/*.css"));
+const SOURCES = join(import.meta.dirname, "..");
+const FILES = globSync("**/*.css", { cwd: SOURCES });
 
 /** Returns every declaration of a property, formatted as "file: value". */
 function valuesOf(property: string): readonly string[] {
   const pattern = new RegExp(`(?<=[\\s;{])${property}:\\s*([^;}]+)`, "g");
   return FILES.flatMap((file) =>
     Array.from(
-      readFileSync(file, "utf8").matchAll(pattern),
+      readFileSync(join(SOURCES, file), "utf8").matchAll(pattern),
       ([, value]) => `${basename(file)}: ${value}`,
     ),
   );

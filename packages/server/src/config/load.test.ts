@@ -283,7 +283,7 @@ describe("hand-written files", () => {
   test("a stateMachine module that does not exist is rejected", () => {
     const missing = (name: string) => () => read(`${good}stateMachine: ${name}\n`);
     expect(missing("KV")).toThrow(
-      /stateMachine: expected kv \(the built-in store\) or a module, got KV: .*\/KV: no such file/,
+      /stateMachine: expected kv \(the built-in store\) or a module, got KV: .*[\\/]KV: no such file/,
     );
     expect(missing("./mine.js")).toThrow("mine.js: no such file");
     const there = `${good}stateMachine: load.ts\n`;
