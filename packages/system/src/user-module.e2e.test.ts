@@ -18,7 +18,7 @@ const FILES: Readonly<Record<string, string>> = {
 };
 
 test("importUserModule loads TypeScript in any kind of package, and explains its failures", () => {
-  const directory = mkdtempSync(join(tmpdir(), "user-module-"));
+  const directory = mkdtempSync(join(tmpdir(), "user-module (2) "));
   for (const [name, text] of Object.entries(FILES)) {
     mkdirSync(dirname(join(directory, name)), { recursive: true });
     writeFileSync(join(directory, name), text);
@@ -39,7 +39,9 @@ test("importUserModule loads TypeScript in any kind of package, and explains its
     "required.ts": 42,
     "node_modules/examples/typed.ts": 42,
     "library.mjs": "function",
-    "throws.ts": expect.stringMatching(/got an error: no database \(.*throws\.ts:2\)$/) as string,
+    "throws.ts": expect.stringMatching(
+      /got an error: no database \(file:.*user-module.*throws\.ts:2\)$/,
+    ) as string,
     "syntax.ts": expect.stringMatching(/got an error: .* \(.*syntax\.ts:3\)$/) as string,
     "missing.ts": "expected a module at missing.ts, found no such file",
     node_modules: "expected a module at node_modules, found a directory",
