@@ -1,4 +1,5 @@
 /** Parses the command line of `raftarium see`. */
+import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { parseMappings, type NameMappings } from "@raftarium/any-raft";
 import { InvalidArgumentError, type Command } from "commander";
@@ -97,8 +98,18 @@ function isTestCommand([program = ""]: readonly string[]): boolean {
   return /^(?:go|g?make)(?:\.exe)?$/.test(basename(program));
 }
 
+/** Restores the `--` before a test command, which PowerShell removes when it runs an npm command. */
+function restoreSeparator(args: readonly string[]): readonly string[] {
+  const start = args.findIndex(
+    (arg, at) => arg === "make" || (arg === "go" && args[at + 1] === "test"),
+  );
+  if (start === -1 || args.includes("--") || existsSync(args[start]!)) return args;
+  return args.toSpliced(start, 0, "--");
+}
+
 /** @throws CommanderError after printing the help text or a usage error. */
-export function parseSeeOptions(args: readonly string[]): SeeOptions {
+export function parseSeeOptions(given: readonly string[]): SeeOptions {
+  const args = restoreSeparator(given);
   const command = createCommand();
   const flags = parseArguments<Flags>(command, args);
   const rest = args.includes("--") ? args.slice(args.indexOf("--") + 1) : [];
