@@ -30,16 +30,21 @@ const problemWith = (files: object): string => {
   }
 };
 
-test("an unusable or suspect TLS file is reported with its cause and a remedy", () => {
+test("a key that everyone can read is reported with a remedy", ({ skip }) => {
+  skip(process.platform === "win32", "files have no mode bits on Windows");
   const { certFile, keyFile } = first;
   const open = join(directory, "open.key");
   copyFileSync(keyFile, open);
   chmodSync(open, 0o644);
+  expect(problemWith({ certFile, keyFile: open })).toContain(`(mode 644): chmod 600 ${open}`);
+});
+
+test("an unusable or suspect TLS file is reported with its cause and a remedy", () => {
+  const { certFile, keyFile } = first;
   expect(problemWith({ ...first, trustedCaFile: authority.file })).toBe("");
   expect(problemWith({ certFile, keyFile: second.keyFile })).toContain(
     `second.key: expected the key of the certificate in ${certFile}, found another`,
   );
-  expect(problemWith({ certFile, keyFile: open })).toContain(`(mode 644): chmod 600 ${open}`);
   expect(problemWith({ certFile: keyFile, keyFile })).toContain(
     "CERTIFICATE-----), found private key",
   );

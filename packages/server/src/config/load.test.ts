@@ -163,7 +163,7 @@ describe("hand-written files", () => {
   });
 
   test.each([
-    ["~/raft", "/users/ann/raft"],
+    ["~/raft", join("/users/ann", "raft")],
     ["$HOME/raft", "/users/ann/raft"],
     ["${HOME}/raft", "/users/ann/raft"],
     ["data/$POD", "data/raft-0"],

@@ -2,6 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { bytesOf, encodePut } from "@raftarium/kv";
 import { loggedCommand, encodeOpenSession, type Envelope } from "@raftarium/node";
 import { envelope } from "@raftarium/node/testing";
@@ -24,7 +25,10 @@ const COUNTER = join(import.meta.dirname, "../../../../examples/counter/counter.
 /** Writes a module with the counter's behavior, at a new path. */
 function moduleWith(source: string): string {
   const file = join(temporary(), "machine.mjs");
-  writeFileSync(file, `export { default } from ${JSON.stringify(COUNTER)};\n${source}\n`);
+  writeFileSync(
+    file,
+    `export { default } from ${JSON.stringify(pathToFileURL(COUNTER))};\n${source}\n`,
+  );
   return file;
 }
 

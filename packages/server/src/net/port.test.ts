@@ -48,7 +48,7 @@ test("the protocol is detected if several chunks were buffered before the first 
 });
 
 test("an accepted connection has TCP keep-alive", async ({ skip }) => {
-  skip(process.platform !== "linux", "it requires Linux");
+  skip(process.platform !== "linux", "only Linux shows TCP timers in /proc");
   const listening = await listenForConnections("127.0.0.1:0", (socket) => socket.resume());
   const client = connect(listening.port, "127.0.0.1");
   onTestFinished(() => {
