@@ -7,6 +7,7 @@ import { messageText } from "@raftarium/narration";
 import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
 import { useEffect, useRef, useState } from "react";
 import "./rules.css";
+import { electionRulesOf } from "../commands/reset-faults.ts";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { showError, uiStore } from "../state/ui.ts";
@@ -67,6 +68,16 @@ function useMissingRule() {
   return { missingRule, change };
 }
 
+/** Returns true for a rule that the settings for elections have turned off. */
+function useIsTurnedOff(name: RuleName): boolean {
+  const { simulation } = useServices();
+  return useTimeline(({ view }) => {
+    const rules = electionRulesOf(view.timing, simulation?.state.get().basicElections);
+    if (name === "pre-vote") return !rules.preVote;
+    return (name === "check-quorum" || name === "heed-leader") && !rules.checkQuorum;
+  });
+}
+
 interface RuleItemProps extends ReturnType<typeof useMissingRule> {
   readonly name: RuleName;
   readonly decisions: readonly RuleDecision[];
@@ -75,7 +86,7 @@ interface RuleItemProps extends ReturnType<typeof useMissingRule> {
 
 function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProps) {
   const { title, text, source } = RAFT_RULES[name];
-  const isMissing = name === missingRule;
+  const isMissing = useIsTurnedOff(name) || name === missingRule;
   const [isCodeOpen, setCodeOpen] = useState(false);
   const texts = new Map(decisions.map((each) => [each.text, each.effect]));
   return (
@@ -86,7 +97,7 @@ function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProp
       <h4>
         {isMissing ? (
           <>
-            <s>{title}</s> (missing)
+            <s>{title}</s> ({name === missingRule ? "missing" : "off"})
           </>
         ) : (
           title
@@ -113,7 +124,9 @@ function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProp
           {sentence}
         </p>
       ))}
-      <RuleCode rule={name} isOpen={isCodeOpen} onToggle={() => setCodeOpen(!isCodeOpen)} />
+      {isMissing ? null : (
+        <RuleCode rule={name} isOpen={isCodeOpen} onToggle={() => setCodeOpen(!isCodeOpen)} />
+      )}
     </li>
   );
 }
