@@ -41,7 +41,7 @@ test("the walkthrough of a real failover ends at the victory, and Heal all resta
   await playground.electLeader([leaderId]);
   const election = page.getByRole("listitem").filter({ hasText: "won term 2" });
   await election.getByRole("button", { name: "Replay" }).click();
-  await page.getByRole("button", { name: /wins term 2/ }).click();
+  await page.getByRole("button", { name: /wins the election for term 2/ }).click();
   await page.getByRole("cell", { name: /a majority/ }).waitFor();
   await button("Back to live").click();
   await nodeButton(leaderId, "crashed").waitFor();

@@ -25,6 +25,8 @@ export interface LargeLogProps extends Pick<StageView, "cells" | "fromIndex"> {
   readonly renderCell?: (nodeId: number, index: number) => ReactNode;
   /** Shows exactly this many indexes, even if they do not fit. */
   readonly columnCount?: number;
+  /** A sentence that continues the key below the logs. */
+  readonly keyNote?: string;
 }
 
 /** The smallest useful width of a cell, and the share of the width that the cells may take. */
@@ -147,6 +149,7 @@ export function LargeLog({
   cells,
   fromIndex = 1,
   columnCount,
+  keyNote,
   ...renderers
 }: LargeLogProps) {
   const element = useRef<HTMLDivElement>(null);
@@ -202,7 +205,7 @@ export function LargeLog({
       </div>
       <p className="log-key">
         <span>Number and color: term. Solid: committed. Dashed: not known to be committed.</span>{" "}
-        {cells === "writes" ? "Narrow entries are Raft's own bookkeeping." : ""}
+        {cells === "writes" ? "Narrow entries are Raft's own bookkeeping." : keyNote}
       </p>
     </div>
   );

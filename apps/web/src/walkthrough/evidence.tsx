@@ -2,7 +2,6 @@
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import type { Comparison, Operand, WalkthroughStep } from "@raftarium/lessons/walkthrough";
-import { formatNodes } from "@raftarium/narration";
 import { MarkLabel } from "../directed/mark-label.tsx";
 import { RuleCode } from "../rules/rule-code.tsx";
 import { useStore } from "../state/hooks.ts";
@@ -14,10 +13,11 @@ function relationOf({ left: { value: a }, right: { value: b } }: Comparison): st
   return a < b ? "<" : ">";
 }
 
-function OperandName({ name, nodeIds }: Operand) {
+function OperandName({ name, nodeIds, isCount }: Operand) {
+  const nodes = `${isCount ? "" : "at "}node${nodeIds.length === 1 ? "" : "s"} ${nodeIds.join(", ")}`;
   return (
     <td>
-      {name} {nodeIds.length > 0 ? <small>{formatNodes(nodeIds)}</small> : null}
+      {name} {nodeIds.length > 0 ? <small>{nodes}</small> : null}
     </td>
   );
 }
@@ -57,7 +57,12 @@ function Values({ comparisons }: Pick<WalkthroughStep, "comparisons">) {
 
 export function Evidence({ rule, comparisons, decisions }: WalkthroughStep) {
   const { isCodeOpen } = useStore(walkthroughStore);
-  if (rule === undefined) return <p className="evidence muted">No rule of Raft decides this.</p>;
+  if (rule === undefined)
+    return (
+      <p className="evidence muted">
+        This is a fault, a timeout or another event outside the rules of Raft.
+      </p>
+    );
   const { title, text, source } = RAFT_RULES[rule];
   const challenge = CHALLENGES.find(({ missingRule }) => missingRule === rule);
   const isBroken = decisions.some(({ violation }) => violation !== undefined);

@@ -12,7 +12,12 @@ function fieldsOf(message: MessageSummary): readonly string[] {
   if (kind === "snapshot") return [`lastIncludedIndex ${index}`];
   if (kind === "transfer") return [];
   if (reply) return [`success ${success}`, `${success ? "matchIndex" : "hint"} ${matchIndex}`];
-  return [`prevLogIndex ${index}`, `prevLogTerm ${term}`, formatEntryCount(message.entryCount)];
+  return [
+    `prevLogIndex ${index}`,
+    `prevLogTerm ${term}`,
+    formatEntryCount(message.entryCount),
+    `leaderCommit ${message.leaderCommit}`,
+  ];
 }
 
 export function MessageFields({ messages }: { readonly messages: readonly StepMessage[] }) {

@@ -134,10 +134,15 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
         </header>
         <Controls {...controls} steps={steps} onClose={() => close(line)} />
         <div className="stage-area">
-          <ErrorBoundary>{step && <StepStage step={step} />}</ErrorBoundary>
+          <ErrorBoundary>
+            {step && <StepStage steps={steps} position={controls.position} />}
+          </ErrorBoundary>
         </div>
         <div className="step-side scrolls">
           <h2>{line.title}</h2>
+          <p className="muted skipped">
+            Heartbeats and other events between these steps are skipped.
+          </p>
           {missing.length > 0 ? <p className="missing-steps">{missing.join(" ")}</p> : null}
           <StepList {...controls} steps={steps} />
           {isAtEnd && line.note !== "" ? <p className="line-note">{line.note}</p> : null}

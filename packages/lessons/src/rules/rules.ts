@@ -54,13 +54,13 @@ export const RAFT_RULES = {
   "start-election": rule(
     CANDIDATES,
     "Start an election",
-    "When its election timer expires, a node increments its term, votes for itself and requests the other votes.",
+    "When its election timer expires, a node increments its term, votes for itself and requests the other votes. Timeouts are random, so that one node is usually first.",
     "section 5.2",
   ),
   "win-election": rule(
     CANDIDATES,
     "Win with a majority",
-    "A candidate becomes the leader once a majority has voted for it.",
+    "A candidate becomes the leader once a majority has voted for it, and never with fewer votes.",
     "section 5.2",
   ),
   "yield-to-leader": rule(
@@ -78,7 +78,7 @@ export const RAFT_RULES = {
   "up-to-date": rule(
     VOTERS,
     "The up-to-date check",
-    "A node votes only for a candidate whose log is at least as up-to-date as its own.",
+    "A node votes only for a candidate whose log is at least as up-to-date as its own: it ends in a later term, or in the same term and is not shorter.",
     "section 5.4.1",
   ),
   "terms-first": rule(

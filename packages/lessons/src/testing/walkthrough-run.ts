@@ -2,7 +2,7 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { Story, reportedAccountOf, requestLineOf, spansToText } from "@raftarium/narration";
 import type { StoryLine } from "@raftarium/narration";
-import { createChunker, proposalsOf, type Chunk } from "@raftarium/observer";
+import { createChunker, proposalsOf, type Chunk, type Observation } from "@raftarium/observer";
 import type { SimulatedRun } from "@raftarium/simulator/cluster";
 import { SessionDriver, createRng } from "@raftarium/simulator/testing";
 import { WalkthroughBuilder, type Walkthrough } from "../walkthrough/index.ts";
@@ -21,8 +21,8 @@ export class WalkthroughRun {
 
   constructor(options: Partial<SimulatedRun> = {}, speed = 0.05) {
     this.#speed = speed;
-    const sabotage = options.missingRule ? {} : { createRaft: this.#truth.createRaft };
-    const run = { seed: 42, nodeCount: 5, extraDelayMs: 20, actions: [], sabotage, ...options };
+    const truth = !options.missingRule && { sabotage: { createRaft: this.#truth.createRaft } };
+    const run = { seed: 42, nodeCount: 5, extraDelayMs: 20, actions: [], ...truth, ...options };
     this.#driver.begin(run, "leader", { speed, frozen: false });
     this.wait(0.3);
   }
@@ -71,14 +71,15 @@ export class WalkthroughRun {
     return [...requests.toReversed(), ...this.#story.linesAt(view)].filter(({ replay }) => replay);
   }
 
-  walkthroughOf({ replay }: StoryLine): Walkthrough {
+  walkthroughOf({ replay }: StoryLine, alter = (each: Observation) => each): Walkthrough {
     const { fromUs, toUs = Infinity } = replay!;
     const all = [...this.#chunks, this.#chunker.current()];
     const first = all.findLastIndex(({ keyframe }) => keyframe.timeUs < fromUs);
     const last = all.findLastIndex(({ keyframe }) => keyframe.timeUs <= toUs);
     const chunks = all.slice(Math.max(0, first - 1), last + 3);
     const builder = new WalkthroughBuilder(replay!, chunks[0]!.keyframe);
-    for (const each of chunks.flatMap(({ observations }) => observations)) builder.take(each);
+    for (const each of chunks.flatMap(({ observations }) => observations))
+      builder.take(alter(each));
     return builder.finish();
   }
 
@@ -103,7 +104,8 @@ export class WalkthroughRun {
   #endingOf({ title, replay, topic }: StoryLine, { missing }: Walkthrough): RegExp {
     const text = spansToText(title);
     const [nodeId, number] = text.match(/\d+/g) ?? [];
-    if (text.includes(" won ")) return new RegExp(`Node ${nodeId} wins term ${number}\\.$`);
+    if (text.includes(" won "))
+      return new RegExp(`Node ${nodeId} wins the election for term ${number}\\.$`);
     if (topic === "election") return /follows? node \d+[^.]*\.$/;
     if (topic === "catch-up")
       return new RegExp(`Node ${nodeId} has applied [^.]* entry ${number}\\.$`);

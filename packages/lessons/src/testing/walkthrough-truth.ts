@@ -47,7 +47,7 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b: number) => boole
     /starts term/,
     ({ before, after }, t) => before.term < t && after.term === t && after.votedFor === after.id,
   ],
-  [/^wins term/, (s, term) => s.before.role !== "leader" && isLeader(s) && s.after.term === term],
+  [/^wins the/, (s, term) => s.before.role !== "leader" && isLeader(s) && s.after.term === term],
   [/^would vote/, (s, id) => s.input?.from === id && replied(s, true)],
   [/^votes for/, (s, id, t) => replied(s, true) && s.after.votedFor === id && s.after.term === t],
   [/^refuses|^rejects/, (s) => replied(s, false)],
@@ -81,7 +81,7 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b: number) => boole
       after.leaderId === id && (before.leaderId !== id || before.term < after.term),
   ],
   [
-    /^goes back/,
+    /^lowers/,
     (s, next, id) => s.input?.from === id && (progressOf(s.before, id)?.nextIndex ?? 0) > next,
   ],
   [/^turns to/, ({ after }, id) => progressOf(after, id)?.state === "snapshot"],
@@ -172,7 +172,7 @@ function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
   const answered = (id: number, success: boolean) =>
     input?.from === id && input.message.success === success;
   switch (name.replaceAll(/\d+/g, "N")) {
-    case "votes":
+    case "votes in term N":
     case "PreVotes":
       return counting(
         (id) =>
@@ -180,7 +180,7 @@ function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
           answered(id, true) ||
           (id === after.id && isLeader(step) && input === null),
       );
-    case "possible votes":
+    case "voters that have not refused":
       return counting((id) => !before.votesRejected.includes(id) && !answered(id, false));
     case "votes for node N":
       return counting(
@@ -214,7 +214,7 @@ function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
     // These repeat a number from the text of an action.
     case "entry's index":
     case "read index":
-    case "term of the request's entry":
+    case "term of the earlier entry N":
       return value;
     default:
       return (
@@ -293,6 +293,7 @@ export class WalkthroughTruth {
     const { nodeId, comparisons = [], messages = [] } = decision;
     const [a, b] = (action.match(/\d+/g) ?? []).map(Number);
     const claim = ACTIONS.find(([pattern]) => pattern.test(action))?.[1];
+    if (messages.some(({ target }) => target !== nodeId)) return undefined;
     const request = /^(would|votes|refuses|rejects|stores|deletes|installs|confirms)/.test(action);
     const hasValues = (step: CoreStep) =>
       comparisons

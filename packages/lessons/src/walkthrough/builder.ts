@@ -1,6 +1,6 @@
 /** Reads a part of a recording, and collects a walkthrough's decisions and what is missing. */
 import { formatNodes, type ReplaySubject } from "@raftarium/narration";
-import { hasProcess, type ClusterView, type Observation } from "@raftarium/observer";
+import { hasProcess, nodeById, type ClusterView, type Observation } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { RuleTracer } from "../rules/tracer.ts";
 import { catchUpSelector } from "./catch-up.ts";
@@ -74,7 +74,13 @@ export class WalkthroughBuilder {
     if (timeUs < this.#subject.fromUs) return;
     if (isGap && !this.#gapsUs.has(nodeId))
       this.#gapsUs.set(nodeId, Math.min(completeUs, timeUs - REPORT_DELAY_US));
-    if (traced) this.#decisions.push(...this.#selector.take({ ...traced, inbox, readRound }));
+    if (traced === null) return;
+    // A sender without a connection reports the loss itself, but the step is about the receiver.
+    const before =
+      body.kind === "message-dropped" ? nodeById(traced.view, body.target) : traced.before;
+    if (before === undefined) return;
+    const moment = { ...traced, nodeId: before.nodeId, before, inbox, readRound };
+    this.#decisions.push(...this.#selector.take(moment));
   }
 
   #noteTraffic({ nodeId, timeUs, body }: Observation): Traffic {

@@ -53,11 +53,11 @@ function backtracking(moment: Moment, { progress }: BodyOf<"progress-changed">):
   const right = operand("rejected nextIndex", earlier.nextIndex);
   return {
     ...common,
-    action: `goes back to entry ${nextIndex} for node ${peerId}`,
+    action: `lowers nextIndex to ${nextIndex} for node ${peerId}`,
     reason: `, because the rejection says that their logs match at most up to index ${messages[0].message.matchIndex}`,
     rule: "backtrack",
     mark: mark(`retries from entry ${nextIndex}`),
-    comparisons: [{ left, right, result: "earlier entries" }],
+    comparisons: [{ left, right, result: "lowered" }],
     entries: [{ nodeId, index: nextIndex }],
   };
 }

@@ -15,6 +15,7 @@ export interface Operand {
   readonly name: string;
   readonly value: number | string;
   readonly nodeIds: readonly NodeId[];
+  readonly isCount?: true;
 }
 
 export interface Comparison {
@@ -40,8 +41,8 @@ export interface Decision {
   readonly comparisons?: readonly Comparison[];
   /** The messages on which the node decided. */
   readonly messages?: readonly StepMessage[];
-  /** The node to which a client's request was forwarded. That is not a Raft message. */
-  readonly forwardedTo?: NodeId;
+  /** The way of a forwarded request or of its response, which are not Raft messages. */
+  readonly relayed?: Pick<StepMessage, "source" | "target">;
   /** `formerTerm` is the term of an entry that the decision replaced. */
   readonly entries?: readonly Readonly<{ nodeId: NodeId; index: LogIndex; formerTerm?: Term }>[];
   /** A node's decisions in one series are repetitions, of which the first and last are shown. */
@@ -94,6 +95,10 @@ export function operand(name: string, value: number | string, ...nodeIds: NodeId
   return { name, value, nodeIds: nodeIds.toSorted((a, b) => a - b) };
 }
 
+export function countOf(name: string, nodeIds: readonly NodeId[]): Operand {
+  return { ...operand(name, nodeIds.length, ...nodeIds), isCount: true };
+}
+
 export function mark(text: string, tone?: Mark["tone"]): Mark {
   return { wordings: [text, text.split(/[ :]/u)[0]!], ...(tone && { tone }) };
 }
@@ -119,7 +124,7 @@ export function majorityOf(
     const half = all.length === 1 ? "" : at === 0 ? "new " : "old ";
     const set = `${voters.length} ${half}voter${voters.length === 1 ? "" : "s"}`;
     return check(
-      operand(name, counted.length, ...counted),
+      countOf(name, counted),
       operand(`majority of ${set}`, needed),
       counted.length >= needed,
       ["a majority", "too few"],

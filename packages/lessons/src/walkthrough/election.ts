@@ -67,7 +67,7 @@ export class ElectionSelector implements Selector {
     if (body.kind !== "message-dropped") return isCampaigning(before) ? failureOf(moment) : null;
     const { kind, reply } = body.message;
     if (!isVote(kind) || !this.#contenders.has(reply ? body.target : body.id.source)) return null;
-    return { ...lossOf(body, reply ? "the reply" : "the request"), rule: "win-election" };
+    return { ...lossOf(moment, body, reply ? "the reply" : "the request"), rule: "win-election" };
   }
 
   /** Shows each candidate's votes just before a timeout ends a term in which none had a majority. */

@@ -28,7 +28,7 @@ export class FollowedEntry {
     if (this.fate !== "open") return null;
     switch (body.kind) {
       case "message-dropped":
-        return this.#loss(body);
+        return this.#loss(moment, body);
       case "log-appended":
         return before.role === "leader" ? this.#laterAppend(moment, body) : null;
       case "progress-changed":
@@ -53,13 +53,13 @@ export class FollowedEntry {
     return decision && { ...decision, series: `${decision.series} ${index}` };
   }
 
-  #loss(body: BodyOf<"message-dropped">): Decision | null {
+  #loss(moment: Moment, body: BodyOf<"message-dropped">): Decision | null {
     const { term, prevLogIndex, entryCount } = body.message;
     const isCarried = prevLogIndex < this.index && this.index <= prevLogIndex + entryCount;
     if (term !== this.term || !isCarried || this.#unreached.has(body.target)) return null;
     this.#unreached.add(body.target);
     const entries = [body.id.source, body.target].map((nodeId) => ({ nodeId, index: this.index }));
-    const loss = lossOf(body, `entry ${this.index}`);
+    const loss = lossOf(moment, body, `entry ${this.index}`);
     return { ...loss, entries, rule: "commit-majority", isInferred: true };
   }
 
@@ -80,7 +80,7 @@ export class FollowedEntry {
       isInferred: true,
     };
     if (ownTerm !== this.term) {
-      const reason = `: its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
+      const reason = `${kind === "no-op" ? ", as every new leader does" : ""}; its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
       const comparisons = [this.#compareWith(nodeId, ownTerm)];
       return { ...common, reason, rule: "leader-append", comparisons };
     }
@@ -94,8 +94,8 @@ export class FollowedEntry {
 
   #compareWith(nodeId: NodeId, term: Term): Comparison {
     const left = operand(`term of entry ${this.index}`, term, nodeId);
-    const right = operand("term of the request's entry", this.term);
-    return { left, right, result: "another entry", tone: "no" };
+    const right = operand(`term of the earlier entry ${this.index}`, this.term);
+    return { left, right, result: "different entries" };
   }
 
   #acknowledgment(moment: Moment, { progress }: BodyOf<"progress-changed">): Decision | null {
@@ -108,7 +108,7 @@ export class FollowedEntry {
     return {
       ...copiesOf(moment, index, holders),
       action: `cannot commit entry ${index} yet`,
-      reason: ", because too few voters have acknowledged that it is on their disks",
+      reason: ", because too few acknowledgments have reached it so far",
       rule: "commit-majority",
       series: `copies ${index}`,
       isCount: true,
@@ -146,7 +146,9 @@ export class FollowedEntry {
       ...copies,
       action: `commits ${later}${entry}`,
       reason:
-        term === this.term ? `, because ${majority} stored ${later === "" ? "it" : "both"}` : loss,
+        term === this.term
+          ? `, as soon as it knows that ${majority} stored ${later === "" ? "it" : "both"}`
+          : loss,
       rule: isJoint ? "joint-consensus" : "commit-majority",
       comparisons: [...copies.comparisons, conflict[0] ?? own],
     };
@@ -169,7 +171,7 @@ function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, cur
     operand(`term of entry ${index}`, term, nodeId),
     operand("currentTerm", currentTerm, nodeId),
     term === currentTerm,
-    ["its own term", "an earlier term"],
+    ["own term (section 5.4.2)", "an earlier term"],
   );
 }
 

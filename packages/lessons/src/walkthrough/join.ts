@@ -2,7 +2,7 @@
 import { formatSubject } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import type { RuleName } from "../rules/rules.ts";
-import { operand, type Comparison, type Operand, type TimedDecision } from "./decision.ts";
+import type { Comparison, Operand, TimedDecision } from "./decision.ts";
 
 export interface WalkthroughStep {
   /** A short sentence for the list of steps. */
@@ -71,8 +71,10 @@ function grouped(decisions: readonly Repeated[]): readonly (readonly Repeated[])
   return groups;
 }
 
-const union = ({ name, value, nodeIds }: Operand, other?: Operand): Operand =>
-  operand(name, value, ...new Set([...nodeIds, ...(other?.nodeIds ?? [])]));
+function union(one: Operand, other?: Operand): Operand {
+  const nodeIds = [...new Set([...one.nodeIds, ...(other?.nodeIds ?? [])])];
+  return { ...one, nodeIds: nodeIds.toSorted((a, b) => a - b) };
+}
 
 /** Joins comparisons that differ only in the nodes that hold the same values. */
 function merged(comparisons: readonly Comparison[]): readonly Comparison[] {

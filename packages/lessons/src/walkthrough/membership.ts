@@ -2,7 +2,7 @@
 import { formatMembers } from "@raftarium/narration";
 import type { Configuration, LogIndex, NodeId } from "@raftarium/raft";
 import { repairOf } from "./catch-up.ts";
-import { decided, mark, operand } from "./decision.ts";
+import { countOf, decided, mark } from "./decision.ts";
 import type { Comparison, Decision, Moment, Selector, TimedDecision } from "./decision.ts";
 import { FollowedEntry, takeForAll } from "./entry.ts";
 
@@ -86,8 +86,8 @@ function compareMembers(old: Configuration, next: Configuration): Comparison[] {
   const voters = old.votersOutgoing.length > 0 ? old.votersOutgoing : old.voters;
   return (["voters", "learners"] as const).flatMap((list) => {
     const [from, to] = [{ ...old, voters }[list], next[list]];
-    const left = operand(`old ${list}`, from.length, ...from);
-    const right = operand(`new ${list}`, to.length, ...to);
+    const left = countOf(`old ${list}`, from);
+    const right = countOf(`new ${list}`, to);
     return from.join() === to.join() ? [] : { left, right, result: "changed" };
   });
 }

@@ -94,7 +94,7 @@ export class FollowedRead {
       body.id.source === this.#nodeId &&
       body.sentAtUs >= this.#askedUs;
     if (isOurRequest && body.kind === "message-dropped")
-      return { ...lossOf(body, "the ReadIndex request"), rule: "read-index" };
+      return { ...lossOf(moment, body, "the ReadIndex request"), rule: "read-index" };
     if (isOurRequest && body.kind === "message-received" && before.role === "leader")
       return this.#hold(moment);
     if (this.#waiting === null) return null;
@@ -136,7 +136,7 @@ function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decis
   if (senderId !== leaderId || !message || message.readRound <= round || shown.has(key))
     return null;
   shown.add(key);
-  if (isLoss) return { ...lossOf(body, "the heartbeat"), rule: "confirm-reads" };
+  if (isLoss) return { ...lossOf(moment, body, "the heartbeat"), rule: "confirm-reads" };
   const terms = compareTerms(request!);
   if (terms.tone === "no") return replyDecision(moment);
   return {

@@ -103,7 +103,7 @@ function grant(request: ReceivedRequest): Decision {
   return {
     ...logs,
     action: `vote{s|} for node ${senderId} in term ${message.term}`,
-    reason: `: {it has|they have} cast no other vote in that term, and ${isCurrent}`,
+    reason: `: {it has|they have} adopted that term and cast no other vote in it, and ${isCurrent}`,
     rule: "one-vote",
     mark: mark(`voted for node ${senderId}`, "yes"),
     comparisons: [compareVote(request), ...logs.comparisons],
@@ -117,7 +117,7 @@ function refusal(request: ReceivedRequest, rule: RuleName): Decision {
     const logs = compareLogs(request);
     const flaw = logs.comparisons.length === 1 ? "ends in an older term" : "is shorter";
     const reason = `, because node ${senderId}'s log ${flaw} than {its|their} own`;
-    return { ...logs, action, reason, rule, mark: mark("refused: own log is newer", "no") };
+    return { ...logs, action, reason, rule, mark: mark("refused: own log is ahead", "no") };
   }
   const { nodeId, leaderId, term, votedFor } = receiver;
   if (term === message.term && votedFor !== null && votedFor !== senderId) {
@@ -214,7 +214,7 @@ function acceptance(request: ReceivedRequest): Decision | null {
     );
     return {
       action: `delete{s|} {its|their} ${formatEntries(index, receiver.lastIndex)}`,
-      reason: ` and store{s|} the leader's ${formatEntries(index, last)}, because the terms at index ${index} conflict`,
+      reason: ` and store{s|} ${formatEntries(index, last)} once node ${senderId}, the leader of term ${message.term}, reaches {it|them}, because the terms at index ${index} conflict`,
       rule: "truncate-on-conflict",
       mark: mark(`replaced entry ${index}`),
       comparisons: [...comparePrevious(request), conflict],
@@ -235,7 +235,7 @@ function acceptance(request: ReceivedRequest): Decision | null {
     rule: "consistency-check",
     mark: mark(`stored ${added}`, "yes"),
     comparisons: comparePrevious(request),
-    entries: [...entriesAt(request, prevLogIndex), ...entriesAt(request, last)],
+    entries: [prevLogIndex, receiver.lastIndex + 1, last].flatMap((at) => entriesAt(request, at)),
   };
 }
 

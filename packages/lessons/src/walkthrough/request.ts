@@ -34,7 +34,9 @@ export class RequestSelector implements Selector {
   prune(decisions: readonly TimedDecision[]): readonly TimedDecision[] {
     const isOverwritten = writeOutcomeOf(this.#request) === "overwritten";
     const last = decisions.findLastIndex(({ entries, rule }) => entries ?? rule === "snapshot");
-    return isOverwritten ? decisions.slice(0, last + 1) : decisions;
+    return isOverwritten
+      ? decisions.slice(0, last + 1).filter(({ series }) => series !== "response")
+      : decisions;
   }
 
   #handling(moment: Moment): Decision | null {
@@ -47,7 +49,7 @@ export class RequestSelector implements Selector {
         rule: "forward",
         mark: mark("forwarded it"),
         comparisons: [compareWithLeader(nodeId, body.leaderId)],
-        forwardedTo: body.leaderId,
+        relayed: { source: nodeId, target: body.leaderId },
         series: "forward",
       };
     }
@@ -112,11 +114,17 @@ export class RequestSelector implements Selector {
     if (this.#request.serializable === true) return { ...common, ...localRead(moment) };
     const action = "responds to the client";
     if (proposalsOf(this.#request).length > 0) {
-      const reason = ", because the write is committed and applied";
-      const entries = this.#entries
-        .slice(-1)
-        .map(({ index }) => ({ nodeId: moment.nodeId, index }));
-      return { ...common, action, reason, entries, rule: "respond" };
+      const source = this.#request.forwardedTo ?? moment.nodeId;
+      const { leaderId, index } = proposalsOf(this.#request).at(-1)!;
+      const isRelayed = source === leaderId && source !== moment.nodeId;
+      return {
+        ...common,
+        ...(isRelayed && { relayed: { source, target: moment.nodeId } }),
+        action,
+        reason: `, because ${isRelayed ? `node ${source} reports that ` : ""}the write is committed and applied`,
+        entries: [{ nodeId: leaderId, index }],
+        rule: "respond",
+      };
     }
     if (this.#request.write) return { ...common, action };
     // A busy node reports its applied index after the response.

@@ -1,4 +1,5 @@
 /** Describes how a node campaigns, wins, steps down or fails, which can matter to any line. */
+import { formatNodes } from "@raftarium/narration";
 import { hasProcess, isCampaigning, type BodyOf } from "@raftarium/observer";
 import { majorityOf, mark, operand, receivedFrom } from "./decision.ts";
 import type { Decision, Moment } from "./decision.ts";
@@ -7,9 +8,9 @@ type RoleChange = BodyOf<"role-changed">;
 
 /** Counts the votes or PreVotes that a node had before this moment. */
 function votesOf(moment: Moment, kind: "vote" | "pre-vote") {
-  const { votesGranted } = moment.before;
+  const { votesGranted, term } = moment.before;
   return {
-    ...majorityOf(moment, kind === "vote" ? "votes" : "PreVotes", votesGranted),
+    ...majorityOf(moment, kind === "vote" ? `votes in term ${term}` : "PreVotes", votesGranted),
     messages: receivedFrom(moment, votesGranted, (each) => each.kind === kind && each.success),
   };
 }
@@ -45,7 +46,8 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
       return {
         ...common,
         action: `time{s|} out again and ${begins}`,
-        reason: ", because {its|their} last attempt reached no majority",
+        reason:
+          ": {its|their} last attempt reached no majority before {its random timer|their random timers} ran out",
         comparisons: votesOf(moment, kindOfCampaign(moment)).comparisons,
       };
     case "leader-handed-over":
@@ -57,7 +59,11 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
         messages: moment.inbox.slice(-1).filter(({ message }) => message.kind === "transfer"),
       };
     case "told-to-campaign":
-      return { ...common, action: `{is|are} made to time out, and ${begins}` };
+      return {
+        ...common,
+        action: `{is|are} made to time out, and ${begins}`,
+        reason: ", because of a command such as Time out now",
+      };
     default:
       return { ...common, action: begins };
   }
@@ -73,10 +79,19 @@ export function roleDecision(moment: Moment): Decision | null {
   if (body.kind !== "role-changed" || isCampaigning(body) || body.role === before.role) return null;
   const wasActive = before.role === "leader" || isCampaigning(before);
   if (body.role !== "leader") return wasActive ? demotion(moment, body) : null;
-  const victory = { action: `wins term ${body.term}`, rule: "win-election" } as const;
+  const victory = {
+    action: `wins the election for term ${body.term}`,
+    rule: "win-election",
+  } as const;
   // Other implementations and older recordings do not report the votes.
   if (before.votesGranted.length === 0) return { ...victory, mark: mark("won") };
-  const reason = " and becomes the leader, because a majority has voted for it";
+  const stale = moment.view.nodes.find(
+    (node) => hasProcess(node) && node.role === "leader" && node.term < body.term,
+  );
+  const unaware = stale
+    ? `; node ${stale.nodeId} has not seen that term, and acts as a leader too`
+    : "";
+  const reason = ` as soon as the votes of a majority have arrived${unaware}`;
   return { ...victory, ...votesOf(moment, "vote"), reason };
 }
 
@@ -96,7 +111,8 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
     const left = voters.filter((voter) => !votesRejected.includes(voter));
     const kind = kindOfCampaign(moment);
     return {
-      ...majorityOf(moment, "possible votes", left),
+      ...majorityOf(moment, "voters that have not refused", left),
+      mark: mark(`refused by ${formatNodes(votesRejected.toSorted((a, b) => a - b))}`, "no"),
       action: "give{s|} up",
       reason: ", because the nodes that have not refused are too few for a majority",
       rule: "win-election",
@@ -144,6 +160,7 @@ export function leadershipChange(moment: Moment): Decision | null {
 
 /** Describes a message that did not reach its receiver. */
 export function lossOf(
+  { before }: Moment,
   { id: { source }, target, message, reason }: BodyOf<"message-dropped">,
   content: string,
 ): Decision {
@@ -151,7 +168,7 @@ export function lossOf(
     reason === "cut" ? "the {link is|links are} cut" : "the {message is|messages are} lost";
   return {
     action: `{does|do} not receive ${content}`,
-    reason: ` from node ${source}, because ${cause}`,
+    reason: ` from node ${source}, because ${hasProcess(before) ? cause : "{it is|they are} down"}`,
     mark: mark("unreached", "no"),
     messages: [{ source, target, message, isLost: true }],
     series: `lost ${source}`,

@@ -36,7 +36,10 @@ test("a write at a follower takes seven steps, and an open one has the steps so 
   const walkthrough = run.wait(0.4).replay(/Committed/);
   expect(walkthrough.steps).toHaveLength(7);
   expect(valuesOf(walkthrough, "cannot commit")).toEqual(["2, 3: too few"]);
-  expect(valuesOf(walkthrough, "commits")).toEqual(["3, 3: a majority", "1, 1: its own term"]);
+  expect(valuesOf(walkthrough, "commits")).toEqual([
+    "3, 3: a majority",
+    "1, 1: own term (section 5.4.2)",
+  ]);
 });
 
 test("a linearizable read at a follower shows the leader's confirmation", () => {
@@ -87,6 +90,24 @@ test("an overwritten write ends with its deletion, and a minority's attempts bec
   expect(titles[2]).toMatch(/makes \d+ more attempts/);
   run.act({ kind: "heal" }).wait(0.5);
   expect(rulesOf(run.replay(/Overwritten/)).at(-1)).toBe("truncate-on-conflict");
+});
+
+test("the steps are the same if clocks advance within a step and senders report losses, as real nodes do", () => {
+  const { run, leader, a, b, c, d } = start();
+  run
+    .act({ kind: "partition", groups: [[leader], [a, b, c, d]] })
+    .ask("put", leader)
+    .wait(2);
+  const [line] = run.act({ kind: "heal" }).wait(0.5).lines();
+  const real = run.walkthroughOf(line!, ({ body, nodeId, timeUs, incarnation }) => ({
+    body,
+    incarnation,
+    sequence: 0,
+    nodeId: body.kind === "message-dropped" ? body.id.source : nodeId,
+    timeUs: body.kind === "message-received" ? timeUs : timeUs + 1,
+  }));
+  const sentencesOf = ({ steps }: Walkthrough) => steps.map(({ sentence }) => sentence);
+  expect(sentencesOf(real)).toEqual(sentencesOf(run.walkthroughOf(line!)));
 });
 
 test("a replacement of the voters goes through joint consensus", () => {

@@ -33,7 +33,9 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
   const { steps, summary, note = "", replay } = line;
   const openWalkthrough = (subject: ReplaySubject): void => {
     const shown = document.getElementById(titleId)?.textContent ?? "";
-    walkthroughStore.change({ line: { id: line.id, title: shown, note, subject } });
+    walkthroughStore.change({
+      line: { id: line.id, title: shown, note: `${line.caveat ?? ""} ${note}`.trim(), subject },
+    });
   };
   const isSummarized = !isOpen && detail === "summary";
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
@@ -41,7 +43,7 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
     <li ref={item} className="story-line" data-topic={line.topic} tabIndex={-1} data-line={line.id}>
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
-        {line.topic === "load" ? null : (
+        {line.topic === "load" || line.topic === "omission" ? null : (
           // panels.css stretches this button over the title.
           <button
             type="button"
