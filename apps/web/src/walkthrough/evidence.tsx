@@ -7,9 +7,9 @@ import { RuleCode } from "../rules/rule-code.tsx";
 import { useStore } from "../state/hooks.ts";
 import { walkthroughStore } from "../state/walkthrough.ts";
 
-function relationOf({ left: { value: a }, right: { value: b } }: Comparison): string {
+function relationOf({ left: { value: a }, right: { value: b }, isUnordered }: Comparison): string {
   if (a === b) return "=";
-  if (typeof a === "string" || typeof b === "string") return "≠";
+  if (isUnordered || typeof a === "string" || typeof b === "string") return "≠";
   return a < b ? "<" : ">";
 }
 

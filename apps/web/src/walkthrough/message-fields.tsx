@@ -21,8 +21,7 @@ function fieldsOf(message: MessageSummary): readonly string[] {
 }
 
 export function MessageFields({ messages }: { readonly messages: readonly StepMessage[] }) {
-  const last = messages.at(-1)?.message;
-  if (last === undefined) return <p className="message-fields" />;
+  const last = messages.at(-1)!.message;
   // The messages of one step can differ, so only the fields on which all agree are shown.
   const all = messages.map(({ message }) => [`term ${message.term}`, ...fieldsOf(message)]);
   const fields = all[0]!.filter((field) => all.every((other) => other.includes(field)));

@@ -1,25 +1,33 @@
 /** Draws one step: its nodes, messages and log entries stand out, and the others recede. */
 import type { StageMark } from "@raftarium/lessons";
 import type { StepMessage, WalkthroughStep } from "@raftarium/lessons/walkthrough";
-import { EMPTY_VIEW, linkKey } from "@raftarium/observer";
+import { EMPTY_VIEW, linkKey, type MessageKind } from "@raftarium/observer";
 import * as scene from "@raftarium/scene";
 import { useRef, type CSSProperties } from "react";
 import { LargeLog } from "../directed/large-log.tsx";
 import { useSize } from "../stage/measure.ts";
 import { drawToElements, SceneMark, usePalette } from "../stage/scene-mark.tsx";
+import { isJsonEqual } from "../state/hooks.ts";
 import { MessageFields } from "./message-fields.tsx";
 
 /** The number of entries that the logs show before the first one that any step involves. */
 const CONTEXT_ENTRIES = 2;
 
 const TIMEOUT_RULES = new Set<WalkthroughStep["rule"]>(["start-election", "pre-vote"]);
-const SENDING_RULES = new Set([...TIMEOUT_RULES, "leader-append", "read-index", "confirm-reads"]);
+/** The request that a node sends when it applies a rule. */
+const SENT_KINDS: Readonly<Record<string, MessageKind>> = {
+  "pre-vote": "pre-vote",
+  "start-election": "vote",
+  "leader-append": "append",
+  "read-index": "read-index",
+  "confirm-reads": "heartbeat",
+};
 
 interface HopProps extends Partial<StepMessage> {
   readonly stage: scene.Stage;
   readonly source: number;
   readonly target: number;
-  /** True if the message arrives only in the next step. */
+  /** True if the message arrives only in a later step. */
   readonly isLeaving?: true;
 }
 
@@ -31,12 +39,13 @@ function Hop({ stage, source, target, message, isLost, isLeaving }: HopProps) {
   const { from } = lane;
   const end = scene.pointAt(
     lane,
-    isLost ? (stage.stops.get(linkKey(source, target)) ?? 0.5) : isLeaving ? 0.4 : 1,
+    isLost ? (stage.stops.get(linkKey(source, target)) ?? 0.5) : isLeaving ? 0.25 : 1,
   );
   const angle = scene.angleAt(lane, 1);
   const color = message === undefined ? palette.text : scene.termColor(palette, message.term);
   const stroke = { stroke: color, strokeWidth: 2, round: true };
-  const at = { x: end.x - 22 * Math.cos(angle), y: end.y - 22 * Math.sin(angle) };
+  const behindTip = Math.min(22, Math.hypot(end.x - from.x, end.y - from.y));
+  const at = { x: end.x - behindTip * Math.cos(angle), y: end.y - behindTip * Math.sin(angle) };
   const start = { "--start": `${from.x - at.x}px ${from.y - at.y}px` } as CSSProperties;
   return (
     <g>
@@ -48,7 +57,11 @@ function Hop({ stage, source, target, message, isLost, isLeaving }: HopProps) {
       <g className="in-transit" style={start}>
         {drawToElements((pen) => {
           if (message === undefined) return pen.circle("request", at, 6, { fill: color });
-          const placement = { ...at, angle: message.kind.endsWith("vote") ? 0 : angle };
+          const placement = {
+            ...at,
+            scale: Math.max(0.7, stage.layout.scale * 1.2),
+            angle: message.kind.endsWith("vote") ? 0 : angle,
+          };
           scene.drawMessageShape(pen, scene.shapeOf(message), color, palette.ground, placement);
         })}
       </g>
@@ -58,16 +71,29 @@ function Hop({ stage, source, target, message, isLost, isLeaving }: HopProps) {
 
 type Route = Omit<HopProps, "stage">;
 
-/** Returns the messages that arrive in a step, or else those with which its nodes cause the next. */
-function routesOf({ decisions }: WalkthroughStep, next?: WalkthroughStep): readonly Route[] {
+/** Returns the messages that arrive in a step, or else those with which its nodes cause later ones. */
+function routesOf(
+  { decisions }: WalkthroughStep,
+  later: readonly WalkthroughStep[],
+): readonly Route[] {
   const arriving = decisions.flatMap<Route>(({ relayed, messages = [] }) => relayed ?? messages);
   if (arriving.length > 0) return arriving;
-  const senders = decisions.filter(({ rule }) => SENDING_RULES.has(rule));
-  return (next?.decisions.flatMap(({ messages = [] }) => messages) ?? [])
-    .filter(
-      ({ source, message }) => !message.reply && senders.some(({ nodeId }) => nodeId === source),
-    )
-    .map(({ source, target, message }) => ({ source, target, message, isLeaving: true }));
+  const following = later.flatMap((step) => step.decisions);
+  return decisions.flatMap(({ nodeId, rule }) => {
+    const requests = following
+      .flatMap(({ messages = [] }) => messages)
+      .filter(({ source, message }) => source === nodeId && !message.reply);
+    const first = requests[0]?.message;
+    // The walkthrough may omit the messages of this decision, and have only those of a later one.
+    if (first === undefined || first.kind !== SENT_KINDS[rule!]) return [];
+    const broadcast = requests.filter(({ message }) => isJsonEqual(message, first));
+    return [...new Set(broadcast.map(({ target }) => target))].map((target): Route => ({
+      source: nodeId,
+      target,
+      message: first,
+      isLeaving: true,
+    }));
+  });
 }
 
 interface RingProps {
@@ -138,8 +164,16 @@ export function StepStage({ steps, position }: StepStageProps) {
   const firstIndex = Math.min(lastIndex, ...steps.flatMap(entriesOf).map(({ index }) => index));
   return (
     <div className="scene" data-shows="both">
-      <Ring step={step} routes={routesOf(step, steps[position + 1])} />
-      <MessageFields messages={messages} />
+      <Ring step={step} routes={routesOf(step, steps.slice(position + 1))} />
+      {messages.length > 0 ? (
+        <MessageFields messages={messages} />
+      ) : (
+        <p className="message-fields muted">
+          {TIMEOUT_RULES.has(step.rule)
+            ? "The arc around a node is the time left on its election timer."
+            : ""}
+        </p>
+      )}
       <LargeLog
         nodes={view.nodes}
         marks={marks}

@@ -77,9 +77,7 @@ function Controls(props: StepsProps & { readonly onClose: () => void }) {
       </Button>
       <p>{steps.length > 0 ? `Step ${position + 1} of ${steps.length}` : ""}</p>
       <p className="muted">
-        {isLive
-          ? `This is the past. The cluster ${isFrozen ? "stays frozen" : "keeps running"}.`
-          : ""}
+        {isLive ? `The live cluster ${isFrozen ? "stays frozen" : "keeps running"}.` : ""}
       </p>
       <Button title="Escape" onClick={onClose}>
         {isLive ? "Back to live" : "Back"}
@@ -145,6 +143,7 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
           </p>
           {missing.length > 0 ? <p className="missing-steps">{missing.join(" ")}</p> : null}
           <StepList {...controls} steps={steps} />
+          {step?.meanwhile ? <p className="line-note">{step.meanwhile}</p> : null}
           {isAtEnd && line.note !== "" ? <p className="line-note">{line.note}</p> : null}
           {step && <Evidence {...step} />}
         </div>

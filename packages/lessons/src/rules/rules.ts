@@ -138,7 +138,7 @@ export const RAFT_RULES = {
   "commit-majority": rule(
     LEADERS,
     "Commit on a majority",
-    "A leader commits an entry only once a majority has stored it.",
+    "A leader commits an entry only once a majority has stored it, and counts copies only for entries of its own term.",
     "section 5.3",
   ),
   "commit-current-term": rule(

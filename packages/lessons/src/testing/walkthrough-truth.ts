@@ -30,13 +30,13 @@ const replyOf = ({ sent, input }: CoreStep) =>
     ({ to, message }) => to === input?.from && message.reply && message.kind === input.message.kind,
   );
 const replied = (step: CoreStep, success: boolean) => replyOf(step)?.message.success === success;
-const progressOf = ({ progress }: CoreState, id: number) => progress.find((p) => p.nodeId === id);
+const progressOf = ({ progress }: CoreState, id?: number) => progress.find((p) => p.nodeId === id);
 const isLeader = ({ after }: CoreStep) => after.role === "leader";
 const crosses = (step: CoreStep, field: "lastIndex" | "commitIndex" | "appliedIndex", n: number) =>
   step.before[field] < n && n <= step.after[field];
 
 /** The effect that each action claims, given the numbers in its text. */
-const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b: number) => boolean][] = [
+const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => boolean][] = [
   [
     /asks for PreVotes/,
     (s) =>
@@ -138,7 +138,7 @@ function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
       return after.firstIndex;
     case "earlier vote in term N":
       return node(before.term === number ? before.votedFor : null);
-    case "leader":
+    case "known leader":
       return node(before.leaderId);
     case "received by":
       return node(before.id);
@@ -306,7 +306,7 @@ export class WalkthroughTruth {
       })?.order;
     }
     for (const step of this.#steps) {
-      if (step.after.id !== nodeId || claim?.(step, a!, b!) !== true) continue;
+      if (step.after.id !== nodeId || claim?.(step, a!, b) !== true) continue;
       const order = request ? (replyOf(step)?.order ?? -1) : step.order;
       if (order < from || !hasValues(step)) continue;
       if (!request || JSON.stringify(step.input?.message) === JSON.stringify(messages[0]?.message))

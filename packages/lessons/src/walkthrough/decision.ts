@@ -22,6 +22,8 @@ export interface Comparison {
   readonly left: Operand;
   readonly right: Operand;
   readonly result: string;
+  /** True if it matters only whether the values are equal, and not which is greater. */
+  readonly isUnordered?: true;
   /** Set if this comparison allowed or prevented the action. */
   readonly tone?: "yes" | "no" | undefined;
 }

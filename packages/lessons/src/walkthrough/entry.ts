@@ -1,5 +1,5 @@
 /** Follows one log entry from its leader until it is committed, or overwritten and deleted. */
-import { entryAt, nodeById, type BodyOf } from "@raftarium/observer";
+import { entryAt, leaderOf, nodeById, type BodyOf } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { termAt } from "../rules/decision.ts";
 import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
@@ -82,7 +82,9 @@ export class FollowedEntry {
     if (ownTerm !== this.term) {
       const reason = `${kind === "no-op" ? ", as every new leader does" : ""}; its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
       const comparisons = [this.#compareWith(nodeId, ownTerm)];
-      return { ...common, reason, rule: "leader-append", comparisons };
+      const holders = view.nodes.filter((node) => entryAt(node, this.index) !== undefined);
+      const entries = holders.map((node) => ({ nodeId: node.nodeId, index: this.index }));
+      return { ...common, reason, rule: "leader-append", comparisons, entries };
     }
     return {
       ...common,
@@ -95,7 +97,7 @@ export class FollowedEntry {
   #compareWith(nodeId: NodeId, term: Term): Comparison {
     const left = operand(`term of entry ${this.index}`, term, nodeId);
     const right = operand(`term of the earlier entry ${this.index}`, this.term);
-    return { left, right, result: "different entries" };
+    return { left, right, result: "different entries", isUnordered: true };
   }
 
   #acknowledgment(moment: Moment, { progress }: BodyOf<"progress-changed">): Decision | null {
@@ -119,6 +121,9 @@ export class FollowedEntry {
   #commit(moment: Moment, { commitIndex, quorum }: BodyOf<"commit-advanced">): Decision | null {
     const { nodeId, before } = moment;
     const { index } = this;
+    // A busy leader reports its commit after its followers, but only it knows the majority.
+    const leader = leaderOf(moment.view);
+    if (leader?.nodeId === before.leaderId && leader.commitIndex < index) return null;
     const lastTerm = entryAt(before, commitIndex)?.term;
     // Under load the view may lack the entry. A later entry of its term implies it (Log Matching).
     const term = entryAt(before, index)?.term ?? (lastTerm === this.term ? lastTerm : undefined);
@@ -171,7 +176,7 @@ function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, cur
     operand(`term of entry ${index}`, term, nodeId),
     operand("currentTerm", currentTerm, nodeId),
     term === currentTerm,
-    ["own term (section 5.4.2)", "an earlier term"],
+    ["its own term", "an earlier term"],
   );
 }
 

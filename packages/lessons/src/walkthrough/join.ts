@@ -3,12 +3,15 @@ import { formatSubject } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import type { RuleName } from "../rules/rules.ts";
 import type { Comparison, Operand, TimedDecision } from "./decision.ts";
+import { formatMeanwhile } from "./meanwhile.ts";
 
 export interface WalkthroughStep {
   /** A short sentence for the list of steps. */
   readonly title: string;
   /** The same sentence with its reason. */
   readonly sentence: string;
+  /** Names other changes since the previous step, or is empty. */
+  readonly meanwhile: string;
   readonly rule: RuleName | undefined;
   readonly comparisons: readonly Comparison[];
   /** One decision for each node, in the order in which they were made. */
@@ -87,7 +90,7 @@ function merged(comparisons: readonly Comparison[]): readonly Comparison[] {
 }
 
 export function stepsOf(decisions: readonly TimedDecision[]): readonly WalkthroughStep[] {
-  return grouped(withoutRepetitions(decisions)).map((group) => {
+  return grouped(withoutRepetitions(decisions)).map((group, at, all) => {
     const { action, reason = "", violation, rule, view } = group.at(-1)!;
     const subject = formatSubject(group.map(({ nodeId }) => nodeId));
     const inflect = (text: string): string =>
@@ -97,6 +100,7 @@ export function stepsOf(decisions: readonly TimedDecision[]): readonly Walkthrou
     return {
       title: `${subject} ${inflect(action)}${skipped}.`,
       sentence: violation ?? `${subject} ${inflect(action + reason)}.`,
+      meanwhile: at === 0 ? "" : formatMeanwhile(all[at - 1]!.at(-1)!.view, group),
       rule,
       comparisons: merged(group.flatMap(({ comparisons = [] }) => comparisons)),
       decisions: group,

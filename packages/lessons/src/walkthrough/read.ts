@@ -115,7 +115,9 @@ export class FollowedRead {
     const count = majorityOf(moment, "confirmations", [nodeId, ...acknowledgedBy]);
     const isLease =
       moment.verdict?.effect !== "violated" && count.comparisons.some(({ tone }) => tone === "no");
-    const cause = isLease ? "its lease from a majority shows" : "a majority has confirmed";
+    const cause = isLease
+      ? "its lease from a majority shows"
+      : "a majority, including itself, has confirmed";
     return {
       ...(isLease ? { mark: mark("holds a lease", "yes") } : count),
       action: `allows the read at index ${index}`,
@@ -152,7 +154,7 @@ function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decis
 
 export function compareWithLeader(nodeId: NodeId, leaderId: NodeId | null): Comparison {
   const left = operand("received by", `node ${nodeId}`);
-  const right = operand("leader", leaderId === null ? "none" : `node ${leaderId}`, nodeId);
+  const right = operand("known leader", leaderId === null ? "none" : `node ${leaderId}`, nodeId);
   return check(left, right, nodeId === leaderId, ["the leader", "not the leader"]);
 }
 

@@ -140,7 +140,7 @@ function refusal(request: ReceivedRequest, rule: RuleName): Decision {
 
 function heededLeader(senderId: NodeId, { nodeId, leaderId }: ClusterNode): Partial<Decision> {
   const left = operand("candidateId", `node ${senderId}`);
-  const right = operand("leader", `node ${leaderId}`, nodeId);
+  const right = operand("known leader", `node ${leaderId}`, nodeId);
   return {
     reason: `, because {it still regards|they still regard} node ${leaderId} as the leader`,
     comparisons: [{ left, right, result: "has a leader", tone: "no" }],
@@ -175,7 +175,8 @@ function comparePrevious({ senderId, message, receiver }: ReceivedRequest): Comp
   if (term === null || prevLogIndex === 0) return [];
   const left = operand("prevLogTerm", prevLogTerm, senderId);
   const right = operand(`term of entry ${prevLogIndex}`, term, nodeId);
-  return [check(left, right, term === prevLogTerm, ["logs match", "logs differ"])];
+  const results = [`match up to entry ${prevLogIndex}`, "logs differ"] as const;
+  return [{ ...check(left, right, term === prevLogTerm, results), isUnordered: true }];
 }
 
 function entriesAt({ senderId, receiver }: ReceivedRequest, index: number) {
@@ -189,7 +190,7 @@ function rejection(request: ReceivedRequest): Decision {
       ? `{it has|they have} no entry ${index}`
       : `{its|their} entry ${index} is not from term ${prevLogTerm}`;
   return {
-    action: `reject{s|} AppendEntries at index ${index}`,
+    action: `reject{s|} AppendEntries with prevLogIndex ${index}`,
     reason: `: the request continues from the leader's entry ${index}, but ${flaw}`,
     rule: "consistency-check",
     mark: mark("rejected", "no"),
@@ -217,7 +218,7 @@ function acceptance(request: ReceivedRequest): Decision | null {
       reason: ` and store{s|} ${formatEntries(index, last)} once node ${senderId}, the leader of term ${message.term}, reaches {it|them}, because the terms at index ${index} conflict`,
       rule: "truncate-on-conflict",
       mark: mark(`replaced entry ${index}`),
-      comparisons: [...comparePrevious(request), conflict],
+      comparisons: [...comparePrevious(request), { ...conflict, isUnordered: true }],
       entries: [
         { nodeId: senderId, index },
         { nodeId: receiver.nodeId, index, ...(oldTerm !== null && { formerTerm: oldTerm }) },

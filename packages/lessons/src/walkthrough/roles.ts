@@ -58,11 +58,14 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
         rule: "transfer",
         messages: moment.inbox.slice(-1).filter(({ message }) => message.kind === "transfer"),
       };
+    case "votes-alone":
+      return { ...common, action: begins, reason: ", because its own vote is a majority" };
     case "told-to-campaign":
       return {
         ...common,
         action: `{is|are} made to time out, and ${begins}`,
-        reason: ", because of a command such as Time out now",
+        reason:
+          ", because a user or a program has fired {its election timer|their election timers}",
       };
     default:
       return { ...common, action: begins };
@@ -114,7 +117,8 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       ...majorityOf(moment, "voters that have not refused", left),
       mark: mark(`refused by ${formatNodes(votesRejected.toSorted((a, b) => a - b))}`, "no"),
       action: "give{s|} up",
-      reason: ", because the nodes that have not refused are too few for a majority",
+      reason:
+        ", because the nodes that have not refused are too few for a majority; in the paper, it would wait for its timeout",
       rule: "win-election",
       messages: receivedFrom(moment, votesRejected, (each) => each.kind === kind && each.reply),
     };

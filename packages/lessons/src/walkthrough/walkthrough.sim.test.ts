@@ -36,10 +36,7 @@ test("a write at a follower takes seven steps, and an open one has the steps so 
   const walkthrough = run.wait(0.4).replay(/Committed/);
   expect(walkthrough.steps).toHaveLength(7);
   expect(valuesOf(walkthrough, "cannot commit")).toEqual(["2, 3: too few"]);
-  expect(valuesOf(walkthrough, "commits")).toEqual([
-    "3, 3: a majority",
-    "1, 1: own term (section 5.4.2)",
-  ]);
+  expect(valuesOf(walkthrough, "commits")).toEqual(["3, 3: a majority", "1, 1: its own term"]);
 });
 
 test("a linearizable read at a follower shows the leader's confirmation", () => {
@@ -89,7 +86,9 @@ test("an overwritten write ends with its deletion, and a minority's attempts bec
   expect(titles).toHaveLength(5);
   expect(titles[2]).toMatch(/makes \d+ more attempts/);
   run.act({ kind: "heal" }).wait(0.5);
-  expect(rulesOf(run.replay(/Overwritten/)).at(-1)).toBe("truncate-on-conflict");
+  const { rule, meanwhile } = run.replay(/Overwritten/).steps.at(-1)!;
+  expect(rule).toBe("truncate-on-conflict");
+  expect(meanwhile).toMatch(/^Since the previous step, links were healed/);
 });
 
 test("the steps are the same if clocks advance within a step and senders report losses, as real nodes do", () => {
