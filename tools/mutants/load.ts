@@ -118,7 +118,8 @@ export async function loadPatched(
   try {
     const outfile = join(directory, `${packageName}.mjs`);
     await bundle(join(home, "src/index.ts"), patched, outfile);
-    symlinkSync(join(home, "node_modules"), join(directory, "node_modules"));
+    // On Windows, a junction needs no privilege. Other systems ignore the type.
+    symlinkSync(join(home, "node_modules"), join(directory, "node_modules"), "junction");
     const url = pathToFileURL(outfile).href;
     const exports: unknown = await import(/* @vite-ignore */ url);
     return { exports, [Symbol.dispose]: remove };
