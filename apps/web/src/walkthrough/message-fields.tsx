@@ -1,29 +1,13 @@
 /** Names the messages of a step, with their fields as Figure 2 of the paper calls them. */
 import type { StepMessage } from "@raftarium/lessons/walkthrough";
-import { formatEntryCount, formatNodes, messageName } from "@raftarium/narration";
-import type { MessageSummary } from "@raftarium/observer";
+import { formatNodes, messageName } from "@raftarium/narration";
 import { Glyph } from "../stage/glyphs.tsx";
-
-function fieldsOf(message: MessageSummary): readonly string[] {
-  const { kind, reply, success, prevLogIndex: index, prevLogTerm: term, matchIndex } = message;
-  if (kind === "read-index") return reply && success ? [`read index ${matchIndex}`] : [];
-  if (kind === "vote" || kind === "pre-vote")
-    return reply ? [`voteGranted ${success}`] : [`lastLogTerm ${term}`, `lastLogIndex ${index}`];
-  if (kind === "snapshot") return [`lastIncludedIndex ${index}`];
-  if (kind === "transfer") return [];
-  if (reply) return [`success ${success}`, `${success ? "matchIndex" : "hint"} ${matchIndex}`];
-  return [
-    `prevLogIndex ${index}`,
-    `prevLogTerm ${term}`,
-    formatEntryCount(message.entryCount),
-    `leaderCommit ${message.leaderCommit}`,
-  ];
-}
+import { fieldsOf } from "../stage/message-popover.tsx";
 
 export function MessageFields({ messages }: { readonly messages: readonly StepMessage[] }) {
   const last = messages.at(-1)!.message;
   // The messages of one step can differ, so only the fields on which all agree are shown.
-  const all = messages.map(({ message }) => [`term ${message.term}`, ...fieldsOf(message)]);
+  const all = messages.map(({ message }) => fieldsOf(message).map((field) => field.join(" ")));
   const fields = all[0]!.filter((field) => all.every((other) => other.includes(field)));
   const nodes = (end: "source" | "target"): string =>
     formatNodes([...new Set(messages.map((each) => each[end]))].toSorted((a, b) => a - b));
