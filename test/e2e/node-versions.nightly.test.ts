@@ -10,6 +10,7 @@ import { runToEnd } from "../support/subprocess.ts";
 const REPEATED = [
   "packages/grpc/src/",
   "packages/server/src/net/port.",
+  "packages/transport/src/acceptor.",
   "packages/transport/src/peer-stream.",
   "packages/transport/src/forwarding.",
   "packages/disk/src/disk.",

@@ -74,7 +74,7 @@ export function printReport({ options, directory, summary, runLog, verdicts }: R
   // The seed does not reproduce a run whose faults came from an actions file.
   if (options.actions === null) {
     print(
-      `To repeat this fault schedule, run: pnpm chaos --minutes ${minutes} --seed ${seed} --nodes ${nodes}${onlyFlag}`,
+      `To repeat this fault schedule, run: pnpm chaos --minutes ${minutes} --seed ${seed} --nodes ${nodes}${onlyFlag}${options.connect ? " --connect" : ""}`,
     );
   }
   return code;
