@@ -35,40 +35,43 @@ interface NodeTrace {
 
 function awaitReply(trace: NodeTrace, request: ReceivedRequest): void {
   const { senderId, message, receiver } = request;
-  // A node replies to a vote request before the candidate's next one arrives or not at all, so the
-  // new request replaces the earlier one.
+  // A node may ignore a vote request, so a repeated one replaces the earlier one.
   const isVote = message.kind === "vote" || message.kind === "pre-vote";
   const others = trace.unanswered.filter(
     (other) =>
       other.receiver.incarnation === receiver.incarnation &&
-      !(isVote && other.senderId === senderId && other.message.kind === message.kind),
+      !(
+        isVote &&
+        other.senderId === senderId &&
+        other.message.kind === message.kind &&
+        other.message.term === message.term
+      ),
   );
   trace.unanswered = [...others.slice(-UNANSWERED_MAX), { ...request, earlierVote: trace.vote }];
 }
 
+/** Returns true if a node in the recorded state would answer the request with this reply. */
+function isAnsweredBy({ message, receiver }: ReceivedRequest, reply: MessageSummary): boolean {
+  const { kind, term, success, matchIndex, readRound } = reply;
+  if (message.kind !== kind) return false;
+  if (kind === "pre-vote") return term === (success ? message.term : receiver.term);
+  if (term !== Math.max(message.term, receiver.term)) return false;
+  if (message.term < term) return !success;
+  if (kind !== "append" && kind !== "heartbeat") return true;
+  if (readRound !== message.readRound) return false;
+  if (!success) return termAt(receiver, message.prevLogIndex) !== message.prevLogTerm;
+  return kind === "heartbeat" || message.prevLogIndex + message.entryCount === matchIndex;
+}
+
 /**
- * Removes and returns the request that a reply belongs to. Several appends can be waiting for the
- * disk at once.
+ * Removes and returns the request that a reply belongs to. Several replies can be waiting for the
+ * disk at once, and leave in order. An accepted heartbeat does not wait.
  */
-function takeRequest(
-  trace: NodeTrace,
-  senderId: number,
-  { kind, success, matchIndex, term }: MessageSummary,
-) {
-  // A node sends no reply to an append once it has moved on to a later term.
-  const isAbandoned = ({ message, receiver }: ReceivedRequest): boolean =>
-    kind === "append" && Math.max(message.term, receiver.term) !== term;
+function takeRequest(trace: NodeTrace, senderId: number, reply: MessageSummary) {
   const candidates = trace.unanswered.filter(
-    (each) => each.senderId === senderId && each.message.kind === kind && !isAbandoned(each),
+    (each) => each.senderId === senderId && isAnsweredBy(each, reply),
   );
-  const request =
-    kind === "append"
-      ? candidates.find(({ message, receiver }) =>
-          success
-            ? message.prevLogIndex + message.entryCount === matchIndex
-            : message.term < term || termAt(receiver, message.prevLogIndex) !== message.prevLogTerm,
-        )
-      : candidates.at(-1);
+  const request = candidates.at(reply.kind === "append" || !reply.success ? 0 : -1);
   trace.unanswered = trace.unanswered.filter((each) => each !== request);
   return request;
 }

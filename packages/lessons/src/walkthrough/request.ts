@@ -73,6 +73,7 @@ export class RequestSelector implements Selector {
       this.#read?.take(moment) ?? (this.#committed ? null : takeForAll(this.#entries, moment));
     const decision = this.#append(moment) ?? followed ?? this.#apply(moment);
     if (decision !== null || this.#serverId === null) return decision;
+    if (this.#entries.at(-1)?.fate === "overwritten") return null;
     const failure = moment.nodeId === this.#serverId ? failureOf(moment) : null;
     return failure ?? (this.#entries.length === 0 ? leadershipChange(moment) : null);
   }

@@ -18,7 +18,7 @@ function start(...options: ConstructorParameters<typeof WalkthroughRun>) {
   return { run, leader, a, b, c, d };
 }
 
-test.each([4, 9, 20, 21])(
+test.each([9, 20, 21, 116])(
   "every step is true, in order, and leads to its line's outcome for seed %i",
   (seed) => expect(problemsOfSeed(seed).slice(0, 3)).toEqual([]),
 );
