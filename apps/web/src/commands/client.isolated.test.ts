@@ -3,7 +3,7 @@ import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
 import { beforeEach, expect, test, vi } from "vitest";
-import { KV_PROTOCOL, createRequestSender } from "./client.ts";
+import { KV_PROTOCOL, createRequestSender, endSessions } from "./client.ts";
 import { REQUEST_DEFAULTS } from "./types.ts";
 
 beforeEach(() => {
@@ -55,6 +55,17 @@ test("a plain write is sent once, and a write in a session is retried until it g
     once: { session: 41, attempts: 2 },
   });
   expect(sent).toEqual(["null:null", "41:1", "41:1"]);
+});
+
+test("once the cluster may have been replaced, neither a retry nor a new write uses the old session", async () => {
+  const errors = Array.from({ length: 1000 }, LOST);
+  const { put, sent } = fakePlayground(errors);
+  const retried = put(true);
+  await expect.poll(() => sent).toContain("41:1");
+  errors.length = 0;
+  endSessions();
+  expect(await retried).toMatchObject({ outcome: "unknown" });
+  expect(await put(true)).toMatchObject({ outcome: "ok", once: { session: 42 } });
 });
 
 test("the next write opens a new session after the server rejects the old one", async () => {

@@ -75,6 +75,17 @@ export const KV_PROTOCOL: RequestProtocol<
   },
 };
 
+let sessionsEnded = new AbortController();
+
+/**
+ * Abandons this tab's sessions and their retries. A new cluster at the same address gives their ids
+ * to other clients, whose writes it would then take for duplicates.
+ */
+export function endSessions(): void {
+  sessionsEnded.abort();
+  sessionsEnded = new AbortController();
+}
+
 export function createRequestSender<Reply>(
   transport: Transport,
   protocol: RequestProtocol<Reply>,
@@ -107,11 +118,16 @@ export function createRequestSender<Reply>(
   });
 
   /** This tab's client session, opened on first use. */
-  let opening: Promise<Outcome<WriteSession>> | null = null;
+  const sessions = new WeakMap<AbortSignal, Promise<Outcome<WriteSession>>>();
 
   return async (request, callerSignal) => {
     const startedMs = performance.now();
-    const signal = AbortSignal.any([callerSignal, tabFrozenSignal()]);
+    const ended = sessionsEnded.signal;
+    const signal = AbortSignal.any([
+      callerSignal,
+      tabFrozenSignal(),
+      ...(request.once ? [ended] : []),
+    ]);
     const { operation, requestId } = request;
     const targetHeader =
       request.nodeId === null
@@ -123,9 +139,10 @@ export function createRequestSender<Reply>(
     const send = async () => {
       if (operation === "get") return protocol.read(client, request, once);
       if (!request.once) return protocol.write(client, request, once);
-      const opened = await (opening ??= openSession(client, { signal }));
+      if (!sessions.has(ended)) sessions.set(ended, openSession(client, { signal }));
+      const opened = await sessions.get(ended)!;
       if (opened.outcome !== "ok") {
-        opening = null;
+        sessions.delete(ended);
         // The write was never sent, so it has definitely failed, even if it is unknown whether the
         // session was opened.
         return { ...opened, outcome: "failed" as const };
@@ -133,7 +150,7 @@ export function createRequestSender<Reply>(
       const result = await protocol.write(opened.value, request, options);
       // A failed precondition means that the session was closed or evicted, so let the next write
       // open a new one.
-      if (result.outcome !== "ok" && result.code === "failed precondition") opening = null;
+      if (result.outcome !== "ok" && result.code === "failed precondition") sessions.delete(ended);
       return { ...result, session: Number(opened.value.id) };
     };
     const result = await send();

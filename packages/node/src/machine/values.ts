@@ -82,7 +82,7 @@ export function underlyingKindOf(value: object): ObjectKind {
   // The class of a record may be its only tag, and a copy of a built-in object has no extra properties.
   const losesData =
     kind === "object" || kind === "dictionary"
-      ? hasClass
+      ? hasClass || Reflect.ownKeys(value).length > Object.keys(value).length
       : memberCountOf(value) > (kind === "bytes" ? (value as Uint8Array).length : 0);
   if (kind === null || losesData) throw unsupportedValueError(value);
   return kind;
