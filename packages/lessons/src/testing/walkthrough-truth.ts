@@ -300,6 +300,8 @@ export class WalkthroughTruth {
         .flatMap(({ left, right }) => [left, right])
         .every((each) => trueValueOf(each, step, action) === each.value);
     if (OUTSIDE_THE_CORE.test(action)) {
+      // A message can be lost before its receiver has a core.
+      if (comparisons.length === 0) return from;
       return this.#steps.slice(from).find((step) => {
         const state = step.cluster.get(nodeId);
         return state !== undefined && hasValues({ ...step, before: state, after: state });
