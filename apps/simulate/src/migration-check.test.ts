@@ -45,6 +45,7 @@ test("the trial still notices that the context replaces a default parameter of m
     ...previous,
     version: 2,
     previous,
+    // oxlint-disable-next-line typescript/no-useless-default-assignment -- the mistake under test
     migrate: ({ price }, factor: unknown = 100) => ({ price: price * Number(factor) }),
   });
   const machine = withMigrationCheck(
