@@ -1,0 +1,48 @@
+/** Runs the previous release's tests against today's code, to find breaks that no recorded name shows. */
+import { spawnSync } from "node:child_process";
+import { install, WORKING_TREE } from "../../tools/release/checkout.ts";
+import { releaseRecords } from "../../tools/release/records.ts";
+import { print } from "../support/command.ts";
+
+/** Vitest's filters for the tests of embedded nodes, the client and the commands. */
+const FILTERS = [
+  "packages/server/src/embedded/",
+  "packages/server/src/runtime/nondeterminism",
+  "packages/node/src/machine/",
+  "packages/client/",
+  "packages/server/src/commands/",
+  "packages/server/src/config/",
+  "apps/cli/",
+  "apps/drill/",
+  "apps/raftarium/",
+  "apps/simulate/",
+  "test/e2e/package/",
+  "test/e2e/processes/attach",
+  "test/e2e/processes/cli-clients",
+  "test/e2e/processes/client-library",
+  "test/e2e/processes/raft-node",
+  "test/e2e/processes/state-machine",
+  "test/e2e/see/see.",
+];
+
+/** Git's pathspecs for the release's files. Today's helpers and examples may be adapted to a break. */
+const RESTORED = [
+  "*.test.ts",
+  "packages/server/src/testing",
+  "packages/client/src/testing",
+  "test/e2e",
+  "examples",
+];
+
+/** Runs the tests in a clone of the last commit in `directory`, and returns the exit code. */
+export function runPreviousTests(directory: string, filters: readonly string[]): number {
+  const { version, commit } = releaseRecords()[0]!;
+  const head = WORKING_TREE.run("git", "rev-parse", "--short", "HEAD");
+  print(`Running the tests of ${version} against commit ${head}, without uncommitted changes.`);
+  const checkout = install(head, directory);
+  // This also deletes the tests that the release did not have.
+  checkout.run("git", "restore", `--source=${commit}`, "--", ...RESTORED);
+  const vitest = checkout.path("node_modules/.bin/vitest");
+  const args = ["run", ...(filters.length > 0 ? filters : FILTERS)];
+  return spawnSync(vitest, args, { cwd: checkout.root, stdio: "inherit" }).status ?? 1;
+}
