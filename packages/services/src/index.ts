@@ -42,6 +42,7 @@ export {
   Backpressure,
 } from "./rpc/backpressure.ts";
 export { setClientId, clientOf } from "./rpc/client-info.ts";
+export { SERVICE_COMPONENTS } from "./rpc/components.ts";
 export { ForwardedCalls } from "./rpc/forwarded-calls.ts";
 export type {
   HostedKv,

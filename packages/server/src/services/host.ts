@@ -1,6 +1,6 @@
 /** Gives the services the clocks, cryptography, files and connections of Node.js. */
 import { RETRY_MS } from "@raftarium/node";
-import type { HostedStateMachine, ServiceHost } from "@raftarium/services";
+import { SERVICE_COMPONENTS, type HostedStateMachine, type ServiceHost } from "@raftarium/services";
 import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
 import { createCryptography } from "../auth/cryptography.ts";
 import { isAddress } from "../base/address.ts";
@@ -26,7 +26,7 @@ type NodeJsPort =
   | "keepBackup"
   | "connectToPeer";
 
-export interface ServerHost extends Omit<ServiceHost, NodeJsPort> {
+export interface ServerHost extends Omit<ServiceHost, NodeJsPort | "components"> {
   readonly dataDir: string;
   /** Only a playground's nodes have a client gate. */
   readonly clientGate?: ConnectionGate | undefined;
@@ -44,6 +44,7 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
   const { clusterName, dataDir, log, timeouts, secureFor } = host;
   return {
     ...host,
+    components: SERVICE_COMPONENTS,
     loop: NODE_LOOP,
     nowUs,
     retryMs: RETRY_MS,

@@ -4,7 +4,7 @@
  */
 import { knob } from "@raftarium/bytes";
 import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
-import { FifoSet, abandonEntry, dequeue, queueRange, enqueue, waitUntilFirst } from "@raftarium/kv";
+import { FifoSet, dequeue, queueRange, enqueue } from "@raftarium/kv";
 import type {
   KvResponse,
   QueueProcedure,
@@ -86,16 +86,15 @@ export class WaitQueues {
   ): Coroutine<QueueEntryWithHeader> {
     const lease = givenLease === 0n ? yield* this.#grant(call) : givenLease;
     const { result: entry } = yield* this.#run(enqueue(name, lease, value), call);
-    const { waitForTurn = waitUntilFirst, abandonEntry: abandon = abandonEntry } =
-      this.#host.substitutes ?? {};
+    const { waitUntilFirst, abandonEntry } = this.#host.components;
     const wasThere = !call.cancelled;
     try {
-      const { result: isFirst, header } = yield* this.#run(waitForTurn(name, entry), call);
+      const { result: isFirst, header } = yield* this.#run(waitUntilFirst(name, entry), call);
       this.assertActive(call);
       if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
       return { ...entry, header };
     } catch (error) {
-      const cleanup = call.cancelled ? abandon(entry, wasThere) : null;
+      const cleanup = call.cancelled ? abandonEntry(entry, wasThere) : null;
       if (cleanup !== null) spawn(this.#txnIgnoringCancellation(call, cleanup), ignore, ignore);
       throw error;
     }

@@ -5,13 +5,13 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, encodeMessage, statusName } from "@raftarium/protocol/rpc";
 import type { ServiceHandlers, RpcError, BidiStreamCall } from "@raftarium/protocol/rpc";
-import {
+import type {
+  KeyRange,
+  Steps,
+  WatchNotice,
+  Watches,
+  WatchSender,
   WatchStream,
-  type KeyRange,
-  type Steps,
-  type WatchNotice,
-  type Watches,
-  type WatchSender,
 } from "@raftarium/kv";
 import {
   WatchCreateRequest_FilterType as Filter,
@@ -191,8 +191,7 @@ class WatchCallAdapter {
   constructor(call: WatchCall, parts: StreamParts) {
     const account = parts.streamBudget.open(call);
     const sender = senderTo(call, account, parts, () => this.#onRead());
-    const Stream = parts.host.substitutes?.WatchStream ?? WatchStream;
-    this.stream = new Stream(parts.watches, sender, clientOf(call));
+    this.stream = new parts.host.components.WatchStream(parts.watches, sender, clientOf(call));
     this.#call = call;
     this.#parts = parts;
     this.#account = account;

@@ -13,14 +13,9 @@ import {
 } from "@raftarium/protocol/rpc";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
 import { RESPONSE_BYTES_MAX, type GuardedRequest, type Principal } from "@raftarium/kv";
-import {
-  LongReadLimiter,
-  OpenRequest,
-  RequestTracker,
-  CooperativeScheduler,
-  isSteps,
-} from "@raftarium/node";
+import { LongReadLimiter, OpenRequest, RequestTracker, isSteps } from "@raftarium/node";
 import type {
+  CooperativeScheduler,
   IndeterminateReason,
   FailureReason,
   NodeId,
@@ -69,7 +64,7 @@ export class RpcTracker extends RequestTracker<RpcError> {
     observe: (body: ObservationBody) => void,
   ) {
     super(host, host.loop.nowMs());
-    this.scheduler = new (host.substitutes?.Turns ?? CooperativeScheduler)(host.loop);
+    this.scheduler = new host.components.CooperativeScheduler(host.loop);
     this.longReads = new LongReadLimiter(this.scheduler);
     this.authenticator = authenticator;
     this.observe = observe;

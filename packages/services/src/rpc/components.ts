@@ -1,0 +1,16 @@
+/** The classes and functions that the services take from their host, so that a simulation can replace them. */
+import { Lessor, WatchStream, abandonEntry, waitUntilFirst } from "@raftarium/kv";
+import { CooperativeScheduler, RequestDispatcher, confirmLeadership } from "@raftarium/node";
+
+/** Do not add to this list: tools/mutants/overlay.ts plants a bug in any file without it. */
+export const SERVICE_COMPONENTS = {
+  Lessor,
+  WatchStream,
+  waitUntilFirst,
+  abandonEntry,
+  confirmLeadership,
+  RequestDispatcher,
+  CooperativeScheduler,
+} as const;
+
+export type ServiceComponents = typeof SERVICE_COMPONENTS;
