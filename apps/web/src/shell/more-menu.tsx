@@ -115,6 +115,7 @@ function NewSimulationForm({ simulation }: { readonly simulation: Simulation }) 
         </label>
       ))}
       <input type="hidden" name="delay" value={EXTRA_DELAY_MS} />
+      <input type="hidden" name="apply" value="whole" />
       <button type="submit" className="button primary">
         Start
       </button>

@@ -16,10 +16,14 @@ test("a simulated run survives a round trip through its URL", async () => {
 test("only a new run has longer hops, and its link keeps them", async () => {
   for (const search of ["simulate=42", "simulate&at=1", "simulate&without=one-vote"]) {
     expect((await read(search)).run.extraDelayMs, search).toBeUndefined();
+    expect((await read(search)).run.appliesWholeBatches, search).toBeUndefined();
   }
   for (const search of ["", "simulate", "simulate&nodes=3"]) {
     const url = await encodeRunUrl(await read(search), "http://localhost/");
-    expect((await read(new URL(url!).search)).run.extraDelayMs, search).toBe(20);
+    expect((await read(new URL(url!).search)).run, search).toMatchObject({
+      extraDelayMs: 20,
+      appliesWholeBatches: true,
+    });
   }
 });
 
