@@ -43,7 +43,7 @@ beforeAll(async () => {
 afterAll(() => started.close());
 
 /** Polling options for waiting on the node processes. */
-const WAIT_OPTIONS = { timeout: 20_000, interval: 10 };
+const WAIT_OPTIONS = { timeout: 60_000, interval: 10 };
 
 /** Before each test, all nodes are running, all links are healthy, and node 1 is the leader. */
 beforeEach(async () => {

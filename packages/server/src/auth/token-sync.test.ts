@@ -36,7 +36,7 @@ test("a newly started node accepts an old token that is in use at a peer, until 
   const restoring = second.machine.restore();
   for (const chunk of first.machine.snapshot()) restoring.write(chunk);
   restoring.end();
-  await expect.poll(() => isPolled, { timeout: 20_000 }).toBe(true);
+  await expect.poll(() => isPolled).toBe(true);
   await read(second);
 
   wait(6);
