@@ -1,4 +1,4 @@
-/** Checks that the mutants can be selected and planted. `pnpm test:nightly` checks their detection. */
+/** Checks that the mutants can be selected and planted. `pnpm test:slow` checks their detection. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { loadMutant } from "./load.ts";

@@ -99,7 +99,7 @@ describe("regression seeds", () => {
     expect(new Set(seeds.keys()), "run pnpm mutants --refresh").toEqual(new Set(bugs));
   });
 
-  // mutants.nightly.test.ts checks that each seed fails with its mutant.
+  // mutants.test.ts checks that each seed fails with its mutant.
   for (const mutant of REACHABLE_MUTANTS) {
     const seed = seeds.get(mutant.bug)?.seed ?? 1;
     if (seed <= FIRST_SEEDS && mutant.overrides === undefined) continue;
