@@ -40,9 +40,12 @@ export function runPreviousTests(directory: string, filters: readonly string[]):
   const head = WORKING_TREE.run("git", "rev-parse", "--short", "HEAD");
   print(`Running the tests of ${version} against commit ${head}, without uncommitted changes.`);
   const checkout = install(head, directory);
+  // Packing checks types, which fails once the old tests of internals are restored.
+  checkout.run(process.execPath, "apps/raftarium/pack/main.ts", "--out", "packed");
+  const env = { ...process.env, PACKED: checkout.path(checkout.find("packed/*.tgz")[0]!) };
   // This also deletes the tests that the release did not have.
   checkout.run("git", "restore", `--source=${commit}`, "--", ...RESTORED);
   const vitest = checkout.path("node_modules/.bin/vitest");
   const args = ["run", ...(filters.length > 0 ? filters : FILTERS)];
-  return spawnSync(vitest, args, { cwd: checkout.root, stdio: "inherit" }).status ?? 1;
+  return spawnSync(vitest, args, { cwd: checkout.root, stdio: "inherit", env }).status ?? 1;
 }
