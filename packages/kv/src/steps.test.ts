@@ -7,6 +7,7 @@ import { createKv, type KvMachine } from "./state-machine.ts";
 import { WorkBudget, runToCompletion, sortIndexes, type Steps } from "./steps.ts";
 import { normalizeResult } from "./testing/reference-model.ts";
 import { DEFAULT_LIMITS, type Command, type KeyValue, type RangeRequest } from "./types.ts";
+import { Watches } from "./watch/watches.ts";
 
 const KEYS = 4000;
 const ALL = { key: bytesOf("k"), rangeEnd: bytesOf("l") };
@@ -190,7 +191,7 @@ test("revoking a lease sorts its keys over several steps, and deletes them in ke
     machine.apply(encodeCommand({ kind: "put", key, value: key, lease: 1n }), 1);
   }
   const deleted: string[] = [];
-  const watches = machine.watches(runToCompletion);
+  const watches = new Watches(machine.store, runToCompletion);
   const add = ({ key }: { key: Uint8Array }): void => void deleted.push(nameOf(key));
   watches.open(ALL, { isFull: false, add, flush() {}, compacted() {}, synced() {} });
   const steps = machine.applyInSteps(encodeCommand({ kind: "lease-revoke", id: 1n }), 1)!;

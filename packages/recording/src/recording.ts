@@ -23,7 +23,6 @@ import {
   type StoredChunk,
 } from "./stored-chunk.ts";
 import { createPlayback, type Playback } from "./playback.ts";
-import { downsampleOnce } from "./downsample.ts";
 
 export interface RecordingOptions extends Pick<ChunkerOptions, "start" | "chunkSize"> {
   /** The chunks that were recorded before the cluster view `start`. */
@@ -95,6 +94,8 @@ export function createRecording(options: RecordingOptions = {}): Recording {
     for (;;) {
       const chunks = stored.flatMap(({ packed }) => packed ?? []);
       if (chunks.reduce((sum, { bytes }) => sum + bytes.length, 0) <= bytesMax) return;
+      // Few runs reach the limit, so the web UI does not load this code at first.
+      const { downsampleOnce } = await import("./downsample.ts");
       const downsampled = await downsampleOnce(chunks);
       if (downsampled === null) return;
       const { merged, first, second } = downsampled;

@@ -17,7 +17,7 @@ import {
   type Stage,
 } from "@raftarium/scene";
 import { nodeName } from "../state/node-names.ts";
-import { moveFocus } from "../ui/menu.tsx";
+import { moveFocus } from "../ui/roving-focus.ts";
 import { ClientColumn } from "./clients.tsx";
 import { SceneMark } from "./scene-mark.tsx";
 

@@ -8,7 +8,7 @@ import { useCommands, useTimeline } from "../state/hooks.ts";
 import { formatDeliveryStatus } from "./delivery-status.ts";
 import { FloatingBox, type AnchorRect } from "../ui/floating.tsx";
 import { MessageRule } from "../rules/message-rule.tsx";
-import { moveFocus } from "../ui/menu.tsx";
+import { moveFocus } from "../ui/roving-focus.ts";
 
 interface MessagePopoverProps {
   readonly flight: MessageFlight;

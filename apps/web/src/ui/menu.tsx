@@ -1,6 +1,7 @@
 /** A context menu that groups its items as common, rare, irreversible and disabled. */
-import { useEffect, useRef, useState, type KeyboardEvent } from "react";
+import { useEffect, useRef, useState } from "react";
 import { FloatingBox, type AnchorRect } from "./floating.tsx";
+import { moveFocus } from "./roving-focus.ts";
 
 export interface MenuItem {
   readonly name: string;
@@ -23,24 +24,6 @@ interface MenuProps<Item extends MenuItem> {
   /** Called for disabled items too, so that the caller can show the reason. */
   readonly onChoose: (item: Item) => void;
   readonly onClose: () => void;
-}
-
-/** Moves the focus between items in response to the arrow keys, Home and End. */
-export function moveFocus(event: KeyboardEvent, selector = "[role=menuitem]"): void {
-  const items = [...event.currentTarget.querySelectorAll<HTMLElement>(selector)];
-  const at = items.indexOf(document.activeElement as HTMLElement);
-  const indexByKey: Record<string, number> = {
-    ArrowDown: (at + 1) % items.length,
-    ArrowUp: Math.max(at, 0) - 1,
-    ArrowRight: (at + 1) % items.length,
-    ArrowLeft: Math.max(at, 0) - 1,
-    Home: 0,
-    End: -1,
-  };
-  const next = indexByKey[event.key];
-  if (next === undefined) return;
-  event.preventDefault();
-  items.at(next)?.focus();
 }
 
 const GROUPS = ["now", "rare", "final", "later"] as const;

@@ -1,7 +1,24 @@
 /** Makes a list one tab stop. The arrow keys, Home and End move between its controls. */
 import type { KeyboardEvent } from "react";
-import { moveFocus } from "./menu.tsx";
 import { hasModifier } from "./shortcuts.ts";
+
+/** Moves the focus between items in response to the arrow keys, Home and End. */
+export function moveFocus(event: KeyboardEvent, selector = "[role=menuitem]"): void {
+  const items = [...event.currentTarget.querySelectorAll<HTMLElement>(selector)];
+  const at = items.indexOf(document.activeElement as HTMLElement);
+  const indexByKey: Record<string, number> = {
+    ArrowDown: (at + 1) % items.length,
+    ArrowUp: Math.max(at, 0) - 1,
+    ArrowRight: (at + 1) % items.length,
+    ArrowLeft: Math.max(at, 0) - 1,
+    Home: 0,
+    End: -1,
+  };
+  const next = indexByKey[event.key];
+  if (next === undefined) return;
+  event.preventDefault();
+  items.at(next)?.focus();
+}
 
 /** A dialog or a region inside the list keeps its own keys and tab order. */
 const CONTROLS = ":is(button, .glossary-term):not(:scope :is(dialog, section) *)";

@@ -11,13 +11,14 @@ import {
   encodePut,
   runToCompletion,
 } from "../index.ts";
+import { Watches } from "../watch/watches.ts";
 
 const CLIENT = { address: "10.0.0.7:5000", agent: "orders grpc-go/1.79" };
 
 function setUp() {
   const machine = createKv();
   const lessor = new Lessor(() => machine.leases());
-  const watches = machine.watches((steps) => runToCompletion(steps));
+  const watches = new Watches(machine.store, (steps) => runToCompletion(steps));
   const streams = new Set<WatchStream>();
   const sent: ObservationBody[] = [];
   const viewers = { observing: true, viewsSent: 1 };

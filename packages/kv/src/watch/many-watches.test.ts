@@ -7,6 +7,7 @@ import { runToCompletion, type Steps } from "../steps.ts";
 import { WHOLE_STORE_RANGE, apply, del, put, txn } from "../testing/requests.ts";
 import type { KvEvent } from "./events.ts";
 import { WatchStream, type WatchBudget, type WatchNotice } from "./watch-stream.ts";
+import { Watches } from "./watches.ts";
 
 type Response = WatchNotice | { watchId: bigint; events: KvEvent[]; isFragment: boolean };
 
@@ -14,7 +15,7 @@ type Response = WatchNotice | { watchId: bigint; events: KvEvent[]; isFragment: 
 function createNode() {
   const kv = createKv();
   const tasks: Steps<void>[] = [];
-  const watches = kv.watches((steps) => void tasks.push(steps));
+  const watches = new Watches(kv.store, (steps) => void tasks.push(steps));
   const step = (): void => {
     const steps = tasks.shift();
     if (steps?.next().done === false) tasks.push(steps);

@@ -5,13 +5,14 @@ import { createKv } from "../state-machine.ts";
 import { runToCompletion } from "../steps.ts";
 import { apply, del, put, txn } from "../testing/requests.ts";
 import { WatchStream, type WatchNotice } from "./watch-stream.ts";
+import { Watches } from "./watches.ts";
 
 const key = bytesOf("watched");
 
 /** Opens a stream on a store at revision 1. `write` advances the store by one revision. */
 function openStream() {
   const machine = createKv();
-  const watches = machine.watches((steps) => runToCompletion(steps));
+  const watches = new Watches(machine.store, (steps) => runToCompletion(steps));
   const notices: WatchNotice[] = [];
   const order: string[] = [];
   const stream = new WatchStream(watches, {

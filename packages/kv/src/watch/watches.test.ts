@@ -11,7 +11,7 @@ import { commandArbitrary, keyArbitrary } from "../testing/arbitrary.ts";
 import { WHOLE_STORE_RANGE, apply, del, put, txn } from "../testing/requests.ts";
 import type { Command, KeyValue } from "../types.ts";
 import type { Watch, WatchListener, WatchRequest } from "./watcher.ts";
-import type { Watches } from "./watches.ts";
+import { Watches } from "./watches.ts";
 
 /** A scheduler that queues incremental tasks until the test runs them. */
 class ManualScheduler {
@@ -129,7 +129,7 @@ test("every watch receives each revision once, complete and in order, or is told
     fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
       const kv = createKv();
       const scheduler = new ManualScheduler();
-      const watches: Watches = kv.watches(scheduler.run);
+      const watches: Watches = new Watches(kv.store, scheduler.run);
       const opened: OpenedWatch[] = [];
       const lines = new Map<number, { name: string; line: string }[]>();
       const applyCommand = (command: Command): void => {
@@ -200,7 +200,7 @@ test("a txn's events follow its operation order, and a range delete's events fol
   // Give one key a second version.
   apply(kv, put("b", "2"));
   const scheduler = new ManualScheduler();
-  const watches = kv.watches(scheduler.run);
+  const watches = new Watches(kv.store, scheduler.run);
   const [live, late] = [new RecordingListener(), new RecordingListener()];
   watches.open(WHOLE_STORE_RANGE, live);
   apply(kv, txn({ success: [put("z", "2"), del("a", "d"), put("m", "1")] }));
@@ -217,7 +217,7 @@ test("a delete and a put of one key in one revision arrive in order on live, lat
   apply(kv, put("a", "1"));
   apply(kv, put("b", "1"));
   const scheduler = new ManualScheduler();
-  const watches = kv.watches(scheduler.run);
+  const watches = new Watches(kv.store, scheduler.run);
   const [live, late, one] = [
     new RecordingListener(),
     new RecordingListener(),
@@ -257,7 +257,7 @@ test("a delete at the compacted revision is delivered, or reported as compacted 
   const scheduler = new ManualScheduler();
   const watchFrom = (startRevision: number): RecordingListener => {
     const listener = new RecordingListener();
-    kv.watches(scheduler.run).open({ key: bytesOf("a"), startRevision }, listener);
+    new Watches(kv.store, scheduler.run).open({ key: bytesOf("a"), startRevision }, listener);
     scheduler.finish();
     return listener;
   };
@@ -281,14 +281,14 @@ test("a delete at the compacted revision keeps its position among that revision'
   const scheduler = new ManualScheduler();
   const listener = new RecordingListener();
   const request = { key: bytesOf("a"), rangeEnd: bytesOf("c"), startRevision: 3 };
-  kv.watches(scheduler.run).open(request, listener);
+  new Watches(kv.store, scheduler.run).open(request, listener);
   scheduler.finish();
   expect(listener.events.map(formatEvent)).toEqual(["3 b: - > 1@3/1", "3 a: - > -"]);
 });
 
 test("a synced watch receives events that were written and compacted before the next advance", () => {
   const kv = createKv();
-  const watches = kv.watches(new ManualScheduler().run);
+  const watches = new Watches(kv.store, new ManualScheduler().run);
   const [one, all] = [new RecordingListener(), new RecordingListener()];
   watches.open({ key: bytesOf("a") }, one);
   watches.open(WHOLE_STORE_RANGE, all);
@@ -308,7 +308,7 @@ test("a synced watch receives events that were written and compacted before the 
 test("a watch with a future start revision receives no earlier events after a snapshot is restored", () => {
   const kv = createKv();
   const scheduler = new ManualScheduler();
-  const watches = kv.watches(scheduler.run);
+  const watches = new Watches(kv.store, scheduler.run);
   const listener = new RecordingListener();
   watches.open({ key: bytesOf("a"), startRevision: 8 }, listener);
   const leader = createKv();
@@ -332,7 +332,7 @@ test("a very large revision is delivered incrementally and completely during con
   for (const key of keys) apply(kv, put(key, "1"));
   const { revision } = kv.stats();
   const scheduler = new ManualScheduler();
-  const watches = kv.watches(scheduler.run);
+  const watches = new Watches(kv.store, scheduler.run);
   const [listener, future] = [new RecordingListener(), new RecordingListener()];
   const range = { key: bytesOf("k"), rangeEnd: bytesOf("l") };
   watches.open(range, listener);
@@ -363,7 +363,7 @@ test("a range watch catches up on a frequently written key without rescanning it
   };
   while (values.length < 10_000) write();
   const scheduler = new ManualScheduler();
-  const watches = kv.watches(scheduler.run);
+  const watches = new Watches(kv.store, scheduler.run);
   const listener = new RecordingListener();
   watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: 2 }, listener);
   const find = vi.spyOn(Store.prototype, "find");
@@ -389,7 +389,7 @@ test("a watch that is catching up misses no events when a snapshot is restored",
   write(del("k", "l"), leader, follower);
   const { revision } = follower.stats();
   const scheduler = new ManualScheduler();
-  const watches = follower.watches(scheduler.run);
+  const watches = new Watches(follower.store, scheduler.run);
   const listener = new RecordingListener();
   watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: revision }, listener);
   scheduler.step();
@@ -407,7 +407,7 @@ test("a synced watch receives a large revision that was compacted before the nex
   const kv = createKv();
   for (let key = 100; key < 400; key += 1) apply(kv, put(`k${key}`, "1"));
   const scheduler = new ManualScheduler();
-  const watches = kv.watches(scheduler.run);
+  const watches = new Watches(kv.store, scheduler.run);
   const [all, one] = [new RecordingListener(), new RecordingListener()];
   watches.open(WHOLE_STORE_RANGE, all);
   watches.open({ key: bytesOf("k200") }, one);

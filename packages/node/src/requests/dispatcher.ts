@@ -7,9 +7,6 @@ import type { LogIndex, NodeId, ProposalRefusal } from "@raftarium/raft";
 import type { NodeApi, ProposalOutcome } from "../api.ts";
 import type { OpenRequest, RequestEnd } from "./open-request.ts";
 
-/** The delay before a request is retried, in milliseconds. */
-export const RETRY_MS = 20;
-
 /** What the dispatcher needs to know to route a write. */
 export interface RoutedWrite<Failure, Request = OpenRequest<Failure>> {
   readonly request: Request;

@@ -20,7 +20,7 @@ import { sessionHeadersOf, REQUIRE_LEADER, outcomeOfAttempt } from "@raftarium/s
 import type { Coroutine, AttemptError } from "@raftarium/services/client";
 import { encodeAscii } from "../base/text.ts";
 import { ApiClient, under, watchOf } from "./api-client.ts";
-import { KEY_PREFIX } from "../base/commands.ts";
+import { KEY_PREFIX } from "../base/workload-keys.ts";
 
 /** The limits of a run with API scripts, which are low enough to reach. */
 export const SCRIPT_LIMITS = {

@@ -7,28 +7,16 @@ import type {
   OperationResponse,
   RangeRequest,
   RangeResponse,
-  DeleteRangeRequest,
 } from "@raftarium/kv";
 import { isDeleteAll, type ComparableResult } from "../checks/reference-model.ts";
 import { decodeAscii, encodeAscii } from "./text.ts";
-
-/**
- * The prefix of all workload keys. The prefix sorts after the keys of other clients, and `~` sorts
- * after every key suffix.
- */
-export const KEY_PREFIX = "k";
+import { KEY_PREFIX, deleteAllOf } from "./workload-keys.ts";
 
 /** Returns the keys that a read-only action reads, or null if the action writes. */
 export function keysRead(action: Action): readonly string[] | null {
   if (action.kind === "get") return [action.key];
   if (action.kind !== "txn" || action.compare.length + action.writes.length > 0) return null;
   return action.reads.map(({ key }) => key);
-}
-
-/** Returns a command that deletes all workload keys. */
-export function deleteAllOf(requestId: number): DeleteRangeRequest {
-  const [key, rangeEnd] = [encodeAscii(KEY_PREFIX), encodeAscii(`${KEY_PREFIX}~${requestId}`)];
-  return { kind: "delete-range", key, rangeEnd };
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
 import type { Rng } from "../base/rng.ts";
-import { KEY_PREFIX } from "../base/commands.ts";
+import { KEY_PREFIX } from "../base/workload-keys.ts";
 
 export interface KvWorkloadSettings {
   readonly keyCount: number;

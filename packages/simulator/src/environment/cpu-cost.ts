@@ -4,7 +4,7 @@
  */
 import { encodeCommand, type KvMachine } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
-import { KEY_PREFIX, deleteAllOf } from "../base/commands.ts";
+import { KEY_PREFIX, deleteAllOf } from "../base/workload-keys.ts";
 
 /**
  * CPU time of one step of a simulated incremental computation, about ten times that of a real step.

@@ -1,0 +1,87 @@
+/** The items of the More menu, which load when it is first opened. */
+import { showAllControls } from "../panels/first-screen.ts";
+import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
+import { useServices, useStore } from "../state/hooks.ts";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
+import { seekTo } from "../state/seek.ts";
+import { chooseTheme, contrastQuery, openHelp, toggleHammer, uiStore } from "../state/ui.ts";
+import type { OpenMenuProps } from "../ui/menu-button.tsx";
+import { Menu, type MenuItem } from "../ui/menu.tsx";
+import { IS_STATIC_BUILD } from "../ui/real-cluster-link.tsx";
+import { startProcessesOver, startSimulationOver } from "./start-over.ts";
+
+interface Item extends MenuItem {
+  readonly run: () => void;
+}
+
+const showPopover = (id: string) => () => document.getElementById(id)?.showPopover();
+
+function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[] {
+  const simulate: Item = isSimulated
+    ? { name: "New simulation", hint: "seed and size", run: showPopover("new-simulation") }
+    : {
+        name: "Simulate a cluster",
+        hint: "in this browser",
+        run: () => location.assign("?simulate"),
+      };
+  const real: Item = {
+    name: "Run on real processes",
+    hint: "",
+    run: IS_STATIC_BUILD ? showPopover("real-processes") : () => location.assign("."),
+  };
+  const items = isSimulated || isRecorded ? [simulate, real] : [simulate];
+  return items.map((item) => ({ ...item, rare: true }));
+}
+
+/** Returns no item for attached nodes, recordings and copies, or for lessons and challenges. */
+function useStartOverItems(): readonly Item[] {
+  const { timeline, simulation, source } = useServices();
+  const { commands } = source;
+  const { nodes } = timeline.getState().view;
+  const isAttached = nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined);
+  const isOwn = simulation === null ? commands.startOver !== undefined : simulation.origin === null;
+  const isGuided =
+    lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge";
+  if (isAttached || !isOwn || isGuided) return [];
+  const run = (): void =>
+    void (simulation === null ? startProcessesOver(commands) : startSimulationOver(simulation));
+  return [{ name: "Start over", hint: "with an empty cluster", final: true, run }];
+}
+
+export default function MoreItems({ anchor, onClose }: OpenMenuProps) {
+  const { timeline, simulation } = useServices();
+  const { theme, hammer } = useStore(uiStore);
+  const { live, connection, view } = timeline.getState();
+  const startOverItems = useStartOverItems();
+  const clientId = view.clients?.at(-1)?.id;
+  const other = theme === "dark" ? "light" : "dark";
+  const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
+  const items: readonly Item[] = [
+    { name: "Help and glossary", hint: "?", run: openHelp },
+    {
+      name: "Rules of Raft",
+      hint: "Figure 2",
+      run: () => openPanelsStore.change({ rulesOpen: true }),
+    },
+    ...(openPanelsStore.get().isBrief
+      ? [{ name: "Show all controls", hint: "", run: showAllControls }]
+      : []),
+    ...(clientId === undefined
+      ? []
+      : [{ name: "Inspect a client", hint: "", run: () => inspectClient(clientId) }]),
+    { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
+    ...(live ? [{ name: "Pause playback", hint: "the cluster keeps running", run: hold }] : []),
+    // In a high-contrast theme, the system controls the colors.
+    ...(contrastQuery.matches
+      ? []
+      : [{ name: `Use the ${other} theme`, hint: "", run: () => chooseTheme(other) }]),
+    ...sourceItems(simulation !== null, connection.state === "recorded"),
+    ...startOverItems,
+  ];
+  const choose = (item: Item) => {
+    onClose();
+    item.run();
+  };
+  return <Menu anchor={anchor} label="More" items={items} onClose={onClose} onChoose={choose} />;
+}
