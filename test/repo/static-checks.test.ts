@@ -2,8 +2,11 @@
 import { expect, test } from "vitest";
 import { runToEnd, scriptOf } from "../support/subprocess.ts";
 
-/** The type checker and the linter are Go programs. They run faster with fewer garbage collections. */
-const env = { GOGC: "400", GOMEMLIMIT: "2GiB" };
+/**
+ * The type checker and the linter are Go programs. They run faster with fewer garbage collections, and
+ * miss project references if PWD has a symbolic link.
+ */
+const env = { GOGC: "400", GOMEMLIMIT: "2GiB", PWD: process.cwd() };
 
 test.each([
   // Projects are built in parallel. More checkers in each would only repeat one another's work.
