@@ -8,7 +8,7 @@ import { LessonLink } from "../lessons/lesson-link.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
-import { parseSeededRun } from "../sources/seeded-run.ts";
+import { parseSeededRun } from "../sources/seeded-run-url.ts";
 import type { CopyOrigin, Simulation } from "../state/simulation.ts";
 import { Button } from "../ui/button.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";

@@ -3,36 +3,16 @@
  * `pnpm simulate` and displays the end of the run, which is the invariant violation if there was
  * one.
  */
-import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
 import { showNotice } from "../state/ui.ts";
-
-export interface SeededRun {
-  readonly seed: number;
-  readonly nodeCount: number;
-  readonly seconds: number;
-  /** The hash of the run for which the link was made. Links of 0.3.0 and earlier have none. */
-  readonly traceHash: string | null;
-}
+import type { SeededRun } from "./seeded-run-url.ts";
 
 export type SeededRunMessage =
   | { readonly observations: readonly Observation[] }
   | { readonly simulatedUs: number; readonly traceHash: string }
   | { readonly kind: "load-failed" };
-
-/** Parses the run's parameters from the URL, or returns null if the URL specifies no seeded run. */
-export function parseSeededRun(parameters: URLSearchParams): SeededRun | null {
-  const seed = parameters.get("life");
-  if (seed === null) return null;
-  return {
-    seed: Number(seed),
-    nodeCount: Number(parameters.get("nodes") ?? 5),
-    seconds: Number(parameters.get("seconds") ?? 20),
-    traceHash: parameters.get("trace"),
-  };
-}
 
 function validateRun({ seed, nodeCount, seconds }: SeededRun): string | null {
   if (!Number.isSafeInteger(seed)) return `expected 'life' to be a seed, got ${seed}`;

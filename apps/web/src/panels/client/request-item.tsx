@@ -1,20 +1,20 @@
 /** The line of a request, with the response that this page got and the ways to end its wait. */
 import { labelOf } from "@raftarium/bytes";
 import type { RequestLine } from "@raftarium/narration";
-import { proposalsOf, type ClusterView } from "@raftarium/observer";
 import { memo, type MouseEvent } from "react";
-import { combineResults, type ClientResponse } from "../../commands/types.ts";
-import { useCommands } from "../../state/hooks.ts";
+import type { ClientResponse } from "../../commands/types.ts";
 import { responseAt, type TrackedRequest } from "../../state/page-requests.ts";
-import { Button, TextButton } from "../../ui/button.tsx";
+import { TextButton } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
-import { reportResult } from "../../ui/notices.tsx";
+import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { StoryItem, type StoryDetail } from "../what-happened/story-item.tsx";
 import { BytesLabel } from "../store/bytes-label.tsx";
 import { formatResponseDetails, isKeyMissing, returnedBytesOf } from "./client-model.ts";
-import { remedyFor } from "./remedy.ts";
+import type { RequestProps } from "./remedy-button.tsx";
 import { stopWaiting } from "./use-requests.ts";
+
+const RemedyButton = lazyComponent(() => import("./remedy-button.tsx"));
 
 const SYMBOLS: Readonly<Record<RequestLine["outcome"], string>> = {
   committed: "✓",
@@ -54,37 +54,8 @@ function Figures({ response, write }: Readonly<{ response: ClientResponse; write
   return write ? <span title={all}>{details}</span> : <GlossaryText>{all}</GlossaryText>;
 }
 
-interface RequestItemProps {
-  readonly line: RequestLine;
-  readonly view: ClusterView;
-  /** Undefined for another client's request. */
-  readonly tracked: TrackedRequest | undefined;
+interface RequestItemProps extends RequestProps {
   readonly detail: StoryDetail;
-}
-
-function RemedyButton({ line, view, tracked }: RequestItemProps) {
-  const commands = useCommands();
-  const request = view.requests.get(line.id);
-  // A node may still hold a request after its client has given up.
-  const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
-  const isWaiting = line.outcome === "waiting" || isHeld;
-  const isUndecided =
-    line.outcome === "unknown" &&
-    request !== undefined &&
-    proposalsOf(request).some(({ fate }) => fate === undefined);
-  if (commands.unavailable !== null || !(isWaiting || isUndecided)) return null;
-  const holderIds = isWaiting ? [request?.nodeId ?? tracked?.nodeId, request?.forwardedTo] : [];
-  const remedy = remedyFor(
-    view,
-    holderIds.filter((id) => typeof id === "number"),
-  );
-  if (remedy === null) {
-    return view.frozen ? (
-      <Button onClick={() => reportResult(commands.thaw())}>Let time run</Button>
-    ) : null;
-  }
-  const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
-  return <Button onClick={() => reportResult(repair())}>{remedy.label}</Button>;
 }
 
 /** Moves the focus from a remedy, which disappears once it has worked, to its line. */

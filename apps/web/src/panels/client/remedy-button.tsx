@@ -1,0 +1,41 @@
+/** The button that ends a request's wait, by repairing the fault that causes it. */
+import type { RequestLine } from "@raftarium/narration";
+import { proposalsOf, type ClusterView } from "@raftarium/observer";
+import { combineResults } from "../../commands/types.ts";
+import { useCommands } from "../../state/hooks.ts";
+import type { TrackedRequest } from "../../state/page-requests.ts";
+import { Button } from "../../ui/button.tsx";
+import { reportResult } from "../../ui/notices.tsx";
+import { remedyFor } from "./remedy.ts";
+
+export interface RequestProps {
+  readonly line: RequestLine;
+  readonly view: ClusterView;
+  /** Undefined for another client's request. */
+  readonly tracked: TrackedRequest | undefined;
+}
+
+export default function RemedyButton({ line, view, tracked }: RequestProps) {
+  const commands = useCommands();
+  const request = view.requests.get(line.id);
+  // A node may still hold a request after its client has given up.
+  const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
+  const isWaiting = line.outcome === "waiting" || isHeld;
+  const isUndecided =
+    line.outcome === "unknown" &&
+    request !== undefined &&
+    proposalsOf(request).some(({ fate }) => fate === undefined);
+  if (commands.unavailable !== null || !(isWaiting || isUndecided)) return null;
+  const holderIds = isWaiting ? [request?.nodeId ?? tracked?.nodeId, request?.forwardedTo] : [];
+  const remedy = remedyFor(
+    view,
+    holderIds.filter((id) => typeof id === "number"),
+  );
+  if (remedy === null) {
+    return view.frozen ? (
+      <Button onClick={() => reportResult(commands.thaw())}>Let time run</Button>
+    ) : null;
+  }
+  const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
+  return <Button onClick={() => reportResult(repair())}>{remedy.label}</Button>;
+}
