@@ -1,7 +1,8 @@
 /** Replays one seeded run of `pnpm simulate` inside the simulation worker, and posts its observations. */
 import type { Observation } from "@raftarium/observer";
 import { observeRun } from "@raftarium/simulator";
-import type { SeededRunMessage, SeededRun } from "./seeded-run.ts";
+import type { SeededRun } from "./seeded-run-url.ts";
+import type { SeededRunMessage } from "./seeded-run.ts";
 
 /** Maximum number of observations per posted message. */
 const BATCH_MAX = 4000;

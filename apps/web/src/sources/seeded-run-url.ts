@@ -1,5 +1,4 @@
 /** Reads the URL of a seeded run, whose source loads only when a URL names one. */
-import { NODES_MAX } from "@raftarium/faults";
 
 export interface SeededRun {
   readonly seed: number;

@@ -3,6 +3,7 @@
  * `pnpm simulate` and displays the end of the run, which is the invariant violation if there was
  * one.
  */
+import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
