@@ -44,7 +44,7 @@ const FUNCTIONS: Readonly<Record<RuleName, Location>> = {
   deduplicate: node("sessions/table", "lookUp"),
   "pre-vote": core("election", "becomePreCandidate"),
   "check-quorum": core("election", "checkQuorum"),
-  "heed-leader": core("election", "inLeaderLease"),
+  "live-leader": core("election", "inLeaderLease"),
   transfer: core("election", "handleTimeoutNow"),
 };
 

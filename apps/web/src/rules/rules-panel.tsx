@@ -74,7 +74,7 @@ function useIsTurnedOff(name: RuleName): boolean {
   return useTimeline(({ view }) => {
     const rules = electionRulesOf(view.timing, simulation?.state.get().basicElections);
     if (name === "pre-vote") return !rules.preVote;
-    return (name === "check-quorum" || name === "heed-leader") && !rules.checkQuorum;
+    return (name === "check-quorum" || name === "live-leader") && !rules.checkQuorum;
   });
 }
 

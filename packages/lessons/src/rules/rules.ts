@@ -207,7 +207,7 @@ export const RAFT_RULES = {
     "A leader steps down if it has not heard from a majority for an election timeout.",
     "thesis section 6.2",
   ),
-  "heed-leader": rule(
+  "live-leader": rule(
     BEYOND,
     "Keep a live leader",
     "With CheckQuorum, a node that has recently heard from its leader ignores vote requests.",

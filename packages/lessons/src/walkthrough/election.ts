@@ -21,7 +21,7 @@ export class ElectionSelector implements Selector {
   readonly #attempts = new Set<Decision>();
   /** A request counts as ignored unless its receiver adopts its term at once. */
   readonly #undecided = new Map<NodeId, Decision | undefined>();
-  readonly #heeded = new Set<Decision | undefined>();
+  readonly #answered = new Set<Decision | undefined>();
   #isOver = false;
 
   constructor(subject: Extract<ReplaySubject, { kind: "election" }>) {
@@ -31,7 +31,7 @@ export class ElectionSelector implements Selector {
   take(moment: Moment): readonly TimedDecision[] {
     const { nodeId, timeUs, body } = moment;
     if (this.#isOver) return [];
-    if (body.kind === "role-changed") this.#heeded.add(this.#undecided.get(nodeId));
+    if (body.kind === "role-changed") this.#answered.add(this.#undecided.get(nodeId));
     if (body.kind === "message-received" || body.kind === "timer-changed") {
       const ignored = decided(moment, ignoredRequest(moment));
       this.#undecided.set(nodeId, ignored[0]);
@@ -98,7 +98,7 @@ export class ElectionSelector implements Selector {
   }
 
   prune(all: readonly TimedDecision[]): readonly TimedDecision[] {
-    const decisions = all.filter((each) => !this.#heeded.has(each));
+    const decisions = all.filter((each) => !this.#answered.has(each));
     const victory = decisions.find(({ isOutcome, rule }) => isOutcome && rule === "win-election");
     const causes = victory ? this.#causesOf(victory, decisions) : decisions;
     // Whole rounds are skipped instead of single decisions, so that the others stay complete.

@@ -131,14 +131,14 @@ function refusal(request: ReceivedRequest, rule: RuleName): Decision {
   }
   if (leaderId === null) return { action, rule, mark: mark("refused", "no") };
   return {
-    ...heededLeader(senderId, receiver),
+    ...compareLiveLeader(senderId, receiver),
     action,
     rule,
     mark: mark("refused: has a leader", "no"),
   };
 }
 
-function heededLeader(senderId: NodeId, { nodeId, leaderId }: ClusterNode): Partial<Decision> {
+function compareLiveLeader(senderId: NodeId, { nodeId, leaderId }: ClusterNode): Partial<Decision> {
   const left = operand("candidateId", `node ${senderId}`);
   const right = operand("known leader", `node ${leaderId}`, nodeId);
   return {
@@ -153,9 +153,9 @@ export function ignoredRequest({ body, before, inbox }: Moment): Decision | null
   const { kind, reply, term } = body.message;
   if (kind !== "vote" || reply || term <= before.term) return null;
   return {
-    ...heededLeader(body.id.source, before),
+    ...compareLiveLeader(body.id.source, before),
     action: `ignore{s|} node ${body.id.source}'s vote request`,
-    rule: "heed-leader",
+    rule: "live-leader",
     mark: mark("ignored: has a leader", "no"),
     messages: inbox.slice(-1),
     isInferred: true,
