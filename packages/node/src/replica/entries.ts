@@ -11,7 +11,7 @@
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */
-import { EMPTY, ON_HEAP_BYTES_MAX, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import { EMPTY, allocatePooled, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 import { CLUSTER_VERSION } from "../cluster-version.ts";
 import { packVersions, unpackVersions, type Versions } from "./versions.ts";
 
@@ -69,17 +69,6 @@ const [STAMPED, SWITCH, CHECKSUMS, CHECKPOINT, SOURCE, TIME_RESET] = [5, 6, 7, 8
 /** Returns the offset of a number, which follows the two bytes of the type code. */
 const offsetOf = (position: number): number => 2 + 8 * position;
 
-/** Small entries share buffers, as Node.js's Buffers do, because allocating one costs a microsecond. */
-const POOL_BYTES = 16 * 1024;
-let pool = EMPTY;
-let poolOffset = 0;
-
-function allocate(length: number): Uint8Array {
-  if (length <= ON_HEAP_BYTES_MAX || length > POOL_BYTES / 4) return new Uint8Array(length);
-  if (poolOffset + length > pool.length) [pool, poolOffset] = [new Uint8Array(POOL_BYTES), 0];
-  return pool.subarray(poolOffset, (poolOffset += length));
-}
-
 export function timestampedEntry(timeMs: number, entry: Uint8Array): Uint8Array {
   return entryOfNumbers(STAMPED, [timeMs], entry);
 }
@@ -108,7 +97,7 @@ export function timeResetEntry(timeMs: number): Uint8Array {
 }
 
 function entryOfNumbers(type: number, numbers: number[], rest: Uint8Array = EMPTY): Uint8Array {
-  const bytes = allocate(offsetOf(numbers.length) + rest.length);
+  const bytes = allocatePooled(offsetOf(numbers.length) + rest.length);
   bytes[1] = type;
   for (let at = 0; at < numbers.length; at += 1) putU64(bytes, offsetOf(at), numbers[at]!);
   bytes.set(rest, offsetOf(numbers.length));
