@@ -116,7 +116,7 @@ test("long histories in shared value blocks match the reference model at past re
       expect(normalizeResult(machine.range(request))).toEqual(model.range(request));
     }
   });
-  const knobs = { "store.packedVersionsMax": 3, "valueBlocks.blockBytes": 96 };
+  const knobs = { "store.packedVersionsMax": 3, "versionLog.blockBytes": 96 };
   withKnobs(knobs, () => fc.assert(property));
 });
 

@@ -5,7 +5,7 @@
  */
 import { ByteReader, nameOf, type ByteWriter } from "@raftarium/bytes";
 import type { KeyValue } from "../types.ts";
-import { addVersion, type KeyEntry, type VersionFields } from "./version.ts";
+import type { VersionFields } from "./version.ts";
 
 /** Writes a lease id as eight bytes. */
 export function writeLeaseId(writer: ByteWriter, id: bigint): void {
@@ -62,10 +62,10 @@ export function writeEntryWithVersion(
 }
 
 /**
- * Reads the next version and copies its value. Returns null at the end of the entry, or the kind
- * byte if it is invalid.
+ * Reads the next version, whose value may be a view unless `isKept` is true. Returns null at the end
+ * of the entry, or the kind byte if it is invalid.
  */
-export function readVersion(reader: ByteReader): VersionFields | number | null {
+export function readVersion(reader: ByteReader, isKept = false): VersionFields | number | null {
   const kind = reader.byte();
   if (kind === END_TAG) return null;
   if (kind !== PUT && kind !== DELETION && kind !== LEASED_PUT) return kind;
@@ -76,9 +76,14 @@ export function readVersion(reader: ByteReader): VersionFields | number | null {
   }
   const createRevision = reader.varint();
   const version = reader.varint();
-  const value = reader.bytes(true);
+  const value = reader.bytes(isKept);
   const lease = kind === LEASED_PUT ? readLeaseId(reader) : undefined;
   return { value, createRevision, modRevision, version, order, lease };
+}
+
+/** Returns true if the encoded version at `start` is a tombstone. */
+export function isTombstoneAt(bytes: Uint8Array, start: number): boolean {
+  return bytes[start] === DELETION;
 }
 
 /**
@@ -268,15 +273,18 @@ export function nameOfEntry(bytes: Uint8Array): string {
   return nameOf(bytes, reader.position - length, reader.position);
 }
 
-/** Decodes an entry into objects for the key and all its versions. */
-export function readEntry(bytes: Uint8Array): KeyEntry {
+/** Decodes an entry, oldest version first. The arrays may be views unless `isKept` is true. */
+export function readEntry(
+  bytes: Uint8Array,
+  isKept: boolean,
+): { key: Uint8Array; versions: VersionFields[] } {
   const reader = new ByteReader(bytes, 1);
-  const key = reader.bytes(true);
-  const entry: KeyEntry = { name: nameOf(key), key, newest: null };
+  const key = reader.bytes(isKept);
+  const versions: VersionFields[] = [];
   for (;;) {
-    const fields = readVersion(reader);
-    if (fields === null || typeof fields === "number") return entry;
-    addVersion(entry, fields);
+    const fields = readVersion(reader, isKept);
+    if (fields === null || typeof fields === "number") return { key, versions };
+    versions.push(fields);
   }
 }
 

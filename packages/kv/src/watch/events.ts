@@ -5,9 +5,9 @@ import type { ChangedKey } from "../mvcc/changed-keys.ts";
 import { KeyValueList } from "../mvcc/key-value-list.ts";
 import { partitionPoint } from "../mvcc/binary-search.ts";
 import { WORK_UNITS_PER_READ, type WorkBudget, type Steps } from "../steps.ts";
-import type { Store } from "../mvcc/store.ts";
+import type { KeyHistory, Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";
-import { keyValueOf, type Version } from "../mvcc/version.ts";
+import { keyValueOf } from "../mvcc/version.ts";
 
 /** A put or delete of one key at one revision. */
 export interface KvEvent {
@@ -37,12 +37,15 @@ export function containsKey({ key, rangeEnd }: KeyRange): (candidate: Uint8Array
     compareBytes(candidate, key) >= 0 && (isUnbounded || compareBytes(candidate, rangeEnd) < 0);
 }
 
-function eventOf(version: Version): KvEvent {
-  const { entry, modRevision: revision, createRevision, order } = version;
-  let before: Version | null = version;
-  while (before?.modRevision === revision) before = before.older;
-  const prevKv = createRevision === revision ? null : keyValueOf(before);
-  return { key: entry.key, revision, order, kv: keyValueOf(version), prevKv };
+/** Builds the event for the version at `index`. One revision may both delete and put a key. */
+function eventOf({ log }: Store, { key, versions }: KeyHistory, index: number): KvEvent {
+  const fields = log.fieldsOf(versions[index]!);
+  const { modRevision: revision, createRevision, order } = fields;
+  let before = index - 1;
+  while (before >= 0 && log.revisionOf(versions[before]!) === revision) before -= 1;
+  const hasPrevious = before >= 0 && createRevision !== revision;
+  const prevKv = hasPrevious ? keyValueOf(key, log.fieldsOf(versions[before]!)) : null;
+  return { key, revision, order, kv: keyValueOf(key, fields), prevKv };
 }
 
 /**
@@ -52,17 +55,9 @@ function deletionOf({ key, order }: ChangedKey, revision: number): KvEvent {
   return { key, revision, order, kv: null, prevKv: null };
 }
 
-/**
- * Returns a key's versions in [from, through], oldest first. One revision may both delete and put
- * the key.
- */
-function versionsOf(store: Store, name: string, from: number, through: number): Version[] {
-  const versions: Version[] = [];
-  let version = store.find(name)?.newest ?? null;
-  for (; version !== null && version.modRevision >= from; version = version.older) {
-    if (version.modRevision <= through) versions.push(version);
-  }
-  return versions.toReversed();
+/** Returns the index of the first version at or after `revision`. */
+function indexOfRevision({ log }: Store, { versions }: KeyHistory, revision: number): number {
+  return partitionPoint(versions, (version) => log.revisionOf(version) < revision);
 }
 
 /** `HistoryReader` caches the versions of a key that has more later versions than this. */
@@ -75,35 +70,47 @@ const LATER_VERSIONS_MAX = knob("watch.laterVersionsMax", 64, [1, 3]);
  */
 export class HistoryReader {
   readonly store: Store;
-  /** The cached versions of keys with long histories, oldest first. */
-  readonly #longHistories = new Map<string, readonly Version[]>();
+  /** The cached versions of keys with long histories. */
+  readonly #longHistories = new Map<string, KeyHistory>();
 
   constructor(store: Store) {
     this.store = store;
   }
 
-  /** Returns the versions of a key that `revision` wrote, oldest first. */
-  versionsAt(name: string, revision: number): Version[] {
-    let versions = this.#longHistories.get(name);
+  /** Returns the events for the versions of a key that `revision` wrote, oldest first. */
+  eventsAt(name: string, revision: number): KvEvent[] {
+    const { store } = this;
+    let history = this.#longHistories.get(name) ?? null;
     // Reload at the last cached revision, which may have gained versions since it was cached.
-    if (versions === undefined || versions.at(-1)!.modRevision <= revision) {
-      versions = versionsOf(this.store, name, revision, Infinity);
-      if (versions.length > LATER_VERSIONS_MAX.value) this.#longHistories.set(name, versions);
+    if (history === null || store.log.revisionOf(history.versions.at(-1)!) <= revision) {
+      history = store.historyOf(name, revision);
+      if (history === null) return [];
+      if (history.versions.length > LATER_VERSIONS_MAX.value)
+        this.#longHistories.set(name, history);
     }
-    const start = partitionPoint(versions, ({ modRevision }) => modRevision < revision);
-    const end = partitionPoint(versions, ({ modRevision }) => modRevision <= revision);
-    return versions.slice(start, end);
+    const events: KvEvent[] = [];
+    const end = indexOfRevision(store, history, revision + 1);
+    for (let at = indexOfRevision(store, history, revision); at < end; at += 1)
+      events.push(eventOf(store, history, at));
+    return events;
   }
 }
 
-/** Yields the events of one key in [from, through]. `from` must be above the compacted revision. */
+/**
+ * Yields the events of one key in [from, through]. `from` must be above the compacted revision, and
+ * the caller must prevent pruning with `Store.hold`.
+ */
 export function* eventsOfKey(
   store: Store,
   name: string,
   from: number,
   through: number,
 ): Generator<KvEvent, undefined, undefined> {
-  for (const version of versionsOf(store, name, from, through)) yield eventOf(version);
+  const history = store.historyOf(name, from);
+  if (history === null) return;
+  const end = indexOfRevision(store, history, through + 1);
+  for (let at = indexOfRevision(store, history, from); at < end; at += 1)
+    yield eventOf(store, history, at);
 }
 
 /** Returns the events of a key that `revision` wrote, oldest first. */
@@ -113,8 +120,8 @@ export function eventsOfWrite(
   write: ChangedKey,
   name: string,
 ): KvEvent[] {
-  const versions = history.versionsAt(name, revision);
-  return versions.length === 0 ? [deletionOf(write, revision)] : versions.map(eventOf);
+  const events = history.eventsAt(name, revision);
+  return events.length === 0 ? [deletionOf(write, revision)] : events;
 }
 
 /** Compares events by the order in which a watch must receive them. */
@@ -173,8 +180,8 @@ function* visitManyEvents(
     const { key } = write;
     budget.spend(1);
     if (wants(key)) {
-      const versions = history.versionsAt(nameOf(key), revision);
-      for (const { order } of versions.length === 0 ? [write] : versions) {
+      const events = history.eventsAt(nameOf(key), revision);
+      for (const { order } of events.length === 0 ? [write] : events) {
         const value = writer.u32(swapBytes(order)).raw(key).take();
         sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
         budget.spend(WORK_UNITS_PER_READ);
@@ -185,9 +192,8 @@ function* visitManyEvents(
   for (const index of yield* sortKeys.sortedIndexes(Infinity, "value", 1, budget)) {
     const { value } = sortKeys.at(index);
     const [key, order] = [value.slice(ORDER_BYTES), swapBytes(new ByteReader(value).u32())];
-    const versions = history.versionsAt(nameOf(key), revision);
-    const version = versions.find((each) => each.order === order);
-    take(version === undefined ? deletionOf({ key, order }, revision) : eventOf(version));
+    const events = history.eventsAt(nameOf(key), revision);
+    take(events.find((each) => each.order === order) ?? deletionOf({ key, order }, revision));
     budget.spend(WORK_UNITS_PER_READ);
     if (budget.isDue) yield* budget.rest();
   }

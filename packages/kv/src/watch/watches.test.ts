@@ -366,8 +366,8 @@ test("a range watch catches up on a frequently written key without rescanning it
   const watches = new Watches(kv.store, scheduler.run);
   const listener = new RecordingListener();
   watches.open({ key: bytesOf("k"), rangeEnd: bytesOf("l"), startRevision: 2 }, listener);
-  const find = vi.spyOn(Store.prototype, "find");
-  onTestFinished(() => find.mockRestore());
+  const historyOf = vi.spyOn(Store.prototype, "historyOf");
+  onTestFinished(() => historyOf.mockRestore());
   while (scheduler.waiting.length > 0) {
     scheduler.step();
     write();
@@ -375,7 +375,7 @@ test("a range watch catches up on a frequently written key without rescanning it
   }
   expect(values.length).toBeGreaterThan(10_005);
   expect(listener.events.map(({ kv: now }) => nameOf(now!.value))).toEqual(values);
-  expect(find.mock.calls.length).toBeLessThan(500);
+  expect(historyOf.mock.calls.length).toBeLessThan(500);
 });
 
 test("a watch that is catching up misses no events when a snapshot is restored", () => {
