@@ -12,6 +12,7 @@ import {
   type TapeModel,
 } from "@raftarium/observer";
 import { createFeed, Story, type FeedLine, type StoryDigest } from "@raftarium/narration";
+import { compressText, decompressText } from "./gzip.ts";
 import { parseRecordedJson } from "./recorded-json.ts";
 import { viewFromJson, viewToJson, type ViewJson } from "./view-json.ts";
 
@@ -115,8 +116,6 @@ export async function compressChunkBytes(
   chunk: Chunk,
   pause: () => Promise<void> | null = () => null,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  // The web UI has no chunk to compress at first, so it loads this code on demand.
-  const { compressText } = await import("./gzip.ts");
   return compressText(await runWithPauses(textOf(chunk), pause));
 }
 
@@ -129,7 +128,6 @@ export function compressChunkSync(
 }
 
 export async function decompressChunk({ bytes }: Pick<CompressedChunk, "bytes">): Promise<Chunk> {
-  const { decompressText } = await import("./gzip.ts");
   let view: ViewJson | null = null;
   const observations: Observation[] = [];
   for (const line of linesOf((await decompressText(bytes)).trimEnd())) {

@@ -10,12 +10,8 @@ import {
   type Chunker,
   type ChunkerOptions,
 } from "@raftarium/observer";
-import {
-  compressChunk,
-  decompressChunk,
-  type ChunkSummary,
-  type CompressedChunk,
-} from "./chunk.ts";
+import type { ChunkSummary, CompressedChunk } from "./chunk.ts";
+import { compressChunk, decompressChunk } from "./lazy-chunk.ts";
 import {
   createChunkLoader,
   storedFromChunk,

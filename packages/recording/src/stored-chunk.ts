@@ -3,7 +3,8 @@
  * chunks.
  */
 import { startTimeOf, dropOldest, type Chunk } from "@raftarium/observer";
-import { decompressChunk, type CompressedChunk } from "./chunk.ts";
+import type { CompressedChunk } from "./chunk.ts";
+import { decompressChunk } from "./lazy-chunk.ts";
 
 export interface StoredChunk {
   /** The number of observations before this chunk. `fromUs` is the chunk's start time. */
