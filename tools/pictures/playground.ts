@@ -210,6 +210,9 @@ export function takeWalkthroughPicture(browser: Browser): Promise<void> {
 export function recordAnimation(browser: Browser): Promise<void> {
   return withPlayground(browser, async (playground, page) => {
     await createHistory(playground);
+    await playground.call("SetSpeed", { speed: 0.05 });
+    // The Clients column stays for a while after those writes.
+    await page.getByText("This page", { exact: true }).waitFor({ state: "hidden" });
     await recordFailover(playground, page);
   });
 }

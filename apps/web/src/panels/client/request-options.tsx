@@ -83,7 +83,11 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
           onPick={(value) => onChange({ ...choice, once: value === "exactly once" })}
         />
         <p className="explanation">
-          <GlossaryText>A linearizable read is never stale.</GlossaryText>
+          <GlossaryText>
+            {choice.serializable
+              ? "A serializable read may be stale."
+              : "A linearizable read is never stale."}
+          </GlossaryText>
         </p>
       </details>
       {changed.length === 0 ? null : <p className="explanation">Options: {changed.join(", ")}</p>}
