@@ -57,16 +57,14 @@ test("the keys move through the steps, reach no shortcut of the page, and return
     ["PageDown", 4],
     ["PageUp", 3],
     ["ArrowLeft", 2],
-    ["1", 2],
+    ["k", 2],
   ] as const) {
     await page.keyboard.press(key);
     expect(parseInt(await currentStep(), 10)).toBe(number);
   }
+  expect(await page.getByText("Click a node to crash it").count()).toBe(0);
   await page.keyboard.press("Escape");
   expect(await result().locator(":focus").innerText()).toBe("Replay");
-  await button("Freeze").click();
-  await button("Unfreeze").waitFor();
-  expect(await button(/^Node \d, .*running/).count()).toBe(5);
 });
 
 test("a step shows its rule, values and challenge, and its code loads on demand and stays open", async () => {
