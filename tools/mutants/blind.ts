@@ -319,8 +319,8 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "codec/snapshot.ts",
-        from: "    if (version.modRevision > revision) continue;\n",
-        to: "",
+        from: "log.between(entry, compactedRevision + 1, revision)",
+        to: "log.between(entry, compactedRevision + 1, Infinity)",
       },
     ],
   },
