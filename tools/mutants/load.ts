@@ -175,6 +175,7 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
       return {
         createKv: required(loaded.createKv),
         Lessor: required(loaded.Lessor),
+        Watches: required(loaded.Watches),
         WatchStream: required(loaded.WatchStream),
         abandonEntry: required(loaded.abandonEntry),
         waitForTurn: required(loaded.waitUntilFirst),

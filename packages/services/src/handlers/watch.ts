@@ -5,8 +5,14 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, encodeMessage, statusName } from "@raftarium/protocol/rpc";
 import type { ServiceHandlers, RpcError, BidiStreamCall } from "@raftarium/protocol/rpc";
-import type { KeyRange, Steps, WatchNotice, WatchSender, WatchStream } from "@raftarium/kv";
-import { Watches } from "@raftarium/kv";
+import type {
+  KeyRange,
+  Steps,
+  WatchNotice,
+  Watches,
+  WatchSender,
+  WatchStream,
+} from "@raftarium/kv";
 import {
   WatchCreateRequest_FilterType as Filter,
   type Watch,
@@ -65,7 +71,7 @@ export class WatchService {
   constructor(parts: WatchServiceParts) {
     this.#parts = parts;
     const { hosted, host, requests } = parts;
-    const watches = new Watches(hosted.machine.store, (steps) =>
+    const watches = new host.components.Watches(hosted.machine.store, (steps) =>
       requests.scheduler.run(steps, never, ignore),
     );
     this.watches = watches;
