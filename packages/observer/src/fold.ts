@@ -20,6 +20,7 @@ import {
   isKnownViolation,
   isUnseenSend,
   linksByKey,
+  termAt,
   type ClusterView,
 } from "./view.ts";
 import { HOST_FAULTS } from "./host-faults/generic.ts";
@@ -170,6 +171,11 @@ export class Fold {
       if (draft.health === "starting" && draft.pid === 0) draft.health = "running";
     }
     foldNode(draft, observation);
+    if (body.kind === "snapshot-transfer" && body.direction === "receiving" && body.done) {
+      // The observation lacks the term of the snapshot's last entry, which the sender's view has.
+      const sender = this.#drafts.get(body.peerId);
+      draft.snapshotTerm = (sender && termAt(sender, body.snapshotIndex)) ?? 0;
+    }
     if (body.kind === "leases-changed") {
       this.#view.leases = leasesFrom(observation, body, this.#view.leases);
     } else if (body.kind === "watcher-notified") {

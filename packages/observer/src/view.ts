@@ -401,11 +401,17 @@ export function entryAt({ entries }: ClusterNode, index: LogIndex): EntryView | 
   return entry?.index === index ? entry : undefined;
 }
 
+/** Returns the term of a node's entry, or null if the view does not show that entry. */
+export function termAt(node: ClusterNode, index: LogIndex): Term | null {
+  if (index === 0) return 0;
+  // A snapshot's term is 0 if it was not observed.
+  const hasSnapshotTerm = index === node.snapshotIndex && node.snapshotTerm > 0;
+  return entryAt(node, index)?.term ?? (hasSnapshotTerm ? node.snapshotTerm : null);
+}
+
 /** Returns the term of the node's last entry, or undefined if the view does not show it. */
 export function lastTermOf(node: ClusterNode): Term | undefined {
-  return node.lastIndex === node.snapshotIndex
-    ? node.snapshotTerm
-    : entryAt(node, node.lastIndex)?.term;
+  return termAt(node, node.lastIndex) ?? undefined;
 }
 
 /**

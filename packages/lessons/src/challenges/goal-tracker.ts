@@ -10,6 +10,7 @@ import {
   leaderOf,
   nodeById,
   isMajority,
+  termAt,
   type ClusterNode,
   type ClusterView,
   type EntryView,
@@ -18,7 +19,6 @@ import {
 } from "@raftarium/observer";
 import type { Session } from "@raftarium/simulator/cluster";
 import { formatLogs } from "../questions/logs.ts";
-import { termAt } from "../rules/decision.ts";
 import { formatWrite, RetryDetector } from "../rules/retries.ts";
 import { nodeMark, type StageMark } from "../view/stage-view.ts";
 import type { Goal } from "./goals.ts";

@@ -1,5 +1,5 @@
 /** Defines a decision, which is one application of a rule by one node. */
-import { entryAt, type ClusterNode, type MessageSummary } from "@raftarium/observer";
+import type { ClusterNode, MessageSummary } from "@raftarium/observer";
 import type { RuleName } from "./rules.ts";
 
 export interface RuleVerdict {
@@ -45,12 +45,6 @@ export interface ReceivedRequest {
   readonly receiver: ClusterNode;
   /** The first entry that the request replaced, and the term of the new one. */
   replaced?: { readonly index: number; readonly newTerm: number | null };
-}
-
-/** Returns the term of a node's entry, or null if the view does not show that entry. */
-export function termAt(node: ClusterNode, index: number): number | null {
-  if (index === 0) return 0;
-  return entryAt(node, index)?.term ?? (index === node.snapshotIndex ? node.snapshotTerm : null);
 }
 
 /** Formats a range of entries, such as "entry 3" or "entries 3 to 5". */

@@ -3,14 +3,8 @@
  * actual reply. The node's state when the request arrived supplies the reason, or shows that a rule
  * was violated.
  */
-import type { MessageSummary } from "@raftarium/observer";
-import {
-  formatEntries,
-  termAt,
-  ruleVerdict,
-  type ReceivedRequest,
-  type RuleVerdict,
-} from "./decision.ts";
+import { termAt, type MessageSummary } from "@raftarium/observer";
+import { formatEntries, ruleVerdict, type ReceivedRequest, type RuleVerdict } from "./decision.ts";
 
 /** The vote that a node was last seen to cast. Unlike `votedFor`, it outlives a faulty restart. */
 export interface CastVote {

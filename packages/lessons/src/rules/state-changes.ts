@@ -5,12 +5,13 @@ import {
   votersText,
   isMajority,
   majorityOf,
+  termAt,
   type BodyOf,
   type ClusterNode,
   type MessageSummary,
   type ObservationBody,
 } from "@raftarium/observer";
-import { formatEntries, termAt, ruleVerdict, type RuleVerdict } from "./decision.ts";
+import { formatEntries, ruleVerdict, type RuleVerdict } from "./decision.ts";
 
 /** @param before the node's state before the observation. */
 export function explainChange(body: ObservationBody, before: ClusterNode): RuleVerdict | null {

@@ -3,6 +3,7 @@ import {
   createFold,
   messageKey,
   nodeById,
+  termAt,
   type ClusterNode,
   type ClusterView,
   type Fold,
@@ -11,7 +12,6 @@ import {
 } from "@raftarium/observer";
 import {
   ruleVerdict,
-  termAt,
   type RuleDecision,
   type ReceivedRequest,
   type RuleVerdict,

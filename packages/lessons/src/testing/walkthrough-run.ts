@@ -162,6 +162,7 @@ export function problemsOfSeed(seed: number): readonly string[] {
     );
     run.ask("put", nodeId).ask("get", pick(nodeIds), { serializable: round % 3 === 0 });
     run.wait(0.04).ask("get", pick(nodeIds)).wait(0.3);
+    if (seed % 7 < 2 && round % 3 === 1) run.act({ kind: "snapshot", nodeId: run.nodeIds[0]! });
   }
   const whileOpen = run.problems();
   run.act({ kind: "heal" }, { kind: "load", requestsPerSecond: 0 }, ...revive()).wait(1.5);

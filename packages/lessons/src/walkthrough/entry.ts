@@ -1,7 +1,6 @@
 /** Follows one log entry from its leader until it is committed, or overwritten and deleted. */
-import { entryAt, leaderOf, nodeById, type BodyOf } from "@raftarium/observer";
+import { entryAt, leaderOf, nodeById, termAt, type BodyOf } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { termAt } from "../rules/decision.ts";
 import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
 import type { Comparison, Decision, Moment } from "./decision.ts";
 import { replyDecision } from "./replies.ts";

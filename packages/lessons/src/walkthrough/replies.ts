@@ -1,7 +1,7 @@
 /** Describes how a node answered a vote request, AppendEntries or InstallSnapshot. */
-import type { ClusterNode, MessageSummary } from "@raftarium/observer";
+import { termAt, type ClusterNode, type MessageSummary } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { formatEntries, termAt, type ReceivedRequest } from "../rules/decision.ts";
+import { formatEntries, type ReceivedRequest } from "../rules/decision.ts";
 import type { RuleName } from "../rules/rules.ts";
 import { check, mark, operand, type Comparison, type Decision, type Moment } from "./decision.ts";
 

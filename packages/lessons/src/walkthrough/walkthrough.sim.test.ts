@@ -126,6 +126,8 @@ test("a catch-up by snapshot shows that the leader has compacted the entries", (
     .act({ kind: "restart", nodeId: a })
     .wait(1);
   expect(rulesOf(run.replay(/caught up/)).slice(-3)).toEqual(["snapshot", "snapshot", "apply"]);
+  // The next request continues from the snapshot's last entry, so its term is compared.
+  run.ask("put", leader).wait(0.3);
   expect(run.problems()).toEqual([]);
 });
 
