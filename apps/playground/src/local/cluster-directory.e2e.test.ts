@@ -115,8 +115,15 @@ test("on Windows, a file lock protects the directory, and a reused process id bl
   const first = await prepare(join(freshDir, "7100"));
   await expect(prepare(null)).rejects.toThrow("another playground is using it");
   expect(existsSync(join(first.path, "node-1.yaml"))).toBe(true);
+  const pidFile = join(first.path, "in-use.pid");
+  const withReusedPid = readFileSync(pidFile, "utf8").replace(/\d+/, String(process.ppid));
   first.cleanUp();
-  writeFileSync(join(first.path, "in-use.pid"), String(process.ppid));
+  // An older release writes only its pid, and leaves the lock file of a later one in place.
+  writeFileSync(pidFile, String(process.ppid));
+  await expect(prepare(null)).rejects.toThrow(
+    `the playground with pid ${process.ppid} is using it`,
+  );
+  writeFileSync(pidFile, withReusedPid);
   (await prepare(null)).cleanUp();
   expect(existsSync(first.path)).toBe(false);
 });
