@@ -62,7 +62,7 @@ function sessionOf(pid: number): string | undefined {
 }
 
 test("a node can run in the supervisor's session at a lower priority", async ({ skip }) => {
-  skip(process.platform !== "linux", "it requires Linux");
+  skip(process.platform !== "linux", "only Linux shows sessions in /proc");
   await supervisor.close();
   supervisor = createSupervisor({ onChange: () => {}, niceness: 5, sharesSession: true });
   add(1);
@@ -162,7 +162,7 @@ test("a node that ignores SIGTERM is killed after the grace period", async () =>
 test("the supervisor detects that another program has paused or resumed a node", async ({
   skip,
 }) => {
-  skip(process.platform !== "linux", "it requires Linux");
+  skip(process.platform !== "linux", "only Linux shows process states in /proc");
   add(1);
   const { pid } = await supervisor.start(1);
   process.kill(pid, "SIGSTOP");
@@ -288,7 +288,7 @@ test("a process claims the block of its free ports, so that no other process cho
 });
 
 test("requireFreePort distinguishes an outgoing connection from a listener", async ({ skip }) => {
-  skip(process.platform !== "linux", "it requires Linux");
+  skip(process.platform !== "linux", "only Linux lists listeners in /proc");
   const server = createServer();
   const to = await new Promise<number>((resolve) => {
     server.listen(0, "127.0.0.1", () => resolve((server.address() as { port: number }).port));

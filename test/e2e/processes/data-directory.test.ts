@@ -33,11 +33,10 @@ async function reserveAddresses(): Promise<void> {
   );
 }
 
-// Only Linux provides loopback addresses other than 127.0.0.1 by default.
 test("three nodes start from format 1 data directories and keep their keys, compaction and sessions", async ({
   skip,
 }) => {
-  skip(process.platform !== "linux", "it requires Linux");
+  skip(process.platform === "darwin", "macOS has no loopback address other than 127.0.0.1");
   await reserveAddresses();
   const directory = mkdtempSync(join(tmpdir(), "raftarium-format-1-"));
   const program = await nodeProgram();

@@ -88,7 +88,7 @@ const waitUntilDown = (playground: RunningPlayground): Promise<true> =>
   eventually("the playground stops responding", async () => !(await isResponding(playground)));
 
 describe("a playground", () => {
-  beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
+  beforeEach(({ skip }) => skip(process.platform !== "linux", "script -c exists only on Linux"));
 
   test("a background playground outlives its shell and exits when npx is terminated", async () => {
     const terminal = runInTerminal(`${START} &`);
@@ -113,7 +113,7 @@ describe("a playground", () => {
 });
 
 describe("a node", () => {
-  beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
+  beforeEach(({ skip }) => skip(process.platform !== "linux", "only Linux has /dev/full"));
 
   test("a node shuts down gracefully on SIGHUP unless --keep-running is set, even if it cannot write to stderr", async () => {
     const directory = mkdtempSync(join(tmpdir(), "raftarium-terminals-"));

@@ -61,7 +61,9 @@ test("the restart callback is called for a restart of the program, but not for i
 });
 
 describe("a program that forks", () => {
-  beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
+  beforeEach(({ skip }) =>
+    skip(process.platform !== "linux", "only Linux lists descendants in /proc"),
+  );
 
   test("pause, resume and stop reach all of a program's descendants, even in other sessions", async () => {
     const { program, printedPids } = await start(

@@ -333,7 +333,10 @@ async function startRelay(
 test("a process that is cut off gets no response to pings or handshakes, even from a restarted node", async ({
   skip,
 }) => {
-  skip(!["linux", "darwin"].includes(process.platform), "it requires Linux or macOS");
+  skip(
+    !["linux", "darwin"].includes(process.platform),
+    "finding a client's process needs /proc or lsof",
+  );
   const { cluster } = playground;
   const nodeId = followerId();
   const { id, programId, url } = await startRelay(cluster.process(nodeId).address);
