@@ -1,7 +1,7 @@
 /** Draws one step: its nodes, messages and log entries stand out, and the others recede. */
 import type { StageMark } from "@raftarium/lessons";
 import type { StepMessage, WalkthroughStep } from "@raftarium/lessons/walkthrough";
-import { EMPTY_VIEW, linkKey, type MessageKind } from "@raftarium/observer";
+import { EMPTY_VIEW, linkKey, nodeById, type MessageKind } from "@raftarium/observer";
 import * as scene from "@raftarium/scene";
 import { useRef, type CSSProperties } from "react";
 import { LargeLog } from "../directed/large-log.tsx";
@@ -73,7 +73,7 @@ type Route = Omit<HopProps, "stage">;
 
 /** Returns the messages that arrive in a step, or else those with which its nodes cause later ones. */
 function routesOf(
-  { decisions }: WalkthroughStep,
+  { decisions, view }: WalkthroughStep,
   later: readonly WalkthroughStep[],
 ): readonly Route[] {
   const arriving = decisions.flatMap<Route>(({ relayed, messages = [] }) => relayed ?? messages);
@@ -86,6 +86,8 @@ function routesOf(
     const first = requests[0]?.message;
     // The walkthrough may omit the messages of this decision, and have only those of a later one.
     if (first === undefined || first.kind !== SENT_KINDS[rule!]) return [];
+    // A PreVote request carries the next term.
+    if (first.term > nodeById(view, nodeId)!.term + (rule === "pre-vote" ? 1 : 0)) return [];
     const broadcast = requests.filter(({ message }) => isJsonEqual(message, first));
     return [...new Set(broadcast.map(({ target }) => target))].map((target): Route => ({
       source: nodeId,

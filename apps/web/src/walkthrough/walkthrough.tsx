@@ -139,7 +139,7 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
         <div className="step-side scrolls">
           <h2>{line.title}</h2>
           <p className="muted skipped">
-            Heartbeats and other events between these steps are skipped.
+            Unrelated messages and events between these steps are skipped.
           </p>
           {missing.length > 0 ? <p className="missing-steps">{missing.join(" ")}</p> : null}
           <StepList {...controls} steps={steps} />

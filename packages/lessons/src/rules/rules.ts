@@ -186,7 +186,7 @@ export const RAFT_RULES = {
   "confirm-reads": rule(
     BEYOND,
     "Confirm leadership before a read",
-    "A leader serves a linearizable read only after a majority has confirmed that it still leads.",
+    "A linearizable read is served only after a majority has confirmed that the leader still leads.",
     "section 8",
   ),
   deduplicate: rule(

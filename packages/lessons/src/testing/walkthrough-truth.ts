@@ -152,7 +152,7 @@ function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
       return before.electionTimeoutTicks;
     case "nextIndex for node N":
       return progressOf(after, number)?.nextIndex;
-    case "rejected nextIndex":
+    case "previous nextIndex":
       return progressOf(before, input?.from ?? 0)?.nextIndex;
     default:
       return trueCountOf({ name, value, nodeIds }, step, action);

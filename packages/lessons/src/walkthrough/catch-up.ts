@@ -50,7 +50,7 @@ function backtracking(moment: Moment, { progress }: BodyOf<"progress-changed">):
     };
   }
   if (nextIndex >= earlier.nextIndex || messages[0]?.message.success !== false) return null;
-  const right = operand("rejected nextIndex", earlier.nextIndex);
+  const right = operand("previous nextIndex", earlier.nextIndex);
   return {
     ...common,
     action: `lowers nextIndex to ${nextIndex} for node ${peerId}`,

@@ -49,7 +49,14 @@ export class FollowedEntry {
     const index = this.#decisive.get(term) ?? 0;
     const isCarried = prevLogIndex < index && index <= prevLogIndex + entryCount;
     const decision = this.fate === "open" && isCarried ? replyDecision(moment) : null;
-    return decision && { ...decision, series: `${decision.series} ${index}` };
+    if (decision === null) return null;
+    // A later leader's own entry at the followed index must not read as the followed entry.
+    const isRival = term !== this.term && index === this.index;
+    const action =
+      isRival && decision.rule === "consistency-check"
+        ? decision.action.replace(`entry ${index}`, `a different entry ${index}`)
+        : decision.action;
+    return { ...decision, action, series: `${decision.series} ${index}` };
   }
 
   #loss(moment: Moment, body: BodyOf<"message-dropped">): Decision | null {
@@ -79,7 +86,7 @@ export class FollowedEntry {
       isInferred: true,
     };
     if (ownTerm !== this.term) {
-      const reason = `${kind === "no-op" ? ", as every new leader does" : ""}; its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
+      const reason = `${kind === "no-op" ? ", as every new leader does to commit earlier entries" : ""}; its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
       const comparisons = [this.#compareWith(nodeId, ownTerm)];
       const holders = view.nodes.filter((node) => entryAt(node, this.index) !== undefined);
       const entries = holders.map((node) => ({ nodeId: node.nodeId, index: this.index }));
@@ -154,7 +161,7 @@ export class FollowedEntry {
           ? `, as soon as it knows that ${majority} stored ${later === "" ? "it" : "both"}`
           : loss,
       rule: isJoint ? "joint-consensus" : "commit-majority",
-      comparisons: [...copies.comparisons, conflict[0] ?? own],
+      comparisons: [...copies.comparisons, own, ...conflict],
     };
   }
 }

@@ -6,6 +6,9 @@ import type { TimedDecision } from "./decision.ts";
 
 const cutCountOf = ({ links }: ClusterView): number => [...links.values()].filter(isCut).length;
 
+const hasRestarted = (old: ClusterNode, now: ClusterNode): boolean =>
+  hasProcess(now) && (!hasProcess(old) || (old.known && now.incarnation > old.incarnation));
+
 /** Returns a sentence, or an empty string if the step's own decisions explain the picture. */
 export function formatMeanwhile(earlier: ClusterView, decisions: readonly TimedDecision[]): string {
   const { view, rule } = decisions.at(-1)!;
@@ -17,14 +20,18 @@ export function formatMeanwhile(earlier: ClusterView, decisions: readonly TimedD
   const cuts = cutCountOf(view) - cutCountOf(earlier);
   const isAboutRole = rule === "check-quorum" || rule === "higher-term";
   const isAboutVote = decisions[0]!.messages?.[0]?.message.kind.endsWith("vote") === true;
+  const restarts = change("restarted", hasRestarted);
   const changes = [
     cuts === 0 ? [] : `links were ${cuts > 0 ? "cut" : "healed"}`,
     change("went down", (old, now) => hasProcess(old) && !hasProcess(now) && !isActor(now)),
-    change("restarted", (old, now) => !hasProcess(old) && hasProcess(now)),
+    restarts,
     change(
       "stopped leading",
       (old, now) =>
-        old.role === "leader" && now.role !== "leader" && !(isActor(now) && isAboutRole),
+        old.role === "leader" &&
+        now.role !== "leader" &&
+        !hasRestarted(old, now) &&
+        !(isActor(now) && isAboutRole),
     ),
     change(
       "appended other entries",
@@ -39,5 +46,9 @@ export function formatMeanwhile(earlier: ClusterView, decisions: readonly TimedD
       (old, now) => isAboutVote && now.role !== "leader" && now.commitIndex > old.commitIndex,
     ),
   ].flat();
-  return changes.length === 0 ? "" : `Since the previous step, ${formatList(changes)}.`;
+  const reset =
+    restarts.length === 0
+      ? ""
+      : " A restarted node does not lead, and may have to learn the commit index again.";
+  return changes.length === 0 ? "" : `Since the previous step, ${formatList(changes)}.${reset}`;
 }

@@ -1,5 +1,10 @@
 /** Describes how a node answered a vote request, AppendEntries or InstallSnapshot. */
-import { termAt, type ClusterNode, type MessageSummary } from "@raftarium/observer";
+import {
+  ENTRIES_IN_VIEW_MAX,
+  termAt,
+  type ClusterNode,
+  type MessageSummary,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { formatEntries, type ReceivedRequest } from "../rules/decision.ts";
 import type { RuleName } from "../rules/rules.ts";
@@ -68,7 +73,7 @@ function compareLogs({ senderId, message, receiver }: ReceivedRequest) {
   );
   const comparisons: Comparison[] =
     term === lastTerm
-      ? [{ left, right, result: "a tie" }, indexes]
+      ? [{ left, right, result: "same last term" }, indexes]
       : [check(left, right, term > lastTerm, ["newer log", "older log"])];
   return { entries, comparisons };
 }
@@ -183,15 +188,21 @@ function entriesAt({ senderId, receiver }: ReceivedRequest, index: number) {
   return [senderId, receiver.nodeId].map((nodeId) => ({ nodeId, index }));
 }
 
+/** Lists the indexes from `first` to `last` that a view can show. */
+function indexesOf(first: number, last: number): number[] {
+  const length = Math.min(last - first + 1, ENTRIES_IN_VIEW_MAX);
+  return Array.from({ length }, (_, at) => last - length + 1 + at);
+}
+
 function rejection(request: ReceivedRequest): Decision {
   const { prevLogIndex: index, prevLogTerm } = request.message;
   const flaw =
     index > request.receiver.lastIndex
-      ? `{it has|they have} no entry ${index}`
-      : `{its|their} entry ${index} is not from term ${prevLogTerm}`;
+      ? "which {its log lacks|their logs lack}"
+      : `but {its|their} own entry ${index} is not from term ${prevLogTerm}`;
   return {
     action: `reject{s|} AppendEntries with prevLogIndex ${index}`,
-    reason: `: the request continues from the leader's entry ${index}, but ${flaw}`,
+    reason: `: the request continues from the leader's entry ${index}, ${flaw}`,
     rule: "consistency-check",
     mark: mark("rejected", "no"),
     comparisons: comparePrevious(request),
@@ -222,6 +233,7 @@ function acceptance(request: ReceivedRequest): Decision | null {
       entries: [
         { nodeId: senderId, index },
         { nodeId: receiver.nodeId, index, ...(oldTerm !== null && { formerTerm: oldTerm }) },
+        ...indexesOf(index + 1, last).flatMap((at) => entriesAt(request, at)),
       ],
     };
   }
@@ -232,11 +244,13 @@ function acceptance(request: ReceivedRequest): Decision | null {
     reason:
       prevLogIndex === 0
         ? ", because the request starts at the beginning of the log"
-        : `, because {its log matches|their logs match} the leader's at the preceding entry ${prevLogIndex}`,
+        : `, because {its log matches|their logs match} that of node ${senderId} at the preceding entry ${prevLogIndex}`,
     rule: "consistency-check",
     mark: mark(`stored ${added}`, "yes"),
     comparisons: comparePrevious(request),
-    entries: [prevLogIndex, receiver.lastIndex + 1, last].flatMap((at) => entriesAt(request, at)),
+    entries: [prevLogIndex, ...indexesOf(receiver.lastIndex + 1, last)].flatMap((at) =>
+      entriesAt(request, at),
+    ),
   };
 }
 

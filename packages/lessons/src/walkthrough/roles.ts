@@ -32,7 +32,7 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
       return { ...common, ...votesOf(moment, "pre-vote"), action: begins, reason };
     }
     case "heard-no-leader": {
-      const silence = leaderId === null ? "a leader" : `node ${leaderId}`;
+      const silence = leaderId === null ? "a leader" : `{its|their} leader, node ${leaderId}`;
       const left = operand("ticks waited", why.ticks, nodeId);
       const right = operand("random timeout", why.ticks, nodeId);
       return {
@@ -118,7 +118,7 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       mark: mark(`refused by ${formatNodes(votesRejected.toSorted((a, b) => a - b))}`, "no"),
       action: "give{s|} up",
       reason:
-        ", because the nodes that have not refused are too few for a majority; in the paper, it would wait for its timeout",
+        ", because the nodes that have not refused are too few for a majority; in the paper, a candidate waits for its timeout instead",
       rule: "win-election",
       messages: receivedFrom(moment, votesRejected, (each) => each.kind === kind && each.reply),
     };

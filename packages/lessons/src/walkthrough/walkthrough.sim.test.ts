@@ -61,7 +61,10 @@ test("a node with a stale log is refused votes, and its log is repaired after a 
     .act({ kind: "restart", nodeId: a })
     .wait(0.1);
   run.act({ kind: "campaign", nodeId: a }).wait(2);
-  expect(valuesOf(run.replay(/won/), "refuse")).toEqual(["1, 1: a tie", "2, 3: shorter log"]);
+  expect(valuesOf(run.replay(/won/), "refuse")).toEqual([
+    "1, 1: same last term",
+    "2, 3: shorter log",
+  ]);
   const repair = ["consistency-check", "backtrack", "consistency-check", "apply"];
   expect(rulesOf(run.replay(/caught up/))).toEqual(repair);
 });
@@ -86,9 +89,29 @@ test("an overwritten write ends with its deletion, and a minority's attempts bec
   expect(titles).toHaveLength(5);
   expect(titles[2]).toMatch(/makes \d+ more attempts/);
   run.act({ kind: "heal" }).wait(0.5);
-  const { rule, meanwhile } = run.replay(/Overwritten/).steps.at(-1)!;
+  const { steps } = run.replay(/Overwritten/);
+  expect(steps.map(({ title }) => title).join()).toMatch(/stores? a different entry 3/);
+  const { rule, meanwhile } = steps.at(-1)!;
   expect(rule).toBe("truncate-on-conflict");
   expect(meanwhile).toMatch(/^Since the previous step, links were healed/);
+});
+
+test("a step names a restart since the previous step, even if no step showed the node down", () => {
+  const { run, leader, a, b, c, d } = start();
+  run
+    .act({
+      kind: "partition",
+      groups: [
+        [leader, a],
+        [b, c, d],
+      ],
+    })
+    .ask("put", leader)
+    .wait(0.1);
+  run.act({ kind: "crash", nodeId: a }).wait(0.02).act({ kind: "restart", nodeId: a }).wait(2);
+  run.act({ kind: "heal" }).wait(0.5);
+  const notes = run.replay(/Overwritten/).steps.map(({ meanwhile }) => meanwhile);
+  expect(notes.join()).toContain(`node ${a} restarted. A restarted node does not lead`);
 });
 
 test("the steps are the same if clocks advance within a step and senders report losses, as real nodes do", () => {

@@ -226,7 +226,7 @@ function explain(
       return [account.write && "Nothing was changed"];
     case "overwritten":
       return [
-        `Node ${proposals.at(-1)?.leaderId} was replaced as the leader before it could commit the write, so it did not take effect`,
+        `Node ${proposals.at(-1)?.leaderId} did not commit the write, and a later leader lacked it, so it did not take effect`,
       ];
     case "waiting":
       return [
