@@ -54,7 +54,7 @@ export class FollowedEntry {
     const isRival = term !== this.term && index === this.index;
     const action =
       isRival && decision.rule === "consistency-check"
-        ? decision.action.replace(`entry ${index}`, `a different entry ${index}`)
+        ? decision.action.replace(`entry ${index}`, `the new leader's entry ${index}`)
         : decision.action;
     return { ...decision, action, series: `${decision.series} ${index}` };
   }

@@ -6,8 +6,12 @@ import type { TimedDecision } from "./decision.ts";
 
 const cutCountOf = ({ links }: ClusterView): number => [...links.values()].filter(isCut).length;
 
-const hasRestarted = (old: ClusterNode, now: ClusterNode): boolean =>
-  hasProcess(now) && (!hasProcess(old) || (old.known && now.incarnation > old.incarnation));
+function hasRestarted(old: ClusterNode, now: ClusterNode): boolean {
+  if (!hasProcess(now) || old.health === "starting") return false;
+  const isNewProcess =
+    now.health === "starting" || (old.known && now.incarnation > old.incarnation);
+  return !hasProcess(old) || isNewProcess;
+}
 
 /** Returns a sentence, or an empty string if the step's own decisions explain the picture. */
 export function formatMeanwhile(earlier: ClusterView, decisions: readonly TimedDecision[]): string {
@@ -20,18 +24,20 @@ export function formatMeanwhile(earlier: ClusterView, decisions: readonly TimedD
   const cuts = cutCountOf(view) - cutCountOf(earlier);
   const isAboutRole = rule === "check-quorum" || rule === "higher-term";
   const isAboutVote = decisions[0]!.messages?.[0]?.message.kind.endsWith("vote") === true;
+  const hasSteppedDown = (old: ClusterNode, now: ClusterNode): boolean =>
+    old.role === "leader" &&
+    now.role !== "leader" &&
+    !hasRestarted(old, now) &&
+    !(isActor(now) && isAboutRole);
   const restarts = change("restarted", hasRestarted);
   const changes = [
     cuts === 0 ? [] : `links were ${cuts > 0 ? "cut" : "healed"}`,
     change("went down", (old, now) => hasProcess(old) && !hasProcess(now) && !isActor(now)),
     restarts,
+    change("stepped down", (old, now) => hasSteppedDown(old, now) && now.term === old.term),
     change(
-      "stopped leading",
-      (old, now) =>
-        old.role === "leader" &&
-        now.role !== "leader" &&
-        !hasRestarted(old, now) &&
-        !(isActor(now) && isAboutRole),
+      "stepped down and reached a higher term",
+      (old, now) => hasSteppedDown(old, now) && now.term > old.term,
     ),
     change(
       "appended other entries",

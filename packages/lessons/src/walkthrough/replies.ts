@@ -130,7 +130,7 @@ function refusal(request: ReceivedRequest, rule: RuleName): Decision {
       action,
       reason: `, because {it has|they have} already voted for ${votedFor === nodeId ? "{itself|themselves}" : "another candidate"} in term ${term}`,
       rule: rule === "persist-vote" ? rule : "one-vote",
-      mark: mark(`refused: voted for node ${votedFor}`, "no"),
+      mark: mark(`refused: voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}`, "no"),
       comparisons: [compareVote(request)],
     };
   }
@@ -198,7 +198,7 @@ function rejection(request: ReceivedRequest): Decision {
   const { prevLogIndex: index, prevLogTerm } = request.message;
   const flaw =
     index > request.receiver.lastIndex
-      ? "which {its log lacks|their logs lack}"
+      ? "which {this follower lacks|these followers lack}"
       : `but {its|their} own entry ${index} is not from term ${prevLogTerm}`;
   return {
     action: `reject{s|} AppendEntries with prevLogIndex ${index}`,

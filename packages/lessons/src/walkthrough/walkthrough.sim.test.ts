@@ -90,7 +90,7 @@ test("an overwritten write ends with its deletion, and a minority's attempts bec
   expect(titles[2]).toMatch(/makes \d+ more attempts/);
   run.act({ kind: "heal" }).wait(0.5);
   const { steps } = run.replay(/Overwritten/);
-  expect(steps.map(({ title }) => title).join()).toMatch(/stores? a different entry 3/);
+  expect(steps.map(({ title }) => title).join()).toMatch(/stores? the new leader's entry 3/);
   const { rule, meanwhile } = steps.at(-1)!;
   expect(rule).toBe("truncate-on-conflict");
   expect(meanwhile).toMatch(/^Since the previous step, links were healed/);
