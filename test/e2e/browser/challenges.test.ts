@@ -108,6 +108,21 @@ test("a learner solves a challenge, replays it with the rule restored, and share
   await page.getByText("Solved in 3 actions").waitFor();
 });
 
+test("Unfreeze deselects a message that was selected among the pending events", async () => {
+  await page.goto(`${site.url}?simulate`);
+  await node("\\d, leader").waitFor();
+  for (const name of ["Freeze", "Put", "More"]) await button(name).click();
+  await page.getByRole("menuitem", { name: /^Rules/ }).click();
+  await page
+    .getByRole("button", { name: /^Due: .*→/ })
+    .first()
+    .click();
+  const selection = page.getByRole("region", { name: "Rules of Raft" }).getByText(/^Selected: /);
+  await selection.waitFor();
+  await button("Unfreeze").click();
+  await selection.waitFor({ state: "detached" });
+});
+
 test("the exercise editor rejects impossible logs, and HTML in a title is rendered as text", async () => {
   await page.goto(`${site.url}?simulate&editor`);
   await page.getByLabel("Title").fill("<img src=x> Elect");

@@ -102,6 +102,11 @@ function keyOf(due: PendingEvent): string {
   return due.kind === "timer" ? `timer ${due.node.nodeId}` : due.flight.key;
 }
 
+/** Removes a message's highlight, unless another panel has selected a different message since. */
+function unmarkMessage(key: string): void {
+  if (uiStore.get().markedMessage?.key === key) uiStore.change({ markedMessage: null });
+}
+
 export default function PendingEvents() {
   const commands = useCommands();
   const view = useTimeline((state) => state.view);
@@ -111,6 +116,7 @@ export default function PendingEvents() {
   // expanded.
   const [chosen, setChosen] = useState("");
   const isChosen = due.some((each) => keyOf(each) === chosen);
+  useEffect(() => () => unmarkMessage(chosen), [chosen]);
   const list = useRef<HTMLOListElement>(null);
   const onStep = (step: ManualStep) => {
     reportResult(commands.act({ kind: "step", step }));
