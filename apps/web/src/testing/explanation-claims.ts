@@ -159,7 +159,7 @@ export function prospectClaims(entries: readonly Entry[]): SentenceChecks {
             ),
         ),
     ],
-    [/^Its entry cannot commit/, (world) => entries.every((entry) => isLost(world, entry))],
+    [/^The write's entry cannot commit/, (world) => entries.every((entry) => isLost(world, entry))],
     [/has not given up on it/, (world) => entries.some((entry) => isLost(world, entry))],
     ofNode(
       /leads now, and does not have this entry at index (\d+)$/,

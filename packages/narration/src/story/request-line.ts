@@ -211,7 +211,7 @@ function explain(
     open === undefined &&
     proposals.length > 0 &&
     (account.isCanceled === true && isDueForResend(request)
-      ? `Its entry cannot commit, but node ${request.nodeId} has not reported that yet`
+      ? `The write's entry cannot commit, but node ${request.nodeId} has not reported that yet`
       : `Node ${request.nodeId} has not given up on it, and may retry it with the new leader`);
   switch (outcome) {
     case "committed":

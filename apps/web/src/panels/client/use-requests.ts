@@ -53,7 +53,7 @@ async function sendUntilCanceled(
       !isGuided() &&
       isDueForResend(timeline.recording().glance().requests.get(requestId))
     )
-      stop.abort("this page canceled the request, because Retry is off");
+      stop.abort("this page canceled the request, because Retry is off in Options");
   });
   const signal = AbortSignal.any([stop.signal, timeout.signal]);
   const response = await send(request, signal);
