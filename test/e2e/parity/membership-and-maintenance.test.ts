@@ -16,7 +16,13 @@ useServerPair();
 const { memberAdd, memberList, memberPromote, memberRemove, memberUpdate } = Cluster.method;
 const { alarm, defragment, hash, hashKV, moveLeader, status } = Maintenance.method;
 
-const URLS = ["http://10.9.0.1:1", "http://10.9.0.2:1", "http://10.9.0.3:1", "http://node:7"];
+/** Both servers dial a new member, so these are unused ports on loopback. */
+const URLS = [
+  "http://127.0.0.1:1",
+  "http://127.0.0.1:2",
+  "http://127.0.0.1:3",
+  "http://localhost:4",
+];
 /**
  * Valid peer URLs. Updates use only these, because etcd does not validate the new URLs of an
  * existing member.
@@ -24,7 +30,7 @@ const URLS = ["http://10.9.0.1:1", "http://10.9.0.2:1", "http://10.9.0.3:1", "ht
 const validArbitrary = fc.shuffledSubarray(URLS, { minLength: 1, maxLength: 3 });
 const urlsArbitrary = fc.oneof(
   { weight: 5, arbitrary: validArbitrary },
-  { weight: 1, arbitrary: fc.constantFrom([], ["nowhere"], [URLS[0]!, "http://10.9.0.1:1/path"]) },
+  { weight: 1, arbitrary: fc.constantFrom([], ["nowhere"], [URLS[0]!, "http://127.0.0.1:1/path"]) },
 );
 /** The member that a request targets: the running node, the added learner or an unknown id. */
 const targetArbitrary = fc.constantFrom("self", "other", "other", "unknown");

@@ -32,7 +32,7 @@ const SCALARS: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
     "",
     "a",
     "ann",
-    "http://node-7:1",
+    "http://127.0.0.1:1",
     "$scrypt$N=3,r=8,p=1$YQ$YQ",
   ),
 };
