@@ -79,7 +79,9 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
   const listening = new AbortController();
   const compressed = await new Promise<CompressedChunk>((resolve, reject) => {
     const { signal } = listening;
-    compressor.addEventListener("message", ({ data }) => resolve(data), { signal });
+    // Without `once`, Node.js 24 can keep the first of two listeners that share a signal
+    // (nodejs/node#63954).
+    compressor.addEventListener("message", ({ data }) => resolve(data), { signal, once: true });
     compressor.addEventListener("error", reject, { signal });
     post("all");
   }).finally(() => listening.abort());
