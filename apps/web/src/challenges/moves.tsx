@@ -37,7 +37,6 @@ export function Moves({ controller, simulation }: MovesProps) {
       <h3>{title}</h3>
       <ol className="checklist moves" aria-label={title}>
         {moves.map(({ text }, at) => (
-          // oxlint-disable-next-line react/no-array-index-key -- moves are identified only by their position
           <li key={at} aria-current={shown?.doneCount === at ? "step" : undefined}>
             {at + 1}. <span>{text}</span>
             {shown === null ? (

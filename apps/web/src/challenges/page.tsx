@@ -283,13 +283,11 @@ export function ChallengePage({
         </p>
       </header>
       <h2>{exercise.title}</h2>
-      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls */}
       <div ref={text} className="lesson-text scrolls" tabIndex={0}>
         {hasRule || win !== null ? null : <Briefing {...props} />}
         <div role="status">
           <ol className="hints">
             {hints.map((hint, at) => (
-              // oxlint-disable-next-line react/no-array-index-key -- a lecturer's hints can be equal
               <li key={at}>
                 <b>Hint {at + 1}.</b> {hint}
               </li>

@@ -89,7 +89,6 @@ function DirectedStage({ marksOf, shows, hidden, legend, brokenProperty, ...log 
         {marks
           .filter(({ kind }) => kind === "request")
           .map((mark, at) => (
-            // oxlint-disable-next-line react/no-array-index-key -- two requests can be equal
             <MarkLabel key={at} mark={mark} />
           ))}
       </div>

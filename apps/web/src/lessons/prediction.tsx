@@ -45,7 +45,6 @@ export function PredictionPrompt({ question, options, nodeIds, onChoose }: Predi
       </p>
       {nodeIds.length === 0 ? null : <NodeSelection nodeIds={nodeIds} onChoose={onChoose} />}
       {options.map((option, at) => (
-        // oxlint-disable-next-line react/no-array-index-key -- options are identified only by their position
         <button key={at} type="button" onClick={() => onChoose(at)}>
           <span>
             <RichText spans={option} />

@@ -178,7 +178,6 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
       </Field>
       <ol className="problems">
         {queries.map((query, at) => (
-          // oxlint-disable-next-line react/no-array-index-key -- a set can repeat a problem
           <li key={at}>
             <a className="problem-title" href={linkTo(query)} target="_blank" rel="noreferrer">
               {items?.[at] ? titleOf(items[at]) : "…"}

@@ -34,7 +34,6 @@ function GradeTable({ rows }: { readonly rows: readonly GradedHandIn[] }) {
         </thead>
         <tbody>
           {rows.map(({ name, linkName, query, grades, setCode, error }, row) => (
-            // oxlint-disable-next-line react/no-array-index-key -- a link can be pasted twice
             <tr key={row}>
               <th scope="row">
                 {name || `Row ${row + 1}`}

@@ -67,7 +67,6 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
           const isRight = grades?.[at] ?? null;
           const solution = "parts" in item ? undefined : answers[at]?.[0];
           return (
-            // oxlint-disable-next-line react/no-array-index-key -- a set can repeat a problem
             <li key={at}>
               <button type="button" className="problem-title" onClick={() => onOpen(at + 1)}>
                 {titleOf(item)}

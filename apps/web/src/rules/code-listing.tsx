@@ -11,10 +11,8 @@ export default function CodeListing({ rule }: { readonly rule: RuleName }) {
       <code>
         {code.path}:{code.line}
       </code>
-      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls */}
       <pre key={rule} className="scrolls" tabIndex={0}>
         {code.text.split("\n").map((line, at) => (
-          // oxlint-disable-next-line react/no-array-index-key -- lines are identified by their position
           <span key={at} className={/^\s*[/*]/.test(line) ? "muted" : undefined}>
             {`${line}\n`}
           </span>

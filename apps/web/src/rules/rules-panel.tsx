@@ -159,7 +159,6 @@ export default function RulesPanel() {
       }
     >
       <p className="explanation">{caption}</p>
-      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls */}
       <div ref={list} className="scrolls" role="group" aria-label="Rules" tabIndex={0}>
         {GROUPS.map((group) => (
           <div key={group}>

@@ -81,7 +81,6 @@ function Steps({ opened, finding, showsPrinted }: ViewProps & { readonly finding
       <ol className="story">
         {steps.map((step, at) => (
           <TraceEvent
-            // oxlint-disable-next-line react/no-array-index-key -- the steps of a finding never change
             key={at}
             atUs={step.atUs}
             letter={step.messageId && letters.get(messageKey(step.messageId))}

@@ -45,7 +45,6 @@ export function Headline() {
         ref={line}
         className={broken ? "sentence broken" : "sentence"}
         data-whole={whole ? "" : undefined}
-        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- focusing it reveals the full text
         tabIndex={0}
         onFocus={open}
         onBlur={close}

@@ -78,7 +78,6 @@ export function GlossaryText({ children, isTabStop = true }: GlossaryTextProps) 
     definition === undefined ? (
       part
     ) : (
-      // oxlint-disable-next-line react/no-array-index-key -- parts are identified only by their position
       <Term key={at} definition={definition} isTabStop={isTabStop}>
         {part}
       </Term>

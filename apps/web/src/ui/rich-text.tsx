@@ -35,7 +35,6 @@ export function RichText({ spans, glossary }: RichTextProps) {
     const Name = strong === true ? "b" : code === true ? "code" : "span";
     const termProps = term === null ? {} : { className: "term-ink", ...hueOf(term) };
     return (
-      // oxlint-disable-next-line react/no-array-index-key -- spans are identified only by their position
       <Name key={at} {...termProps}>
         {glossary === undefined || code === true ? (
           text

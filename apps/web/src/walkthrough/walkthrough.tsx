@@ -101,7 +101,6 @@ function StepList({ steps, position, goTo }: StepsProps) {
   return (
     <ol ref={list} className="scrolls" aria-label="Steps">
       {steps.map(({ title }, at) => (
-        // oxlint-disable-next-line react/no-array-index-key -- two steps can have the same title
         <li key={at} aria-current={at === position ? "step" : undefined}>
           <button type="button" tabIndex={at === position ? 0 : -1} onClick={() => goTo(at)}>
             <span>{at + 1}.</span> {title}

@@ -91,7 +91,6 @@ function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
       <div className="code">
         <pre ref={code} tabIndex={0} role="region" aria-label={`${chosen.name} snippet`}>
           {text.split(AFTER_ADDRESS).map((part, at) => (
-            // oxlint-disable-next-line react/no-array-index-key -- parts are identified only by their position
             <Fragment key={at}>
               {part}
               <wbr />

@@ -12,10 +12,9 @@ import "./findings.css";
 
 /** Renders text in which backticks enclose code. */
 function TextWithCode({ text }: { readonly text: string }) {
-  return text.split(/`([^`]+)`/).map((part, at) =>
-    // oxlint-disable-next-line react/no-array-index-key -- the parts never change their order
-    at % 2 === 1 ? <code key={at}>{part}</code> : part,
-  );
+  return text
+    .split(/`([^`]+)`/)
+    .map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part));
 }
 
 function Details({ finding }: { readonly finding: ClientFinding }) {

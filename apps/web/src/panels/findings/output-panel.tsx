@@ -55,7 +55,6 @@ function useLaterLines(shownUs: number | null): Lines {
 
 function renderLines(lines: Lines, className: string) {
   return lines.map(({ atUs, stream, text }, at) => (
-    // oxlint-disable-next-line react/no-array-index-key -- several lines can have the same time
     <SeekableEventLine key={at} atUs={atUs} className={className} tabIndex={-1}>
       {stream === "stderr" ? <span className="muted">stderr </span> : null}
       {text}
@@ -74,7 +73,6 @@ export default function OutputPanel() {
     list.current.scrollTop = marker.current.offsetTop - list.current.clientHeight / 2;
   });
   return (
-    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
     <ol ref={list} className="program-output scrolls" aria-label="Printed lines" tabIndex={0}>
       {renderLines(earlier, "")}
       <li ref={marker} className="shown-moment panel-title">

@@ -65,7 +65,6 @@ function Fact({ name, items }: { readonly name: string; readonly items: readonly
       <dt>{name}</dt>
       {items.length === 0 ? <dd className="muted">none</dd> : null}
       {items.map((item, at) => (
-        // oxlint-disable-next-line react/no-array-index-key -- two watches can have the same text
         <dd key={at}>{item}</dd>
       ))}
     </div>
@@ -89,7 +88,6 @@ function Facts({ view, client }: ClientProps) {
     </TextButton>
   ));
   return (
-    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
     <dl className="client-facts scrolls" tabIndex={0}>
       {findings.length === 0 ? null : <Fact name="findings" items={findings.toReversed()} />}
       <Fact name="endpoint" items={formatEndpoints(view, client)} />

@@ -154,7 +154,6 @@ export default function PendingEvents() {
       {due.length === 0 ? (
         <p className="empty">There are no events, because no node is running.</p>
       ) : (
-        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
         <ol ref={list} className="scrolls" aria-labelledby="due-title" tabIndex={0}>
           {due.slice(0, SHOWN_MAX).map((each, at) => (
             <Row

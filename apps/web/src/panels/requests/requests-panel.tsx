@@ -15,7 +15,6 @@ export default function RequestsPanel() {
       {lines.length === 0 ? (
         <p className="empty">No client has sent a request yet.</p>
       ) : (
-        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
         <ol className="scrolls" aria-labelledby="requests-title" tabIndex={0}>
           {lines.map(({ requestId, atUs, description, path, state, isPending }) => (
             <SeekableEventLine

@@ -54,7 +54,6 @@ export default function BytesDialog({ name, bytes, onClose }: BytesDialogProps) 
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   return createPortal(
-    // oxlint-disable-next-line jsx-a11y/no-noninteractive-element-interactions -- it only blocks the page's shortcuts
     <dialog
       ref={dialog}
       className="bytes-dialog"

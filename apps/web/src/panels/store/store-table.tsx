@@ -127,7 +127,6 @@ export function StoreGrid() {
 function Stores({ nodes, rows }: StoreTable) {
   const faint = nodes.map((node) => !hasProcess(node));
   return (
-    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
     <div
       className="store-scroll scrolls"
       role="region"

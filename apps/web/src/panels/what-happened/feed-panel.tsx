@@ -91,13 +91,7 @@ export default function FeedPanel() {
           {live ? "Nothing yet. Send a request, or crash a node." : "Nothing had happened yet."}
         </p>
       ) : (
-        <ol
-          className="scrolls"
-          aria-labelledby="feed-title"
-          // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
-          tabIndex={0}
-          onKeyDown={onKeyDown}
-        >
+        <ol className="scrolls" aria-labelledby="feed-title" tabIndex={0} onKeyDown={onKeyDown}>
           {shown.map((line) => (
             <Line key={line.id} line={line} showsRule={line === selected} />
           ))}
