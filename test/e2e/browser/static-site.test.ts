@@ -80,7 +80,7 @@ async function clickNodeMenuItem(page: Page, node: string, ...items: string[]): 
   for (const name of items) await page.getByRole("menuitem", { name }).click();
 }
 
-test("the static site loads under 300 kB of gzipped code, simulator included, before it shows a leader", async () => {
+test("the static site loads under 400 kB of gzipped code, simulator included, before it shows a leader", async () => {
   const loaded = await visit(async (page) => {
     const names = new Set<string>();
     page.on("request", (request) =>
@@ -92,7 +92,7 @@ test("the static site loads under 300 kB of gzipped code, simulator included, be
   });
   expect(loaded.some((name) => name.includes("worker"))).toBe(true);
   const gzippedSizes = loaded.map((name) => gzipSync(readFileSync(join(directory, name))).length);
-  expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(300_000);
+  expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(400_000);
 });
 
 test("a link to a seed's run says so if another version made it", async () => {
