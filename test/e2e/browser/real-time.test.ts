@@ -1,5 +1,6 @@
 /** Tests the web UI with a program that takes a lease, on a playground at its default speed. */
 import { expect, onTestFinished, test } from "vitest";
+import { connectNodes } from "../../../apps/raftarium/libraries/client.ts";
 import {
   displayedLeaderId,
   clientForm,
@@ -72,6 +73,25 @@ test("the 'Connect your program' panel uses the nodes' addresses in its endpoint
   expect(await findAxeViolationsInThemes(page)).toEqual([]);
   await panel.getByRole("button", { name: "close" }).click();
   expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
+});
+
+test("the confirmation of Start over names a connected program, and says to restart it", async () => {
+  const { client, close } = connectNodes([(await playground.leader()).address]);
+  onTestFinished(close);
+  await client.range({ key: new Uint8Array(1), serializable: true });
+  const question = async (): Promise<string> => {
+    let text = "";
+    page.once("dialog", (dialog) => {
+      text = dialog.message();
+      void dialog.dismiss();
+    });
+    await button("More").click();
+    await page.getByRole("menuitem", { name: "Start over" }).click();
+    return text;
+  };
+  await expect
+    .poll(question)
+    .toMatch(new RegExp(`restart them afterward: [^,]+ \\(pid ${process.pid}\\)\\. `));
 });
 
 test("opening 'Connect your program' ends slow motion only once a program connects", async () => {

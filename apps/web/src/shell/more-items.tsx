@@ -45,7 +45,9 @@ function useStartOverItems(): readonly Item[] {
     lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge";
   if (isAttached || !isOwn || isGuided) return [];
   const run = (): void =>
-    void (simulation === null ? startProcessesOver(commands) : startSimulationOver(simulation));
+    void (simulation === null
+      ? startProcessesOver(commands, timeline.recording().view())
+      : startSimulationOver(simulation));
   return [{ name: "Start over", hint: "with an empty cluster", final: true, run }];
 }
 

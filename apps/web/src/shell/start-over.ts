@@ -1,4 +1,6 @@
 /** Replaces the page's cluster with an empty one, after a confirmation. */
+import { clientLabel, type ClusterView } from "@raftarium/observer";
+import { isProgram } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
 import type { Simulation } from "../state/simulation.ts";
@@ -6,10 +8,29 @@ import { showNotice } from "../state/ui.ts";
 
 const QUESTION = "Start over with an empty cluster? All keys, logs, faults and settings are reset.";
 
+const NAMED_PROGRAMS_MAX = 8;
+
+/** Warns about the connected programs, which would reconnect to the new cluster without an error. */
+function programsWarning({ clients = [] }: ClusterView): string {
+  const programs = clients.filter((client) => isProgram(client) && client.connections.length > 0);
+  if (programs.length === 0) return "";
+  const names = programs.slice(0, NAMED_PROGRAMS_MAX).map(clientLabel);
+  if (programs.length > names.length) names.push(`and ${programs.length - names.length} more`);
+  return (
+    `\n\nStop these connected programs first, and restart them afterward: ${names.join(", ")}. ` +
+    "Otherwise their watches miss changes, and writes in their sessions can be acknowledged " +
+    "without being stored. Fencing tokens start over too."
+  );
+}
+
 /** Loads the page again afterward, which also ends its requests, its session and the autopilot. */
-export async function startProcessesOver({ startOver }: ClusterCommands): Promise<void> {
+export async function startProcessesOver(
+  { startOver }: ClusterCommands,
+  view: ClusterView,
+): Promise<void> {
   if (startOver === undefined) return;
-  if (!confirm(`${QUESTION} With --data-dir, the old data is kept in a folder there.`)) return;
+  const question = `${QUESTION} With --data-dir, the old data is kept in a folder there.`;
+  if (!confirm(question + programsWarning(view))) return;
   showNotice("Starting over…");
   const { ok, message } = await startOver();
   if (ok) location.replace(location.pathname);
