@@ -182,6 +182,7 @@ etcdTest(
     importProcess.child.kill("SIGINT");
     expect(await importProcess.ended, importProcess.output()).toBe(0);
     expect(importProcess.output()).toContain("The source has not changed since");
+    expect(importProcess.output()).toMatch(/order of creation.*Fencing tokens.*Watches.*sessions/s);
     const imported = await stored(ours);
     expect(imported).toEqual(await stored(theirs));
     expect(imported).toContainEqual(["leased", "leased", ID]);

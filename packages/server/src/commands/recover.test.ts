@@ -64,6 +64,20 @@ test("--recover reports the state, and changes it only if data loss is accepted 
 });
 
 test.each([
+  ["kv", /old session.*open watch.*Fencing tokens.*--bump-revision/s],
+  ["./machine.mjs", /old session.*context\.index can repeat/s],
+])(
+  "--recover with %s warns about reused numbers, before and after the recovery",
+  async (stateMachine, warning) => {
+    const { config, end } = await pair();
+    await write(config);
+    await end();
+    for (const accepted of [false, true])
+      expect(await recover({ ...config, stateMachine }, accepted, log)).toMatch(warning);
+  },
+);
+
+test.each([
   ["0.0.0.0:9", "127.0.0.1:9"],
   ["0.0.0.0:10", "0.0.0.0:10"],
 ])("--recover on %s without an own entry reports that it logged %s", async (listen, logged) => {
