@@ -78,7 +78,8 @@ async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): 
     return bootstrap(config, log);
   }
   const { restore } = await import("@raftarium/server/commands/restore");
-  return restore(config, args.config, args.restore, log, args.revisionBump);
+  const { operator } = await import("./operator.ts");
+  return restore(config, args.config, args.restore, log, args.revisionBump, operator);
 }
 
 ignoreOutputErrors();

@@ -63,6 +63,7 @@ describe.each(releaseRecords())("release $version", (record) => {
       await using node = await startNode(options);
       await node.waitForLeader();
       expect(await readStore(node.address)).toMatchObject(record.json("store.json") as object[]);
+      expect(node.status().appliedIndex > 1e9).toBe(name === "restored backup");
     },
   );
 

@@ -156,9 +156,9 @@ export class Replica implements SnapshotGate {
    * Adopts the version of a state that was restored from a backup. Every node of the new cluster
    * does the same.
    */
-  adoptBackup(seed: number): void {
+  adoptBackup(seed: number, commandIndex: LogIndex, timeMs: number): void {
     const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: this.versions.current() };
-    Object.assign(this.state, { ...versions, seed, commandIndex: 1 });
+    Object.assign(this.state, { ...versions, seed, commandIndex, timeMs });
   }
 
   /**

@@ -1,9 +1,9 @@
 /** The files in which a node records a divergence of its state machine. */
-import { existsSync, rmSync } from "node:fs";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { DivergenceRecord, Logger } from "@raftarium/services";
 import { readNumberFile, writeDurably } from "../base/durable-file.ts";
+import { saveBackup } from "./backup-file.ts";
 
 export function divergenceRecordIn(dataDir: string): DivergenceRecord {
   const file = join(dataDir, "diverged");
@@ -28,17 +28,12 @@ export async function keepBackup(
   chunks: Iterable<Uint8Array>,
   log: Logger | undefined,
 ): Promise<Error | null> {
-  const stem = join(dataDir, `diverged-${divergedIndex}`);
-  let file = `${stem}.backup`;
-  for (let count = 2; existsSync(file); count += 1) file = `${stem}-${count}.backup`;
   try {
-    await writeFile(`${file}.part`, chunks, { mode: 0o600, flush: true });
-    await rename(`${file}.part`, file);
+    const file = await saveBackup(join(dataDir, `diverged-${divergedIndex}`), chunks);
     log?.warn({}, `saved this node's state in ${file}; delete that file after inspecting it`);
     return null;
   } catch (cause) {
-    await Promise.allSettled([rm(`${file}.part`)]);
-    const message = `cannot keep this node's state in ${file}: ${(cause as Error).message}`;
+    const message = `cannot keep this node's state in ${dataDir}: ${(cause as Error).message}`;
     log?.error({}, message);
     return new Error(message, { cause });
   }

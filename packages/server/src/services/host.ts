@@ -65,11 +65,17 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
 
 function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMetadata {
   const { kind } = hosted;
+  const { appliedIndex, term } = hosted.node.basicStatus();
+  // A state on disk or a repaired state can be ahead of the applied entries.
+  const storedIndex = kind === "custom" ? hosted.replica.verifier.storedIndex : 0;
   return {
     cluster,
     stateMachine: kind,
     ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
     ...(kind === "kv" && { revision: hosted.machine.stats().revision }),
+    index: Math.max(appliedIndex, storedIndex),
+    term,
+    ...(kind === "custom" && { timeMs: hosted.replica.state.timeMs }),
     takenAt: new Date().toISOString(),
   };
 }

@@ -7,7 +7,7 @@ const BYTE = Uint8Array.of(1);
 function replicaOf(members: Partial<StateMachine> = {}): Replica {
   const machine = { apply: () => ({ result: BYTE, changes: [] }), ...members } as StateMachine;
   const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
-  replica.adoptBackup(1);
+  replica.adoptBackup(1, 1, 0);
   return replica;
 }
 

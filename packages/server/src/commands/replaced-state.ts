@@ -1,0 +1,73 @@
+/**
+ * Protects the state on disk that a restore is about to replace. The state machine's module chooses
+ * its files, so they may belong to another node, whatever `dataDir` says.
+ */
+import { join, resolve } from "node:path";
+import type { HostedCustom } from "@raftarium/services";
+import type { NodeConfig } from "../config/load.ts";
+import { backupOf, saveBackup, type BackupMetadata } from "../data-dir/backup-file.ts";
+import type { RestoreStart } from "./restore-start.ts";
+
+/** The person or the script that runs the restore. */
+export interface Operator {
+  /** Asks a yes-or-no question. It is null without a terminal. */
+  readonly confirm: ((question: string) => Promise<boolean>) | null;
+  readonly warn: (message: string) => void;
+}
+
+/** Resolves once the state may be replaced. Rejects if the operator declines, or no copy can be written. */
+export async function protectStoredState(
+  config: NodeConfig,
+  { machine, replica, name }: Omit<HostedCustom, "node">,
+  start: RestoreStart,
+  { confirm, warn }: Operator,
+): Promise<void> {
+  const storedIndex = replica.startIndex;
+  if (storedIndex === 0) return;
+  const state = `the state that ${config.stateMachine} has stored on disk, up to index ${storedIndex}`;
+  if (confirm !== null) {
+    const question = `This restore replaces ${state}.
+A node that uses the same files loses its writes since the backup, even if its dataDir differs.
+Replace that state?`;
+    if (await confirm(question)) return;
+    throw new Error(
+      "the restore was canceled, and nothing was changed; to try a backup, give its state " +
+        "machine separate files (docs/guides/backup.md)",
+    );
+  }
+  const metadata: BackupMetadata = {
+    cluster: config.cluster,
+    stateMachine: "custom",
+    ...(name !== undefined && { stateMachineName: name }),
+    ...start,
+    // A restore of the copy must also skip the indexes of the cluster that begins now.
+    index: Math.max(storedIndex, start.index),
+    takenAt: new Date().toISOString(),
+  };
+  let readProblem = "";
+  function* chunks(): Generator<Uint8Array> {
+    try {
+      for (const { bytes } of backupOf(metadata, machine.snapshot())) yield bytes;
+    } catch (error) {
+      readProblem = String(error);
+      throw error;
+    }
+  }
+  const warning = `this restore replaces ${state}. Stop any node that uses the same files.`;
+  const [dataDir, stem] = [resolve(config.dataDir), `replaced-${storedIndex}`];
+  try {
+    // A trial's directory is soon deleted, so the copy goes beside it, unless only a volume is writable.
+    const file = await saveBackup(`${dataDir}.${stem}`, chunks()).catch(() =>
+      saveBackup(join(dataDir, stem), chunks()),
+    );
+    warn(`${warning} To get that state back, restore its copy: ${file}`);
+  } catch (cause) {
+    if (readProblem !== "")
+      return warn(`${warning} That state cannot be read, so no copy was saved: ${readProblem}`);
+    throw new Error(
+      `cannot restore: expected to save a copy of ${state}, got an error: ` +
+        `${(cause as Error).message}; free some space, or move the state machine's files aside`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,244 @@
+/** Tests what the bundled `raftarium restore` keeps: indexes, terms, the time and state on disk. */
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { freePorts } from "@raftarium/supervisor";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { bytesOf, connectNodes, openSession } from "../../../apps/raftarium/libraries/client.ts";
+import { startNode } from "../../../apps/raftarium/libraries/server.ts";
+import { testUnless } from "../../support/requirements.ts";
+import { bundledCommand } from "./bundled-command.ts";
+import { startChildProcess } from "./spawn.ts";
+
+const command = await bundledCommand();
+const urlOf = (path: string): string => new URL(`../../../${path}`, import.meta.url).href;
+
+/** Creates a folder for single-node clusters, which run the module in `source` or else the store. */
+async function openFolder(source?: string) {
+  const folder = mkdtempSync(join(tmpdir(), "restore-"));
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const optionsOf = (name: string) => ({
+    cluster: "shop",
+    id: 1,
+    listen: address,
+    peers: [{ id: 1, address }],
+    dataDir: join(folder, name),
+    timing: { requestTimeoutMs: 120_000 },
+  });
+  const file = join(folder, "machine.mjs");
+  writeFileSync(file, source ?? "");
+  const { default: exported, stateMachineName } = await import(pathToFileURL(file).href);
+  const stateMachine = stateMachineName ? { name: stateMachineName, create: exported } : exported;
+  async function run(args: readonly string[], env = {}) {
+    const running = startChildProcess(process.execPath, [command, ...args], folder, {
+      ...process.env,
+      ...env,
+    });
+    const [code] = await once(running.child, "close");
+    return { code, output: running.output() };
+  }
+  function restoreArguments(name: string, backup = "backup.db"): string[] {
+    const config = {
+      ...optionsOf(name),
+      stateMachine: source ? file : "kv",
+      log: { level: "silent" },
+    };
+    writeFileSync(join(folder, "node.json"), JSON.stringify(config));
+    return ["restore", backup, "--config", "node.json"];
+  }
+  return {
+    folder,
+    address,
+    run,
+    restoreArguments,
+    async start(name: string) {
+      const node = await startNode({
+        ...optionsOf(name),
+        stateMachine,
+      });
+      onTestFinished(() => node.stop());
+      return node;
+    },
+    async save() {
+      const { code, output } = await run([
+        "client",
+        "--endpoints",
+        address,
+        "snapshot",
+        "save",
+        "backup.db",
+      ]);
+      expect(code, output).toBe(0);
+    },
+    async restore(name: string, backup?: string, env = {}) {
+      const { code, output } = await run(restoreArguments(name, backup), env);
+      expect(code, output).toBe(0);
+      return output;
+    },
+  };
+}
+
+test("the index, the term and the time continue after each of several restores, although the clock goes back", async () => {
+  const { start, save, restore } = await openFolder(`
+    import { defineStateMachine } from "${urlOf("apps/raftarium/libraries/server.ts")}";
+    export default defineStateMachine({
+      name: "contexts",
+      initial: () => ({}),
+      apply: (state, command, { index, term, timeMs }) => ({ index, term, timeMs }),
+    });`);
+  const realNow = Date.now.bind(Date);
+  const clock = vi.spyOn(Date, "now");
+  onTestFinished(() => clock.mockRestore());
+  let saved = { index: 0, term: 0, timeMs: 1 };
+  let lost = saved;
+  for (const round of [0, 1, 2, 3]) {
+    if (round > 0) await restore(`data-${round}`);
+    clock.mockImplementation(() => realNow() - round * 3_600_000);
+    const node = await start(`data-${round}`);
+    const first = (await node.propose(null)) as typeof saved;
+    expect(first.index).toBeGreaterThan(lost.index);
+    expect(first.term).toBeGreaterThan(lost.term);
+    expect(first.timeMs).toBeGreaterThanOrEqual(saved.timeMs);
+    await save();
+    [saved, lost] = [first, (await node.propose(null)) as typeof saved];
+    await node.stop();
+  }
+});
+
+test("a put in a session from before a restore fails, also after a second restore", async () => {
+  const { address, start, save, restore } = await openFolder();
+  const { client, close } = connectNodes([address], { timeoutMs: 60_000 });
+  onTestFinished(close);
+  const open = async () => {
+    const opened = await openSession(client);
+    return opened.outcome === "ok" ? opened.value : expect.fail(opened.message);
+  };
+  let node = await start("data");
+  for (const name of ["first", "second"]) {
+    await client.put({ key: bytesOf("saved") });
+    await save();
+    const old = await open();
+    await node.stop();
+    await restore(name);
+    node = await start(name);
+    // One of these would get the old session's id if the indexes repeated.
+    for (let count = 0; count < 8; count += 1) {
+      const session = await open();
+      expect(session.id).toBeGreaterThan(old.id);
+      expect(await session.put({ key: bytesOf("theirs") })).toMatchObject({ outcome: "ok" });
+    }
+    expect(await old.put({ key: bytesOf("mine") })).toMatchObject({ outcome: "failed" });
+  }
+});
+
+describe("a restore of a state machine on disk", () => {
+  const documentOf = (key: string) => Buffer.from(JSON.stringify({ key, text: "text" }));
+
+  /** Stores one document before the backup and one after it, in a database outside the data directory. */
+  async function openUsedDatabase() {
+    const opened = await openFolder(`
+      import { documents } from "${urlOf("examples/sqlite/documents.mjs")}";
+      export const stateMachineName = "documents";
+      export default function create() {
+        const machine = documents(process.env.TRIAL_DATABASE ?? import.meta.dirname + "/live.db").create();
+        let isDamaged = process.env.DAMAGED !== undefined;
+        return {
+          ...machine,
+          snapshot: () => machine.snapshot().map((row) => {
+            if (isDamaged) throw new Error("a damaged page");
+            return row;
+          }),
+          restore: (index) => ((isDamaged = false), machine.restore(index)),
+        };
+      }`);
+    await using node = await opened.start("live");
+    await node.propose(documentOf("before"));
+    await opened.save();
+    await node.propose(documentOf("after"));
+    async function keysIn(name: string): Promise<string[]> {
+      await using started = await opened.start(name);
+      const keys = ["before", "after"];
+      const answers = await Promise.all(keys.map((key) => started.query(documentOf(key))));
+      return keys.filter((_, at) => Buffer.from(answers[at] as Uint8Array).toString() !== "null");
+    }
+    return { ...opened, keysIn, storedIndex: await lastCommandIndexOf(opened.folder) };
+  }
+
+  async function lastCommandIndexOf(folder: string): Promise<number> {
+    const machine = (await import(pathToFileURL(join(folder, "machine.mjs")).href)).default();
+    const index = machine.storedIndex();
+    machine.close();
+    return index;
+  }
+
+  const copyIn = (output: string): string => /^warning: .* its copy: (.+)$/m.exec(output)![1]!;
+
+  test("saves the existing state without a terminal, in a backup that outlives the trial's directory", async () => {
+    const { folder, restore, keysIn } = await openUsedDatabase();
+    const copy = copyIn(await restore("trial"));
+    expect(await keysIn("trial")).toEqual(["before"]);
+    rmSync(join(folder, "trial"), { recursive: true });
+    await restore("undone", copy);
+    expect(await keysIn("undone")).toEqual(["before", "after"]);
+  });
+
+  test("only warns if the existing state cannot be read", async () => {
+    const { folder, restore, keysIn } = await openUsedDatabase();
+    expect(await restore("new", "backup.db", { DAMAGED: "1" })).toMatch(
+      /^warning: .*no copy was saved.*a damaged page/m,
+    );
+    expect(readdirSync(folder, { recursive: true }).join()).not.toContain("replaced");
+    expect(await keysIn("new")).toEqual(["before"]);
+  });
+
+  test("changes nothing if no copy can be written, and falls back to the data directory", async () => {
+    const { folder, run, restore, restoreArguments, keysIn, storedIndex } =
+      await openUsedDatabase();
+    const name = `replaced-${storedIndex}.backup`;
+    // A directory in place of the file makes the write fail, even for root.
+    for (const path of [`new.${name}`, `new/${name}`])
+      mkdirSync(join(folder, `${path}.part`), { recursive: true });
+    expect(await run(restoreArguments("new"))).toEqual({
+      code: 1,
+      output: expect.stringContaining("expected to save a copy"),
+    });
+    expect(await keysIn("live")).toEqual(["before", "after"]);
+    rmSync(join(folder, "new"), { recursive: true });
+    expect(copyIn(await restore("new"))).toBe(join(folder, "new", name));
+  });
+
+  testUnless(process.platform === "linux" ? undefined : "script(1) needs Linux")(
+    "asks on a terminal, and writes nothing unless the answer is yes",
+    async () => {
+      const { folder, restoreArguments, keysIn } = await openUsedDatabase();
+      const line = [process.execPath, command, ...restoreArguments("new")].map(
+        (word) => `'${word}'`,
+      );
+      const answer = async (text: string) => {
+        const terminal = startChildProcess(
+          "script",
+          ["-qefc", line.join(" "), "/dev/null"],
+          folder,
+        );
+        await expect.poll(() => terminal.output()).toContain("Replace that state? [y/N]");
+        terminal.child.stdin!.write(text);
+        return terminal.ended;
+      };
+      for (const text of ["\n", "no\n", "\u0004"]) expect(await answer(text)).toBe(1);
+      expect(existsSync(join(folder, "new"))).toBe(false);
+      expect(await keysIn("live")).toEqual(["before", "after"]);
+      expect(await answer("y\n")).toBe(0);
+      expect(await keysIn("new")).toEqual(["before"]);
+    },
+  );
+
+  test("gives a node that refuses to start on the old cluster's database", async () => {
+    const { restore, start, keysIn } = await openUsedDatabase();
+    const output = await restore("trial", "backup.db", { TRIAL_DATABASE: "trial/documents.db" });
+    expect(output).not.toContain("warning: this restore");
+    await expect(start("trial")).rejects.toThrow("which may belong to another node");
+    expect(await keysIn("live")).toEqual(["before", "after"]);
+  });
+});
