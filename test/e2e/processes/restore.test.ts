@@ -53,7 +53,7 @@ async function openFolder(source?: string) {
     address,
     run,
     restoreArguments,
-    async start(name: string) {
+    start: async (name: string) => {
       const node = await startNode({
         ...optionsOf(name),
         stateMachine,
@@ -61,7 +61,7 @@ async function openFolder(source?: string) {
       onTestFinished(() => node.stop());
       return node;
     },
-    async save() {
+    save: async () => {
       const { code, output } = await run([
         "client",
         "--endpoints",
@@ -72,7 +72,7 @@ async function openFolder(source?: string) {
       ]);
       expect(code, output).toBe(0);
     },
-    async restore(name: string, backup?: string, env = {}) {
+    restore: async (name: string, backup?: string, env = {}) => {
       const { code, output } = await run(restoreArguments(name, backup), env);
       expect(code, output).toBe(0);
       return output;
