@@ -11,6 +11,7 @@ import {
 import { useRef, type CSSProperties, type ReactNode } from "react";
 import { cellLabel, cellText, hasSnapshot, nodeStatus } from "../panels/log/log-model.ts";
 import { useSize } from "../stage/measure.ts";
+import { formatIndexRange, formatShortIndex } from "../ui/format.ts";
 import { hueOf } from "../ui/rich-text.tsx";
 import { logColumnsOf, type LogColumn } from "./log-columns.ts";
 import { MarkLabel } from "./mark-label.tsx";
@@ -34,6 +35,8 @@ const CELL_WIDTH_MIN = 19;
 const CELLS_SHARE = 0.7;
 /** If the logs do not fit, this many columns are enough to compare their ends. */
 const ABRIDGED_COLUMNS_MAX = 9;
+/** This many digits of a long index fit above a cell on a phone. */
+const HEADING_DIGITS = 3;
 const COMMAND_LENGTH_MAX = 18;
 
 /** Renders an entry's content. A narrow cell hides the inner span, which leaves a write's value. */
@@ -188,10 +191,12 @@ export function LargeLog({
               <div
                 key={from}
                 role="columnheader"
+                title={`Index ${formatIndexRange(from, to)}`}
                 data-frame={frame && (frame.tone ?? "")}
                 data-crowded={frames.length > 1 ? "" : undefined}
               >
-                {from === to ? from : "…"} {frame && <MarkLabel mark={frame} />}
+                {from === to ? formatShortIndex(from, HEADING_DIGITS) : "…"}{" "}
+                {frame && <MarkLabel mark={frame} />}
               </div>
             );
           })}

@@ -48,3 +48,12 @@ export function formatIndexRange(first: number, last: number): string {
   if (last < first) return "empty";
   return first === last ? String(last) : `${first} to ${last}`;
 }
+
+/** Longer indexes, which a restored cluster has, do not fit in a column's heading. */
+const INDEX_DIGITS_MAX = 7;
+
+/** Abbreviates a long log index to its last digits, such as "…000042". */
+export function formatShortIndex(index: number, digitCount = INDEX_DIGITS_MAX - 1): string {
+  const text = String(index);
+  return text.length <= INDEX_DIGITS_MAX ? text : `…${text.slice(-digitCount)}`;
+}
