@@ -149,6 +149,8 @@ export const requestDescribers: ObservationDescribers = {
     // proposes it again reports the retry.
     if (request === undefined || isAlreadyProposed(request) || isDescribedWithLease(request))
       return null;
+    // A node keeps retrying a former leader until it learns of the next one.
+    if (request.forwardedTo === leaderId) return null;
     const { nodeId } = request;
     const key = `request ${requestId}`;
     const words = richText`forwarded ${strong(requestText(request))} to node ${leaderId}`;

@@ -308,3 +308,13 @@ describe("processes", () => {
     expect(feed.lines().map(textOf)).toEqual(["Node 4 is down", "Nodes 1, 2 and 3 are up"]);
   });
 });
+
+test("a forwarding that is retried is described once for each target", () => {
+  const { emit, texts } = createFeedFixture();
+  emit(2, writeRequestStarted("a", "fruit", "plum"));
+  for (const leaderId of [1, 1, 1, 3])
+    emit(2, { kind: "request-forwarded", requestId: "a", leaderId });
+  expect(texts()).toEqual([
+    "A client asked node 2 to put fruit = plum; node 2 forwarded it to node 1; node 2 forwarded it to node 3",
+  ]);
+});

@@ -133,6 +133,16 @@ describe("Time out now", () => {
     expect(successNotice).toMatch(/^Node 2 asks .* node 1, the leader, will refuse/);
   });
 
+  test.each([
+    [29, "too early: voters still trust the old leader"],
+    [30, ""],
+  ])("%i ticks after a crashed leader's heartbeat, the hint is %j", (elapsedTicks, hint) => {
+    const timer = { atUs: 0, elapsedTicks, timeoutTicks: 50, tickUs: 0 };
+    const { configuration } = configured([1, 2, 3]);
+    const nodes = THREE.map((node) => ({ ...node, leaderId: 1, timer, configuration }));
+    expect(action(clusterOf(nodes, [[1, killed]]), 2, "Time out now").hint).toBe(hint);
+  });
+
   test("'Time out now' shows no warning without a leader or for an isolated node", () => {
     const leaderless = clusterOf([{ term: 2 }, { term: 2 }]);
     expect(action(leaderless, 2, "Time out now").successNotice).toBe("");

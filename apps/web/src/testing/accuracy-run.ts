@@ -2,7 +2,7 @@
  * Plays simulated clusters as the web UI does, with random faults, and checks its summary, event
  * list, stage, inspector and story against the true state.
  */
-import { EXTRA_DELAY_MS, type ClusterAction } from "@raftarium/faults";
+import { DEFAULT_TIMING, EXTRA_DELAY_MS, type ClusterAction } from "@raftarium/faults";
 import {
   clusterSummaryOf,
   createFeed,
@@ -13,7 +13,13 @@ import {
   type StoryLine,
   type FeedLine,
 } from "@raftarium/narration";
-import { alignWithLeader, createFold, isDueForResend, type ClusterView } from "@raftarium/observer";
+import {
+  WEB_UI_REQUESTS_KEPT,
+  alignWithLeader,
+  createFold,
+  isDueForResend,
+  type ClusterView,
+} from "@raftarium/observer";
 import {
   SessionDriver,
   GroundTruth,
@@ -33,6 +39,8 @@ const STEP_COUNT = 60;
 const STEP_SECONDS = 0.06;
 /** The number of steps by which a busy node's report may lag. */
 const LAG_STEPS = 8;
+/** With the regular requests, this many more fit into the number that a view keeps. */
+const CANDIDATE_READS_MAX = WEB_UI_REQUESTS_KEPT - STEP_COUNT / 2;
 
 export class Run {
   readonly problems = new Set<string>();
@@ -56,6 +64,7 @@ export class Run {
   readonly #history: ReadonlyMap<number, RaftStatus>[] = [];
   readonly #values = new Map<number, readonly (string | null)[]>();
   #hasHadLoad = false;
+  #candidateReadCount = 0;
   readonly #checkedLines = new WeakSet<FeedLine>();
   /** The two sides of the current partition. A node that was added later is on both. */
   #sides: readonly (readonly number[])[] = [];
@@ -70,6 +79,12 @@ export class Run {
       "leader",
       { speed, frozen: false },
     );
+    // Two of five runs have the paper's elections, with stale leaders and disruptive candidates.
+    if (seed % 5 >= 3)
+      this.act({
+        kind: "timing",
+        timing: { ...DEFAULT_TIMING, preVote: false, checkQuorum: false },
+      });
   }
 
   act(action: ClusterAction): void {
@@ -95,6 +110,8 @@ export class Run {
     for (let step = 0; step < STEP_COUNT; step += 1) {
       if (step % 6 === 5) this.disturb();
       if (step % 2 === 0) this.ask(step % 4 === 0 ? "put" : "get");
+      if (step % 12 === 9) this.#takeSnapshots();
+      this.#readAtCandidates();
       this.step();
     }
     this.act({ kind: "heal" });
@@ -129,11 +146,29 @@ export class Run {
     for (const action of choices[this.#rng.integer(0, choices.length - 1)]!) this.act(action);
   }
 
-  ask(operation: "put" | "get"): void {
+  /** Compacts about half of the logs, so that a node that is behind may need InstallSnapshot. */
+  #takeSnapshots(): void {
+    for (const nodeId of this.#driver.session.cluster!.nodeIds)
+      if (this.#rng.integer(0, 1) === 0) this.act({ kind: "snapshot", nodeId });
+  }
+
+  /** Sends a read to each new candidate. The winner must hold it until its no-op is committed. */
+  #readAtCandidates(): void {
+    for (const { id, role, term } of this.#truth.statuses.values()) {
+      const isNew = role === "candidate" && this.#history.at(-2)?.get(id)?.term !== term;
+      if (!isNew || this.#candidateReadCount >= CANDIDATE_READS_MAX) continue;
+      this.#candidateReadCount += 1;
+      this.ask("get", id);
+    }
+  }
+
+  /** Sends a request to a random node, or a linearizable one to `targetId`. */
+  ask(operation: "put" | "get", targetId?: number): void {
     const { nodeIds } = this.#driver.session.cluster!;
-    const nodeId = nodeIds[this.#rng.integer(0, nodeIds.length - 1)]!;
+    const nodeId = targetId ?? nodeIds[this.#rng.integer(0, nodeIds.length - 1)]!;
     const id = this.#requests.length + 1;
-    const serializable = operation === "get" && this.#rng.integer(0, 1) === 0;
+    const serializable =
+      operation === "get" && targetId === undefined && this.#rng.integer(0, 1) === 0;
     const isRetried = operation === "put" && id % 3 === 0;
     const fields = { operation, key: "k", value: `v${id}v`, nodeId, serializable, timeoutMs: 800 };
     const request = {
@@ -190,7 +225,8 @@ export class Run {
     for (const problem of checkStage(view, world, "k")) this.#note(problem === null, `${problem}`);
     this.#checkStory(view, world);
     // Half of the writes without a session are canceled as by the page, and the others are resent.
-    for (const sent of this.#requests.filter((_, at) => at % 4 === 0)) {
+    const writes = this.#requests.filter(({ request }) => request.operation === "put");
+    for (const sent of writes.filter((_, at) => at % 2 === 0)) {
       const { requestId, once } = sent.request;
       if (once || sent.response || !isDueForResend(view.requests.get(requestId))) continue;
       sent.isCanceled = true;
@@ -243,7 +279,7 @@ export class Run {
     }
   }
 
-  /** Checks that the story has every victory and every committed write, and never denied one. */
+  /** Checks that the story has every victory, deposed leader and committed write, and denied none. */
   #checkCompleteness(): void {
     const [world, { view }] = [this.#world(), this.#driver];
     for (const line of this.#requestLines(view)) {
@@ -271,7 +307,12 @@ export class Run {
       `only ${counted} requests were counted`,
     );
     for (const known of this.#truth.facts) {
-      const expected = known.replace(/^(\d+) is leader in (\d+)$/, "Node $1 won term $2");
+      const expected = known
+        .replace(/^(\d+) is leader in (\d+)$/, "Node $1 won term $2")
+        .replace(
+          /^(\d+) was deposed by (\d+) in (\d+)$/,
+          "Node $1 stepped down: node $2 had the higher term $3",
+        );
       if (expected === known) continue;
       this.#note(
         titles.filter((title) => title === expected).length === 1,

@@ -142,7 +142,7 @@ export const EVENT_CLAIMS: SentenceChecks = [
     ({ truth }, nodeId) => truth.facts.has(`${nodeId} proposed voter ${nodeId}`),
   ],
   [
-    /^A client asked node (\d+) to (.*?)(?:; node \1 forwarded it to node \d+)*$/,
+    /^A client asked node (\d+) to (.*?)(?:; node \1 forwarded it to node (\d+)(?!; node \1 forwarded it to node \3\b))*$/,
     ({ requests }, _, [nodeId, text]) =>
       text!.includes("load") ||
       requests.some(
@@ -172,7 +172,7 @@ export const EVENT_CLAIMS: SentenceChecks = [
   [/^was restarted/, fact("$0 restart")],
   [/^(?:is|are) (?:up|starting)$/, ({ truth }, nodeId) => truth.statuses.has(nodeId)],
   [
-    /^responded to its client|^sent .*heartbeat|^Clients (?:made|write)|^The (?:load|speed)/,
+    /^responded to its client|^sent .*heartbeat|^Clients (?:made|write)|^The (?:load|speed)|^Elections now run/,
     noClaim,
   ],
   [/^(?:rejected|does not know the outcome of) \d+ request/, noClaim],

@@ -34,13 +34,13 @@ const isMark = (world: TrueClusterState, nodeId: number, mark: string): boolean 
   checkSentence(MARK_CLAIMS, mark, world, nodeId) === null;
 
 const REFUSALS = {
-  "hears-leader": /lead|follow/,
+  "hears-leader": /still had a leader/,
   "has-voted": /voted/,
-  "longer-log": /log ends/,
+  "longer-log": /had a newer log/,
   "later-term": /later term/,
 };
 
-const wasRefused: Check = ({ truth }, nodeId, [groups = ""]) =>
+export const wasRefused: Check = ({ truth }, nodeId, [groups = ""]) =>
   groups.split(/, (?=node)/).every((group) => {
     const [voters, reason = ""] = group.split(" refused");
     const [why] = Object.entries(REFUSALS).find(([, words]) => words.test(reason)) ?? [];
@@ -159,7 +159,10 @@ export function prospectClaims(entries: readonly Entry[]): SentenceChecks {
             ),
         ),
     ],
-    [/^The write's entry cannot commit/, (world) => entries.every((entry) => isLost(world, entry))],
+    [
+      /has not yet confirmed that it dropped/,
+      (world) => entries.every((entry) => isLost(world, entry)),
+    ],
     [/has not given up on it/, (world) => entries.some((entry) => isLost(world, entry))],
     ofNode(
       /leads now, and does not have this entry at index (\d+)$/,
@@ -238,6 +241,9 @@ export function servingClaims(world: TrueClusterState, requestId: string): Sente
         id === request.nodeId && request.serializable === (isLocal !== undefined),
     ),
     [/^The client still waits/, () => response === undefined],
-    [/^The outcome is unknown to the client/, () => response?.outcome === "unknown"],
+    [
+      /^The outcome is unknown to the client|^The client (?:got no response|was not told)/,
+      () => response?.outcome === "unknown",
+    ],
   ];
 }

@@ -2,7 +2,12 @@
 import { spansToText, type RequestLine, type StoryLine } from "@raftarium/narration";
 import { checkSentence, fact, noClaim, numbersIn, statusOf } from "./claims.ts";
 import type { Check, SentenceChecks, TrueClusterState } from "./claims.ts";
-import { DIAGNOSIS_CLAIMS, prospectClaims, servingClaims } from "./explanation-claims.ts";
+import {
+  DIAGNOSIS_CLAIMS,
+  prospectClaims,
+  servingClaims,
+  wasRefused,
+} from "./explanation-claims.ts";
 import { reportedIndexOf } from "./stage-claims.ts";
 
 /** Returns a check that holds for each node that the pattern's first group lists. */
@@ -19,6 +24,24 @@ function someFact(pattern: (nodeId: number, found: readonly string[]) => string)
 
 const hasCampaigned = someFact((id) => `^${id} is (pre-)?candidate`);
 const hasLed = someFact((id) => `^${id} is leader`);
+
+const STEP_DOWN_CLAIMS: SentenceChecks = [
+  [
+    /^Node (\d+) stepped down: node (\d+) had the higher term (\d+)$/,
+    fact("$1 was deposed by $2 in $3"),
+  ],
+  [/^Node (\d+) stepped down/, fact("$1 stepped down")],
+  [/^Node (\d+) (?:had won|led) term (\d+)/, fact("$1 is leader in $2")],
+  [/^Node (\d+) had raised its term to (\d+) by campaigning$/, fact("$1 is candidate in $2")],
+];
+
+const SNAPSHOT_CLAIMS: SentenceChecks = [
+  [
+    /^Node (\d+) took a snapshot through entry (\d+)$/,
+    (...args) => fact("$1 snapshot")(...args) && fact("$1 compacted $2")(...args),
+  ],
+  [/^It saved its state machine|^As a leader, it must send the snapshot/, noClaim],
+];
 
 function clusterClaims(title: string): SentenceChecks {
   const [subjectId = 0, term] = numbersIn(title);
@@ -46,7 +69,7 @@ function clusterClaims(title: string): SentenceChecks {
       },
     ],
     [/^It needed only its own vote$/, fact(`${subjectId} proposed voter ${subjectId}`)],
-    [/^Nodes? (.*) refused$/, each((...args) => !voted(...args))],
+    [/^(Nodes? .* refused, because .*)$/, (world, _, found) => wasRefused(world, subjectId, found)],
     [/stopped hearing from node (\d+)/, someFact((_, [id]) => `^${subjectId} follows ${id} `)],
     [/knew no leader/, someFact(() => `^${subjectId} follows null`)],
     [/granted node (\d+) a PreVote.* term (\d+)$/, fact("$1 voted for $1 in $2")],
@@ -78,7 +101,6 @@ function clusterClaims(title: string): SentenceChecks {
       }),
     ],
     [/^Node (\d+) accepted node (\d+) as the leader of term (\d+)$/, fact("$1 follows $2 in $3")],
-    [/^Node (\d+) stepped down/, fact("$1 stepped down")],
     [/^Node (\d+) crashed as the leader$/, fact("$1 crash as leader")],
     [/^Node (\d+) was paused as the leader$/, fact("$1 pause as leader")],
     [/^Node (\d+) (?:crashed|was killed)/, fact("$1 crash")],
@@ -86,7 +108,7 @@ function clusterClaims(title: string): SentenceChecks {
     [/^Node (\d+) was resumed/, fact("$1 resume")],
     [/^Node (\d+) (?:(?:was )?restarted|began to restart)/, fact("$1 restart")],
     [
-      /^Node (\d+) caught up to entry (\d+)$/,
+      /^Node (\d+) caught up to entry (\d+)(?: by snapshot)?$/,
       each(({ truth }, id, [, index]) => truth.statuses.get(id)!.appliedIndex >= Number(index)),
     ],
     [/^It discarded its own entries from index (\d+)/, fact(`${subjectId} lost $1`)],
@@ -104,7 +126,7 @@ function clusterClaims(title: string): SentenceChecks {
         return excess <= requests.filter(({ isRetried }) => isRetried).length;
       },
     ],
-    [/^It received and applied|^The next election timeout/, noClaim],
+    [/^It received and applied|^The next election timeout|^Elections now run/, noClaim],
     [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
     [
       /^No candidate can get (\d+) votes$/,
@@ -194,7 +216,7 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
       /^Entry (\d+) was committed$/,
       (_, __, [at]) => committed.some(({ index }) => index === Number(at)),
     ],
-    [/^Nodes? (.*) stored it too$/, hasStored(committed)],
+    [/^Nodes? (.*) stored it too, but the commit did not wait/, hasStored(committed)],
     [
       /^It is stored (?:only )?on nodes? (.*)$/,
       (_, __, found) =>
@@ -245,6 +267,8 @@ export function problemsOf(
   const title = spansToText(line.title);
   const claims = [
     ...DIAGNOSIS_CLAIMS,
+    ...STEP_DOWN_CLAIMS,
+    ...SNAPSHOT_CLAIMS,
     ...("outcome" in line ? requestClaims(world, line) : clusterClaims(title)),
   ];
   return [title, ...line.steps, line.summary ?? "", line.note ?? "", line.caveat ?? ""]

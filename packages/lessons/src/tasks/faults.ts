@@ -174,7 +174,7 @@ function timingOf({ view }: LessonContext): RaftTiming {
 }
 
 export const enablePreVote: Task = settingTask(
-  ["PreVote", 1, "on"],
+  ["Elections", 1, "default, which turns PreVote on"],
   holds((context) => timingOf(context).preVote !== false),
   (context) => {
     const { preVote: _preVote, ...timing } = timingOf(context);

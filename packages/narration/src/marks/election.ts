@@ -5,9 +5,9 @@ import {
   isParticipating,
   type ClusterNode,
   type ClusterView,
-  type RefusedVote,
 } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
+import { formatRefusalReason } from "../refusals.ts";
 import { tallyOf, type Mark } from "./mark.ts";
 
 type NodeNamer = (nodeId: NodeId) => string;
@@ -35,19 +35,6 @@ function winnerMark(view: ClusterView, leader: ClusterNode, nameOf: NodeNamer): 
   return { wordings: [`elected by ${formatList(voters.map(nameOf))}`, "elected"], tone: "yes" };
 }
 
-function formatRefusal({ why, heededId }: RefusedVote): string {
-  switch (why) {
-    case "hears-leader":
-      return "still had a leader";
-    case "has-voted":
-      return heededId === null ? "had voted" : `voted for ${heededId}`;
-    case "longer-log":
-      return "had a newer log";
-    case "later-term":
-      return "had a later term";
-  }
-}
-
 /** Returns the response that `candidate` has received from a voter, unless it is a granted vote. */
 function responseMark(voterId: NodeId, candidate: ClusterNode, nameOf: NodeNamer): Mark | null {
   const { election } = candidate;
@@ -64,7 +51,9 @@ function responseMark(voterId: NodeId, candidate: ClusterNode, nameOf: NodeNamer
   const refused = `refused ${name}`;
   return {
     wordings:
-      refusal === undefined ? [refused] : [`${refused}: ${formatRefusal(refusal)}`, refused],
+      refusal === undefined
+        ? [refused]
+        : [`${refused}: ${formatRefusalReason(refusal, nameOf)}`, refused],
     tone: "no",
   };
 }

@@ -7,6 +7,7 @@ import {
   entryAt,
   isCampaigning,
   isParticipating,
+  leaderOf,
   nodeById,
   severityOf,
   type ClusterNode,
@@ -52,11 +53,13 @@ export function formatRow(key: string, value: string | null): string {
   return value === null ? `no ${key}` : `${key} = ${value}`;
 }
 
+/** Returns the node with the highest index. The leader wins a tie, because the others learn from it. */
 export function nodeWithHighest(
-  { nodes }: ClusterView,
+  view: ClusterView,
   index: "commitIndex" | "appliedIndex",
 ): ClusterNode {
-  return nodes.reduce((best, node) => (node[index] > best[index] ? node : best));
+  const first = leaderOf(view) ?? view.nodes[0]!;
+  return view.nodes.reduce((best, node) => (node[index] > best[index] ? node : best), first);
 }
 
 /** Returns the number of committed entries that a node's log lacks, or has other entries in place of. */

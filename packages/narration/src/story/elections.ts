@@ -15,8 +15,9 @@ import type { NodeId, Term } from "@raftarium/raft";
 import { formatTicks } from "../describe-roles.ts";
 import type { ObservationInContext } from "../feed-event.ts";
 import { formatDiagnosis } from "../format-diagnosis.ts";
-import { formatNodes, formatSubject } from "../format.ts";
+import { capitalized, formatNodes, formatSubject } from "../format.ts";
 import { knownVotersOf } from "../marks/election.ts";
+import { formatRefusals } from "../refusals.ts";
 import { richText, strong, strongTerm, type TextSpan } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
@@ -86,14 +87,20 @@ export class ElectionLines {
     return { id: `election ${this.#count}`, topic: "campaign", atUs, title, steps: [], replay };
   }
 
-  #followed({ nodeId, timeUs, body }: Change): StoryLine | null {
+  #followed({ nodeId, timeUs, body, node }: Change): StoryLine | null {
     this.#campaigns.delete(nodeId);
     if (body.leaderId === null || !this.#contenders.has(nodeId)) return null;
     this.#contenders.set(nodeId, true);
     if ([...this.#contenders.values()].includes(false)) return null;
-    const steps = [
-      `Node ${nodeId} accepted node ${body.leaderId} as the leader of term ${body.term}.`,
-    ];
+    const election = node?.election;
+    const refused =
+      election &&
+      election.rejected.length > 0 &&
+      formatDiagnosis({ kind: "votes-refused", nodeId, ...election }, null);
+    const steps = sentences(
+      refused,
+      `Node ${nodeId} accepted node ${body.leaderId} as the leader of term ${body.term}`,
+    );
     return this.#close(nodeId, { ...this.#undecided(timeUs), steps });
   }
 
@@ -107,7 +114,7 @@ export class ElectionLines {
     const own = votes.includes(nodeId) ? ", including its own" : "";
     const won = voted && `It won with votes from ${formatNodes(votes.toSorted((a, b) => a - b))}`;
     const isAlone = votes.length === 1 && voters.length === 0;
-    const refusers = node?.election?.preVote === false ? node.election.rejected : [];
+    const refusals = node?.election?.preVote === false ? formatRefusals(node.election) : [];
     const rivals = [...this.#contenders.keys()].filter((other) => other !== nodeId);
     const skipped = this.#formatSkippedTerms(term);
     this.#candidates.clear();
@@ -123,7 +130,7 @@ export class ElectionLines {
         skipped,
         wonPreVote &&
           `A majority granted node ${nodeId} a PreVote, so it requested votes for term ${term}`,
-        refusers.length > 0 && `${formatSubject(refusers)} refused`,
+        ...refusals.map(capitalized),
         voted && `${voted}, which gave it ${votes.length} votes${own}`,
         isAlone && "It needed only its own vote",
       ),

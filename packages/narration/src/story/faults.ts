@@ -1,4 +1,4 @@
-/** Gives each fault, repair and violation a line. Most take their words from the event feed. */
+/** Gives each fault, repair, deposed leader and violation a line, mostly in the event feed's words. */
 import { HOST_FAULTS, nodeById, isParticipating, mostUpToDateNode } from "@raftarium/observer";
 import type {
   ClusterNode,
@@ -61,6 +61,34 @@ function snapshotLine({ nodeId, timeUs: atUs, body }: Observation): StoryLine | 
   };
 }
 
+/** Returns a line for a leader that steps down because it sees a higher term. */
+function deposedLine(
+  { nodeId, timeUs: atUs, body }: Observation,
+  viewBefore: () => ClusterView,
+): StoryLine | null {
+  if (body.kind !== "role-changed") return null;
+  const { why, term } = body;
+  if (why?.kind !== "heard-term" && why?.kind !== "heard-leader") return null;
+  const view = viewBefore();
+  const node = nodeById(view, nodeId);
+  if (node?.role !== "leader" || node.term >= term) return null;
+  const senderId = why.kind === "heard-term" ? why.from : why.leaderId;
+  const sender = nodeById(view, senderId);
+  const isCandidate = sender?.role === "candidate" && sender.term === term;
+  return {
+    id: `deposed ${nodeId} ${node.term}`,
+    topic: "fault",
+    atUs,
+    title: richText`${strong(`Node ${nodeId} stepped down`)}: node ${senderId} had the higher term ${term}`,
+    steps: sentences(
+      why.kind === "heard-leader"
+        ? `Node ${senderId} had won term ${term}`
+        : isCandidate && `Node ${senderId} had raised its term to ${term} by campaigning`,
+      `Node ${nodeId} led term ${node.term}, and a leader that sees a higher term becomes a follower`,
+    ),
+  };
+}
+
 function isRemoved(view: ClusterView, nodeId: NodeId): boolean {
   const informed = mostUpToDateNode(view);
   return informed !== undefined && !membersOf(informed.configuration).includes(nodeId);
@@ -89,7 +117,7 @@ export class FaultLines {
     if (body.kind === "log-compacted" && nodeById(viewBefore(), nodeId)?.address !== "")
       return snapshotLine(observation);
     const lostQuorum = body.kind === "role-changed" && body.why?.kind === "heard-no-majority";
-    if (!KINDS.has(body.kind) && !lostQuorum) return null;
+    if (!KINDS.has(body.kind) && !lostQuorum) return deposedLine(observation, viewBefore);
     if (body.kind === "replacement-changed" && body.wiped === true) return null;
     const view = viewBefore();
     const event = describeObservation(observation, view);

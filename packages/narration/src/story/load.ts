@@ -1,5 +1,10 @@
 /** Counts other clients' requests in one line while there are too many to list. */
-import { isFromWebUi, type Observation, type RequestView } from "@raftarium/observer";
+import {
+  MEMBERSHIP_REQUEST_PREFIX,
+  isFromWebUi,
+  type Observation,
+  type RequestView,
+} from "@raftarium/observer";
 import { isDescribedWithLease } from "../describe-requests.ts";
 import { richText, strong } from "../spans.ts";
 import type { StoryLine } from "./line.ts";
@@ -21,6 +26,16 @@ interface Burst extends RequestCount {
   countedSinceUs: number;
 }
 
+/**
+ * Returns true for a request that the story neither lists nor counts: the upkeep of a lease, or one
+ * of the playground's attempts at a membership change, which has a line of its own.
+ */
+export function isHousekeeping(
+  request: Pick<RequestView, "requestId" | "intent" | "client">,
+): boolean {
+  return isDescribedWithLease(request) || request.requestId.startsWith(MEMBERSHIP_REQUEST_PREFIX);
+}
+
 export class LoadLines {
   readonly #bursts: Burst[] = [];
   #isLoadOn = false;
@@ -29,7 +44,7 @@ export class LoadLines {
     if (body.kind === "load-changed") this.#isLoadOn = body.load.requestsPerSecond > 0;
     if (body.kind === "requests-omitted") return this.#count(body.count, timeUs);
     if (body.kind !== "request-started") return null;
-    return isFromWebUi(body) || isDescribedWithLease(body) ? null : this.#count(1, timeUs);
+    return isFromWebUi(body) || isHousekeeping(body) ? null : this.#count(1, timeUs);
   }
 
   /** Returns true if a counting line included the request at time `atUs`. */

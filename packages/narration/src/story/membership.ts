@@ -8,8 +8,8 @@ import type { StoryLine } from "./line.ts";
 export class MembershipLines {
   /** The newest committed configuration outside joint consensus, and an index at which it held. */
   #committed: { readonly configuration: Configuration; readonly index: LogIndex } | null = null;
-  /** The latest line, if it added learners. */
-  #joining: { readonly line: StoryLine; readonly learners: readonly NodeId[] } | null = null;
+  /** The lines that added learners, by their ids. Several nodes can be joining at once. */
+  readonly #joining = new Map<string, StoryLine>();
   /** The time at which the first configuration after the committed one was appended. */
   #proposedUs: number | null = null;
   /** The line of each node's removal. */
@@ -50,7 +50,8 @@ export class MembershipLines {
       ...formatChange(removed, "was removed", "were removed"),
     ];
     if (changes.length === 0) return null;
-    let earlier = this.#joining?.learners.join() === voters.join() ? this.#joining.line : null;
+    let earlier = this.#joining.get(voters.join());
+    this.#joining.delete(voters.join());
     if (this.#wipe?.hasSuccessor === false && without(learners, before.voters).length > 0) {
       this.#wipe.hasSuccessor = true;
       earlier = this.#wipe.line;
@@ -74,7 +75,7 @@ export class MembershipLines {
         toUs: timeUs,
       },
     };
-    this.#joining = learners.length > 0 && changes.length === 1 ? { line, learners } : null;
+    if (learners.length > 0 && changes.length === 1) this.#joining.set(learners.join(), line);
     for (const nodeId of removed) this.#removals.set(nodeId, line);
     return line;
   }

@@ -50,7 +50,7 @@ test("a truncated entry stays unknown, and is committed from another node's copy
   expect(lineAfter(...truncated, ...commit(1, 1))).toMatchObject({
     outcome: "committed",
     subject: "k = v",
-    note: "The outcome is unknown to the client: timed out.",
+    note: "The client was not told the outcome.",
   });
 });
 
@@ -79,6 +79,14 @@ test("a write is not overwritten while a node may still propose it again", () =>
   expect(lineAfter(...held).outcome).toBe("unknown");
   const forwarded = { kind: "request-forwarded", requestId, leaderId: 3 } as const;
   expect(lineAfter(...held, [1, forwarded], [1, killed]).outcome).toBe("unknown");
+});
+
+test("the client's error is quoted only until the logs decide the outcome", () => {
+  expect(lineAfter(...ABANDONED).note).toContain("unknown to the client: timed out.");
+  expect(lineAfter(...ABANDONED, ...commit(1, 1)).note).toBe("The client got no response.");
+  expect(lineAfter(...ABANDONED, ...commit(1, 2)).note).toMatch(
+    /did not take effect\. The client got no response\.$/,
+  );
 });
 
 test("a write that was seen in no log stays unknown", () => {

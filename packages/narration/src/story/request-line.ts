@@ -104,7 +104,9 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
       outcome === "failed" && capitalized(cause),
       ...explanation,
       isUnknownToClient &&
-        `The outcome is unknown to the client${cause === "" ? "" : `: ${cause}`}`,
+        (outcome === "unknown"
+          ? `The outcome is unknown to the client${cause === "" ? "" : `: ${cause}`}`
+          : formatUninformedClient(account, request)),
     ).join(" "),
     caveat: sentences(
       outcome === "read" ? formatStaleRead(request) : request && formatReordering(view, request),
@@ -121,6 +123,12 @@ export function newestFirst(a: StoryLine & Partial<RequestLine>, b: typeof a): n
 function readOutcomeOf(response: RequestOutcome | null): RequestLine["outcome"] {
   if (response === null) return "waiting";
   return response === "ok" ? "read" : "failed";
+}
+
+/** Says that the client missed an outcome which the logs have since decided. */
+function formatUninformedClient(account: ClientAccount, request: RequestView | undefined): string {
+  const mayHaveError = request?.outcome === "unknown" && account.isCanceled !== true;
+  return mayHaveError ? "The client was not told the outcome" : "The client got no response";
 }
 
 function formatSender(view: ClusterView, { client, nodeId }: RequestView): string | null {
@@ -193,7 +201,8 @@ function commitSteps(view: ClusterView, proposal: ProposalView): Sentences {
     committedWithIndex !== undefined
       ? `Node ${leaderId} committed it by committing entry ${committedWithIndex}, from its own term ${commit.term}`
       : `Node ${leaderId} committed it${commit.term === term ? "" : ` as the leader of term ${commit.term}`}`,
-    later.length > 0 && `${formatSubject(later)} stored it too`,
+    later.length > 0 &&
+      `${formatSubject(later)} stored it too, but the commit did not wait for ${later.length === 1 ? "its acknowledgment" : "their acknowledgments"}`,
   ];
 }
 
@@ -211,7 +220,7 @@ function explain(
     open === undefined &&
     proposals.length > 0 &&
     (account.isCanceled === true && isDueForResend(request)
-      ? `The write's entry cannot commit, but node ${request.nodeId} has not reported that yet`
+      ? `Node ${request.nodeId} has not yet confirmed that it dropped the request instead of retrying it`
       : `Node ${request.nodeId} has not given up on it, and may retry it with the new leader`);
   switch (outcome) {
     case "committed":

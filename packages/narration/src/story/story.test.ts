@@ -1,7 +1,13 @@
 /** Tests which observations share a line of the story, and what a past moment shows. */
-import { createFold, type ObservationBody } from "@raftarium/observer";
+import { MEMBERSHIP_REQUEST_PREFIX, createFold, type ObservationBody } from "@raftarium/observer";
 import {
+  appended,
   clusterOf,
+  committed,
+  cut,
+  entry,
+  link,
+  links,
   configured,
   killed,
   role,
@@ -127,5 +133,57 @@ test("a victory explains the term that a split vote used up, and names a late vo
   expect(story.linesAt(view)[0]?.summary).toBe(
     "Term 2 had no winner in time: nodes 2 and 3 split the vote. " +
       "It won with votes from nodes 2 and 3. Node 1 voted for it too.",
+  );
+});
+
+test("nodes that join together have one line each, without the playground's rejected attempts", () => {
+  const attempts = [1, 2, 3, 4, 5, 6].flatMap((count): ObservationSpec[] => {
+    const requestId = MEMBERSHIP_REQUEST_PREFIX + count;
+    return [
+      [1, { kind: "request-started", requestId, description: "add learner 4", write: true }],
+      [1, { kind: "request-finished", requestId, outcome: "failed", detail: "", durationUs: 1 }],
+    ];
+  });
+  const { story, view, titlesAt } = storyOf(
+    ...attempts,
+    [1, configured([1, 2, 3], { learners: [4] }, 3, true)],
+    [1, configured([1, 2, 3], { learners: [4, 5] }, 4, true)],
+    [1, configured([1, 2, 3, 4], { learners: [5] }, 5, true)],
+    [1, configured([1, 2, 3, 4, 5], {}, 6, true)],
+  );
+  expect(titlesAt(-1)).toEqual(["Node 5 became a voter", "Node 4 became a voter"]);
+  expect(story.listedRequests(view)).toEqual([]);
+});
+
+test("a leader that sees a higher term gets a line, and its follower does not", () => {
+  const deposed = role("follower", 7, { why: { kind: "heard-term", from: 3 } });
+  const { titlesAt } = storyOf([1, deposed], [2, deposed]);
+  expect(titlesAt(-1)).toEqual(["Node 1 stepped down: node 3 had the higher term 7"]);
+});
+
+test("a follower that was cut off only from the leader gets a line when it catches up", () => {
+  const { titlesAt } = storyOf(
+    [1, role("follower", 2, { leaderId: 3 })],
+    [3, role("leader", 2)],
+    [0, links(cut(3, 2))],
+    ...[3, 1].flatMap((nodeId): ObservationSpec[] => [
+      [nodeId, appended(entry(1, 2))],
+      [nodeId, committed(1)],
+    ]),
+    [0, links(link(3, 2, { cut: false }))],
+    [2, { kind: "applied", appliedIndex: 1, rows: [] }],
+  );
+  expect(titlesAt(-1)[0]).toBe("Node 2 caught up to entry 1");
+});
+
+test("a campaign that ends without a victory keeps the reason that the voter reported", () => {
+  const refusal = { from: 2, why: "hears-leader", heededId: 1 } as const;
+  const { story, view } = storyOf(
+    [3, role("pre-candidate", 1)],
+    [3, { kind: "votes-changed", term: 2, preVote: true, granted: [3], rejected: [2], refusal }],
+    [3, role("follower", 1, { leaderId: 1 })],
+  );
+  expect(story.linesAt(view)[0]?.steps[0]).toBe(
+    "Node 3 asked for PreVotes; node 2 refused, because it still had a leader.",
   );
 });

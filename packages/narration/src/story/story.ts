@@ -6,13 +6,12 @@
  */
 import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
 import { joinTapes, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
-import { isDescribedWithLease } from "../describe-requests.ts";
 import { richText, strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";
 import { ElectionLines, victoryTitle, withCampaignState, withLateVotes } from "./elections.ts";
 import { FaultLines, withRestartState } from "./faults.ts";
 import type { StoryLine } from "./line.ts";
-import { LoadLines, type RequestCount } from "./load.ts";
+import { LoadLines, isHousekeeping, type RequestCount } from "./load.ts";
 import { MembershipLines } from "./membership.ts";
 
 const LINES_MAX = 500;
@@ -108,7 +107,7 @@ export class Story {
   /** Returns the view's requests that get a line of their own. */
   listedRequests(view: ClusterView): readonly RequestView[] {
     return [...view.requests.values()].filter((request) => {
-      if (request.description === "" || isDescribedWithLease(request)) return false;
+      if (request.description === "" || isHousekeeping(request)) return false;
       const isAuxiliary =
         PREPARATORY.has(request.description) || this.#membership.hasEntry(request.index);
       if (request.outcome === "ok" && isAuxiliary) return false;

@@ -144,7 +144,7 @@ describe("elections", () => {
       .until(() => (sim.node(b).election?.rejected.length ?? 0) === 3);
     const [c = 0, d = 0, e = 0] = sim.ids.slice(2);
     expect(sim.diagnoseNode(b)).toBe(
-      `Node ${b} asked for PreVotes; nodes ${c}, ${d} and ${e} refused, because they follow node ${a}`,
+      `Node ${b} asked for PreVotes; nodes ${c}, ${d} and ${e} refused, because they still had a leader`,
     );
   });
 
@@ -155,7 +155,7 @@ describe("elections", () => {
     sim.begin({ kind: "crash", nodeId: a }, { kind: "heal" }).run(0.31);
     sim.begin({ kind: "campaign", nodeId: c }).until(() => sim.node(c).election?.rejected[0] === b);
     expect(sim.diagnoseNode(c)).toBe(
-      `Node ${c} asked for votes; node ${b} refused, because its log ends before that node's`,
+      `Node ${c} asked for votes; node ${b} refused, because it had a newer log`,
     );
   });
 

@@ -53,7 +53,10 @@ export class GroundTruth {
           if (refusal) this.facts.add(`${options.id} refused ${effect.to}: ${refusal.why}`);
         }
       }
-      this.#record(raft.status());
+      const [before, now] = [this.statuses.get(options.id)!, raft.status()];
+      if (input.kind === "message" && before.role === "leader" && now.term > before.term)
+        this.facts.add(`${options.id} was deposed by ${input.from} in ${now.term}`);
+      this.#record(now);
       return effects;
     };
     return { ...raft, step };

@@ -17,6 +17,7 @@ import { lessonNavigation } from "../../state/lesson-navigation.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
 import { createStore } from "../../base/store.ts";
 import { admitRequest, requestTimeoutMs } from "./client-model.ts";
+import { saveRead } from "./saved-reads.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
@@ -168,6 +169,7 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     // A refusal because of too many pending writes no longer holds.
     if (refusalStore.get()?.field === undefined) refusalStore.set(null);
     const completed = { ...tracked, ...result, respondedAtUs: timeline.recording().lastUs() };
+    saveRead(completed);
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
 

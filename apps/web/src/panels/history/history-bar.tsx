@@ -146,7 +146,7 @@ export function TimelineBar() {
   return (
     <div className="tape">
       <SheetBar />
-      {!isThirdPartyCluster() && <p className="tape-hint">History: nothing to replay yet</p>}
+      {!isThirdPartyCluster() && <p className="tape-hint">History: nothing to rewind yet</p>}
       <div className="tape-line">
         <PlayButton {...tape} />
         <time className="tape-clock">{isFrozen ? "frozen" : formatClock(shownUs - startUs)}</time>

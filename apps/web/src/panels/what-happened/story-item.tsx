@@ -2,7 +2,7 @@
 import type { ReplaySubject, StoryLine } from "@raftarium/narration";
 import { useEffect, useId, useRef, useState, type ReactNode } from "react";
 import { walkthroughStore } from "../../state/walkthrough.ts";
-import { TextButton } from "../../ui/button.tsx";
+import { Button } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { MomentButton } from "../moment-line.tsx";
@@ -79,13 +79,13 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
       {isOpen || isSummarized ? (
         <p className="afterword" aria-live="off">
           {replay === undefined ? null : (
-            <TextButton
+            <Button
               className="replay"
               title="Steps through the decisions that led to this"
               onClick={() => openWalkthrough(replay)}
             >
               Replay
-            </TextButton>
+            </Button>
           )}{" "}
           <span>{figures}</span> <MomentButton atUs={line.atUs} />
         </p>

@@ -15,6 +15,7 @@ import { ROVING_FOCUS } from "../../ui/roving-focus.ts";
 import { accountOf } from "../client/client-model.ts";
 import { Result, useSentRequests, type SentRequests } from "../client/client-result.tsx";
 import { RequestItem } from "../client/request-item.tsx";
+import { withSavedValue } from "../client/saved-reads.ts";
 import { refusalStore } from "../client/use-requests.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { ListSwitch } from "./list-switch.tsx";
@@ -25,21 +26,26 @@ const INITIAL_LINES = 30;
 
 const MemoizedItem = memo(StoryItem);
 
-function requestLinesOf(story: Story, { view, sent }: SentRequests): readonly RequestLine[] {
+function requestLinesOf(
+  story: Story,
+  { view, sent, branchId }: SentRequests,
+): readonly RequestLine[] {
   const others = story
     .listedRequests(view)
     .filter(({ requestId }) => !sent.some((own) => own.requestId === requestId));
   return [
-    ...sent.map((own) => accountOf(own, view)),
-    ...others.toReversed().map(reportedAccountOf),
-  ].map((account) => requestLineOf(view, account));
+    ...sent.map((own) => requestLineOf(view, accountOf(own, view))),
+    ...others
+      .toReversed()
+      .map((other) => withSavedValue(requestLineOf(view, reportedAccountOf(other)), branchId)),
+  ];
 }
 
 /** Suggests the next step of the first experiment: after a put, crash the leader, and then get. */
 function invitationOf(view: ClusterView, lines: readonly StoryLine[]): string | null {
   const [fault, ...others] = lines.filter(({ topic }) => topic === "fault");
   const leaderId = leaderOf(view)?.nodeId;
-  const get = "press Get: did the write survive?";
+  const get = "press Get: did the write survive? Replay explains each step.";
   if (fault === undefined)
     return leaderId === undefined
       ? null
@@ -78,6 +84,10 @@ export function StoryPanel() {
     .filter(({ id }) => id !== resultKey)
     .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || newestFirst(a, b));
   const pinned = [resultKey && "request", lines.some(isPinned) && "write"].filter(Boolean);
+  const pinnedLabel =
+    pinned.length > 0 && !isPhone ? (
+      <p className="pinned">Pinned: your latest {pinned.join(" and ")}</p>
+    ) : null;
   const lastVictory = lines.find(({ summary }) => summary !== undefined);
   const invitation =
     canAct && !isLoadingHistory && lastWrite?.outcome === "committed" && invitationOf(view, all);
@@ -87,19 +97,18 @@ export function StoryPanel() {
         What happened
       </h2>
       <div className="scrolls" ref={scroller}>
-        {pinned.length > 0 && !isPhone ? (
-          <p className="pinned">Pinned: your latest {pinned.join(" and ")}</p>
-        ) : null}
+        {resultKey === undefined ? null : pinnedLabel}
         <Result {...shown} detail={isPhone ? "summary" : "steps"}>
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
               {customMachineOf(view) === undefined ? "Press Put" : "Propose a command"}, and watch
-              the leader replicate it.
+              the leader replicate it. Replay then explains each step.
             </p>
           ) : null}
         </Result>
         {invitation ? <p className="invitation">{invitation}</p> : null}
         {view.nodes.length === 0 ? <NoClusterData /> : null}
+        {resultKey === undefined ? pinnedLabel : null}
         <ol aria-labelledby="story-title" {...ROVING_FOCUS}>
           {lines
             .slice(0, showsAll ? undefined : INITIAL_LINES)
