@@ -95,7 +95,11 @@ export const DIAGNOSIS_CLAIMS: SentenceChecks = [
     truth.lastSent.has(`${source} ${id} install-snapshot`),
   ),
   [/^Nodes (.*) split the vote in term (\d+)/, isSplit],
-  [/^No side has/, (world) => !world.running.some((node) => reachesQuorum(world, node))],
+  // A learner that joined during a partition reaches both sides, but cannot be elected.
+  [
+    /^No side has/,
+    (world) => !world.running.some((node) => node.role !== "learner" && reachesQuorum(world, node)),
+  ],
   [
     /^(\d+ of \d+ .* running); (a quorum is \d+)$/,
     (world, _, [count, quorum]) =>

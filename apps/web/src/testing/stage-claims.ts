@@ -126,6 +126,15 @@ export const MARK_CLAIMS: SentenceChecks = [
     },
   ],
   [
+    /^(v\d+v) acknowledged by (\d+)(?: (old|new))? (?:node|voter)s?$/,
+    (world, id, [value, count, half]) =>
+      entriesOf(world, value).some(
+        (entry) =>
+          isCommitted(world, entry) &&
+          isCount(world, id, votersOf(world, id, half), entry, Number(count)),
+      ),
+  ],
+  [
     /^(\d+) (PreVote|vote)s?(?: of (old|new) voters)?, needs (\d+)$/,
     (world, id, [count, noun, half, needed]) => {
       const { role, votesGranted } = statusOf(world, id);

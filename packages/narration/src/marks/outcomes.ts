@@ -10,11 +10,12 @@ import {
   leaderOf,
   nodeById,
   severityOf,
+  termAt,
   type ClusterNode,
   type ClusterView,
   type Diagnosis,
 } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { formatDiagnosis, formatDiagnosisNote } from "../format-diagnosis.ts";
 import { formatEntryCount } from "../format.ts";
 import { electionMarkOf, laterElectionMarkOf } from "./election.ts";
@@ -62,11 +63,21 @@ export function nodeWithHighest(
   return view.nodes.reduce((best, node) => (node[index] > best[index] ? node : best), first);
 }
 
+/** Returns the term of the committed entry at an index, if a log or the end of a snapshot shows it. */
+function committedTermAt(view: ClusterView, index: LogIndex): Term | undefined {
+  for (const node of view.nodes) {
+    const term = termAt(node, index);
+    if (term !== null && index <= node.commitIndex) return term;
+  }
+  return undefined;
+}
+
 /** Returns the number of committed entries that a node's log lacks, or has other entries in place of. */
 export function entriesBehind(view: ClusterView, node: ClusterNode): number {
   const newest = nodeWithHighest(view, "commitIndex");
   const conflict = node.entries.find(
-    ({ index, term }) => (entryAt(newest, index)?.term ?? term) !== term,
+    ({ index, term }) =>
+      index > node.commitIndex && (committedTermAt(view, index) ?? term) !== term,
   );
   return Math.max(
     0,
@@ -79,7 +90,7 @@ function isLagEstimated(view: ClusterView, node: ClusterNode, behindCount: numbe
   const sharedIndex = newest.commitIndex - behindCount;
   const isVerified =
     sharedIndex <= node.commitIndex ||
-    [node, newest].every((each) => entryAt(each, sharedIndex) !== undefined);
+    (entryAt(node, sharedIndex) !== undefined && committedTermAt(view, sharedIndex) !== undefined);
   return !isVerified || mayHaveUnreportedEntries(view, node);
 }
 

@@ -139,6 +139,9 @@ function progressMark(view: ClusterView, leader: ClusterNode, write: FollowedWri
       tally,
     };
   }
+  // A busy leader can report the acknowledgments before the commit that they caused.
+  if (has >= needed && term === leader.term && leader.bug === undefined)
+    return { wordings: [`${name} ${acknowledged}`, `${name}: ${acks}`, acks], tally };
   const needs = `${leader.bug === undefined ? "needs" : "a majority is"} ${needed}`;
   const wait = has >= needed && term < leader.term ? "from an older term" : needs;
   return {

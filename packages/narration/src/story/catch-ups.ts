@@ -1,8 +1,8 @@
 /** Gives a line to each node that applies the committed entries which it missed during a fault. */
-import { canDeliver, committedIndex, entryAt, nodeById } from "@raftarium/observer";
+import { canDeliver, committedIndex, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { nodeWithHighest } from "../marks/outcomes.ts";
+import { entriesBehind, nodeWithHighest } from "../marks/outcomes.ts";
 import { richText, strong } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
@@ -59,12 +59,8 @@ export class CatchUpLines {
   }
 
   #openIfBehind(node: ClusterNode, view: ClusterView, fromUs: number): void {
-    const targetIndex = committedIndex(view);
-    const own = entryAt(node, targetIndex);
-    const committed = entryAt(nodeWithHighest(view, "commitIndex"), targetIndex);
-    const conflicts = own !== undefined && committed !== undefined && own.term !== committed.term;
-    if (node.lastIndex < targetIndex || conflicts)
-      this.#open.set(node.nodeId, { targetIndex, fromUs });
+    if (entriesBehind(view, node) > 0)
+      this.#open.set(node.nodeId, { targetIndex: committedIndex(view), fromUs });
   }
 }
 
