@@ -9,11 +9,11 @@ import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
 import { showNotice } from "../state/ui.ts";
 import type { SeededRun } from "./seeded-run-url.ts";
+import { startWorker } from "./simulation.ts";
 
 export type SeededRunMessage =
   | { readonly observations: readonly Observation[] }
-  | { readonly simulatedUs: number; readonly traceHash: string }
-  | { readonly kind: "load-failed" };
+  | { readonly simulatedUs: number; readonly traceHash: string };
 
 function validateRun({ seed, nodeCount, seconds }: SeededRun): string | null {
   if (!Number.isSafeInteger(seed)) return `expected 'life' to be a seed, got ${seed}`;
@@ -33,9 +33,8 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
         timeline.setConnection({ state: "lost", detail: `This link is damaged: ${problem}.` });
         return () => undefined;
       }
-      const worker = new Worker(new URL("./simulation-worker.ts", import.meta.url), {
-        type: "module",
-      });
+      const { worker, failed } = startWorker();
+      void failed.then(({ message }) => timeline.setConnection({ state: "lost", detail: message }));
       timeline.begin([], performance.now(), null);
       worker.addEventListener("message", ({ data }: MessageEvent<SeededRunMessage>) => {
         if ("observations" in data) {
@@ -43,11 +42,6 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
           return;
         }
         worker.terminate();
-        if ("kind" in data)
-          return timeline.setConnection({
-            state: "lost",
-            detail: "The simulator could not be loaded. Reload the page.",
-          });
         if (data.traceHash !== run.traceHash) {
           showNotice(
             run.traceHash === null

@@ -17,8 +17,10 @@ function viewAfter(): ClusterView {
 
 addEventListener("message", ({ data }: MessageEvent<CompressionMessage>) => {
   if (data === "all") {
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-    void compressChunk({ keyframe, observations }).then((compressed) => postMessage(compressed));
+    void compressChunk({ keyframe, observations }).then(
+      (compressed) => postMessage(compressed),
+      (error: unknown) => reportError(error),
+    );
   } else if ("keyframe" in data) {
     keyframe = data.keyframe ?? viewAfter();
     observations = [];

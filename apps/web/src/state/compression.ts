@@ -5,6 +5,7 @@
 import type { Chunk, ClusterView } from "@raftarium/observer";
 import { compressChunk, type CompressedChunk } from "@raftarium/recording";
 import { wait } from "../base/wait.ts";
+import { workerFailureOf } from "../base/page-failure.ts";
 
 /**
  * Messages to the compression worker, in this order: the chunk's keyframe (its initial cluster
@@ -23,6 +24,8 @@ const BATCH_SIZE = 200;
 const PAUSE_MS = 16;
 
 let worker: Worker | null = null;
+/** True once the worker has failed. The main thread then compresses the chunks. */
+let hasWorkerFailed = false;
 
 /**
  * Yields to the event loop for one frame. If there is a backlog, or the tab is hidden and its
@@ -58,7 +61,7 @@ export function createCompressor(): (chunk: Chunk) => Promise<CompressedChunk> {
 }
 
 async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
-  if (typeof Worker === "undefined") return compressChunk(chunk);
+  if (typeof Worker === "undefined" || hasWorkerFailed) return compressChunk(chunk);
   const compressor = (worker ??= new Worker(new URL("./compression-worker.ts", import.meta.url), {
     type: "module",
     name: "recording compression",
@@ -71,20 +74,32 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
   const hasBacklog = performance.now() - endedMs < PAUSE_MS;
   const continuesLastChunk = lastChunk?.owner === owner && lastChunk.version === keyframe.version;
   lastChunk = null;
+  const listening = new AbortController();
+  // Listen before the first pause, during which the worker may fail to load.
+  const response = new Promise<CompressedChunk | Error>((resolve) => {
+    // Without `once`, Node.js 24 can keep the first of two listeners that share a signal
+    // (nodejs/node#63954).
+    const options = { signal: listening.signal, once: true };
+    compressor.addEventListener("message", ({ data }) => resolve(data), options);
+    compressor.addEventListener(
+      "error",
+      (event) => resolve(workerFailureOf("The background compression of the history", event)),
+      options,
+    );
+  });
   post({ keyframe: continuesLastChunk ? null : keyframe });
   for (let from = 0; from < observations.length; from += BATCH_SIZE) {
     await pause(hasBacklog);
     post({ observationsJson: JSON.stringify(observations.slice(from, from + BATCH_SIZE)) });
   }
-  const listening = new AbortController();
-  const compressed = await new Promise<CompressedChunk>((resolve, reject) => {
-    const { signal } = listening;
-    // Without `once`, Node.js 24 can keep the first of two listeners that share a signal
-    // (nodejs/node#63954).
-    compressor.addEventListener("message", ({ data }) => resolve(data), { signal, once: true });
-    compressor.addEventListener("error", reject, { signal });
-    post("all");
-  }).finally(() => listening.abort());
+  post("all");
+  const compressed = await response;
+  listening.abort();
+  if (compressed instanceof Error) {
+    hasWorkerFailed = true;
+    reportError(compressed);
+    return compressChunk(chunk);
+  }
   lastChunk = { owner, version: keyframe.version + observations.length };
   endedMs = performance.now();
   return compressed;

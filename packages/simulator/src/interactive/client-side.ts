@@ -7,17 +7,25 @@ import { LongLivedClients } from "./long-lived-clients.ts";
 import { createMaintenance } from "./maintenance.ts";
 import type { ClusterServices } from "./options.ts";
 
-export class ClientSide {
-  readonly startServer: typeof startServer = startServer;
+export interface ClientSide {
+  readonly startServer: typeof startServer;
   readonly user: InteractiveClient;
   readonly longLived: LongLivedClients;
   readonly maintain: ReturnType<typeof createMaintenance>;
+}
 
-  constructor(given: VirtualClientPorts, emit: ClusterServices["emit"]) {
-    // The cluster may be a copy of one that has auth enabled.
-    const ports = { ...given, headers: { [OPERATOR_HEADER]: OPERATOR_KEY } };
-    this.user = new InteractiveClient(ports);
-    this.longLived = new LongLivedClients(ports, emit);
-    this.maintain = createMaintenance(ports);
-  }
+export type ClientSideFactory = typeof createClientSide;
+
+export function createClientSide(
+  given: VirtualClientPorts,
+  emit: ClusterServices["emit"],
+): ClientSide {
+  // The cluster may be a copy of one that has auth enabled.
+  const ports = { ...given, headers: { [OPERATOR_HEADER]: OPERATOR_KEY } };
+  return {
+    startServer,
+    user: new InteractiveClient(ports),
+    longLived: new LongLivedClients(ports, emit),
+    maintain: createMaintenance(ports),
+  };
 }

@@ -7,7 +7,7 @@ import type {
   SimulatedRun,
   MessageToSession,
 } from "../interactive/messages.ts";
-import { Session } from "../interactive/index.ts";
+import { createClientSide, Session } from "../interactive/index.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 
@@ -27,6 +27,7 @@ export class SessionDriver {
       for (const observation of message.observations) this.#fold.apply(observation);
     },
     () => this.nowMs,
+    createClientSide,
   );
 
   get view(): ClusterView {
