@@ -15,7 +15,7 @@ interface MenuButtonProps extends ComponentProps<typeof Button> {
 /** Returns an anchor that places the menu below the button. */
 function anchorAt(button: HTMLElement): AnchorRect {
   const { left, right, bottom } = button.getBoundingClientRect();
-  return { left: right + 10, right: left - 10, top: bottom + 12, bottom };
+  return { left: right + 10, right: left - 10, top: bottom + 12, bottom, toggle: button };
 }
 
 export function MenuButton({ renderMenu, ...rest }: MenuButtonProps) {

@@ -4,6 +4,7 @@ import { useMemo, useState, type PropsWithChildren } from "react";
 import { createMachineSender, validateMachineInput } from "../../commands/machine-client.ts";
 import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { Button } from "../../ui/button.tsx";
+import { isSubmitKey } from "../../ui/enter-key.ts";
 import { RequestOptions } from "./request-options.tsx";
 import { refusalStore, useRequests } from "./use-requests.ts";
 import "./machine-panel.css";
@@ -63,8 +64,8 @@ export default function MachinePanel({ children }: PropsWithChildren) {
                 setTexts({ ...texts, [kind]: target.value });
                 refusalStore.set(null);
               }}
-              onKeyDown={({ key, nativeEvent }) => {
-                if (key === "Enter" && !nativeEvent.isComposing) submit(kind);
+              onKeyDown={(event) => {
+                if (isSubmitKey(event)) submit(kind);
               }}
             />
           </label>

@@ -13,6 +13,7 @@ import { MenuButton } from "../../ui/menu-button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { inspectClient, showFindings } from "../../state/open-panels.ts";
+import { isSubmitKey } from "../../ui/enter-key.ts";
 import {
   formatEndpoints,
   formatErrors,
@@ -51,9 +52,9 @@ function NameField({ client }: Pick<ClientProps, "client">) {
       value={draft ?? client.name}
       onChange={(event) => setDraft(event.target.value)}
       onBlur={save}
-      onKeyDown={({ key }) => {
-        if (key === "Enter") save();
-        else if (key === "Escape") setDraft(null);
+      onKeyDown={(event) => {
+        if (isSubmitKey(event)) save();
+        else if (event.key === "Escape") setDraft(null);
       }}
     />
   );

@@ -6,6 +6,7 @@ import type { TimeView } from "./time-view.ts";
 import { nodeById } from "@raftarium/observer";
 import { nodeName } from "../../state/node-names.ts";
 import { useTimeline } from "../../state/hooks.ts";
+import { isSubmitKey } from "../../ui/enter-key.ts";
 
 export interface TimeDiagramFilter {
   readonly families: ReadonlySet<MessageFamily>;
@@ -60,7 +61,7 @@ export function TimeDiagramControls(props: ControlsProps) {
           title="Enter: the next one"
           value={filter.query}
           onKeyDown={(event) => {
-            if (event.key === "Enter") onNext();
+            if (isSubmitKey(event)) onNext();
           }}
           onChange={(event) => onFilter({ ...filter, query: event.currentTarget.value })}
         />

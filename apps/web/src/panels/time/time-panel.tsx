@@ -117,7 +117,7 @@ export default function TimePanel() {
           <EventMarkers getExtent={() => view.current?.extent() ?? null} />
         </div>
         <canvas aria-hidden="true" />
-        <div className="time-axis" aria-hidden="true" />
+        <div className="time-axis" translate="no" aria-hidden="true" />
         <div className="time-playhead" aria-hidden="true" />
       </div>
       <p className="visually-hidden" role="status">
