@@ -27,7 +27,7 @@ export function CreatedLink({ link }: { readonly link: string }) {
   const shown = useRef<HTMLElement>(null);
   return (
     <div>
-      <code ref={shown} className="created-link">
+      <code translate="no" ref={shown} className="created-link">
         {link}
       </code>
       <p className="action-row">

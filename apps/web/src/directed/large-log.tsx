@@ -83,6 +83,7 @@ function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
       ) : (
         <div
           className={isCommitted ? "log-entry committed" : "log-entry"}
+          translate="no"
           role="img"
           aria-label={label}
           title={label}

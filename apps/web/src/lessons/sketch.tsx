@@ -72,7 +72,7 @@ function Replica({
           </button>
         );
       })}
-      <output style={at(x, VALUE_Y)} data-color={applied.at(-1)}>
+      <output translate="no" style={at(x, VALUE_Y)} data-color={applied.at(-1)}>
         {SKETCH_KEY} = {applied.at(-1) ?? "?"}
       </output>
     </div>

@@ -52,7 +52,7 @@ export function Statement({
       {text ? <p className="premise">{text}</p> : null}
       <p className="premise">{premise}</p>
       {message && (
-        <dl className="request-fields">
+        <dl className="request-fields" translate="no">
           {Object.entries(message).map(([name, value]) => (
             <div key={name}>
               <dt>{name}</dt>

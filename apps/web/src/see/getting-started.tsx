@@ -26,9 +26,9 @@ export function GettingStarted() {
         Let your program print what its nodes do, and this page draws it. A few lines to paste do
         that, for Go, Python, Rust, Java, C++ and TypeScript:
       </p>
-      <pre>raftarium see --helper go &gt; see.go</pre>
+      <pre translate="no">raftarium see --helper go &gt; see.go</pre>
       <p>Then give the page what a test printed. It stays in your browser.</p>
-      <pre>go test -v ./... &gt; run.log</pre>
+      <pre translate="no">go test -v ./... &gt; run.log</pre>
       <p>
         <Button className="primary" onClick={() => void choose(read).catch(showError)}>
           Choose a file

@@ -69,7 +69,7 @@ export function PrintedLinesPanel({ opened }: { readonly opened: RunDetails }) {
               onClick={() => timeline.seek(printed.atUs)}
             >
               <time>{formatRunTime(printed.atUs - opened.run.firstUs)}</time>
-              <code>{printed.text}</code>
+              <code translate="no">{printed.text}</code>
             </button>
           </li>
         ))}

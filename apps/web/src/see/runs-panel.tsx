@@ -66,7 +66,11 @@ export function RunsPanel() {
       <h2 id="runs-title" className="panel-title">
         Runs <span>{runs.length}</span>
       </h2>
-      {output.name === "" ? null : <p className="runs-file">{output.name}</p>}
+      {output.name === "" ? null : (
+        <p className="runs-file" translate="no">
+          {output.name}
+        </p>
+      )}
       <p className="muted">{outcomes.join(", ")}</p>
       {broken === 0 ? null : (
         <p className="broken">

@@ -42,7 +42,7 @@ function TraceEvent({ atUs, content, letter, isBroken = false, lines }: TraceEve
         <b className="letter">{letter}</b>
         <span>{content}</span>
       </button>
-      {lines === null ? null : <pre>{lines.map(({ text }) => text).join("\n")}</pre>}
+      {lines === null ? null : <pre translate="no">{lines.map(({ text }) => text).join("\n")}</pre>}
     </li>
   );
 }

@@ -122,7 +122,7 @@ export default function MessagePopover({ flight, anchor, onClose }: MessagePopov
           {flight.source} → {flight.target}
         </dd>
         {fieldsOf(message).map(([name, value]) => (
-          <div key={name} style={{ display: "contents" }}>
+          <div key={name} style={{ display: "contents" }} translate="no">
             <dt>{name}</dt>
             <dd>{value}</dd>
           </div>

@@ -1,6 +1,7 @@
 /** Text in which glossary terms show their definition on hover, keyboard focus or tap. */
 import { useEffect, useId, useRef, useState } from "react";
 import { splitByGlossary, type GlossaryEntry } from "./glossary.ts";
+import { markLiterals } from "./literals.tsx";
 import { Tooltip } from "./tooltip.tsx";
 
 interface TermProps {
@@ -22,7 +23,8 @@ function Term({ definition: { term, meaning, source }, isTabStop, children }: Te
     if (!isOpen) return undefined;
     const listening = new AbortController();
     const options = { signal: listening.signal, capture: true };
-    const closeOutside = ({ target }: Event) => target !== element.current && setOpen(false);
+    const closeOutside = ({ target }: Event) =>
+      !element.current?.contains(target as Node) && setOpen(false);
     addEventListener("keydown", ({ key }) => key === "Escape" && setOpen(false), options);
     addEventListener("pointerdown", closeOutside, options);
     return () => listening.abort();
@@ -54,7 +56,7 @@ function Term({ definition: { term, meaning, source }, isTabStop, children }: Te
         if (pointerType !== "touch") closing.current = setTimeout(() => setOpen(false), LINGER_MS);
       }}
     >
-      {children}
+      {markLiterals(children)}
       {isOpen ? (
         <Tooltip
           id={id}
@@ -76,7 +78,7 @@ interface GlossaryTextProps {
 export function GlossaryText({ children, isTabStop = true }: GlossaryTextProps) {
   return splitByGlossary(children).map(([part, definition], at) =>
     definition === undefined ? (
-      part
+      markLiterals(part)
     ) : (
       <Term key={at} definition={definition} isTabStop={isTabStop}>
         {part}

@@ -8,8 +8,8 @@ export function RealClusterLink() {
   if (!IS_STATIC_BUILD) return <a href=".">See real processes</a>;
   return (
     <>
-      In a checkout of Raftarium, <code>npx --yes pnpm@12 dev</code> starts this page around a
-      cluster of real processes on your machine.
+      In a checkout of Raftarium, <code translate="no">npx --yes pnpm@12 dev</code> starts this page
+      around a cluster of real processes on your machine.
     </>
   );
 }

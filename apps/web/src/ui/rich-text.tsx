@@ -3,6 +3,7 @@ import { DARK, LIGHT, termColor, termInk } from "@raftarium/scene";
 import type { TextSpan } from "@raftarium/narration";
 import type { CSSProperties } from "react";
 import { GlossaryText } from "./glossary-text.tsx";
+import { markLiterals } from "./literals.tsx";
 
 /** Returns the props that give an element a term's color: `--hue` for shapes, `--hue-ink` for text. */
 export function hueOf(term: number): {
@@ -35,9 +36,11 @@ export function RichText({ spans, glossary }: RichTextProps) {
     const Name = strong === true ? "b" : code === true ? "code" : "span";
     const termProps = term === null ? {} : { className: "term-ink", ...hueOf(term) };
     return (
-      <Name key={at} {...termProps}>
-        {glossary === undefined || code === true ? (
+      <Name key={at} translate={code === true ? "no" : undefined} {...termProps}>
+        {code === true ? (
           text
+        ) : glossary === undefined ? (
+          markLiterals(text)
         ) : (
           <GlossaryText isTabStop={glossary === "keyboard"}>{text}</GlossaryText>
         )}

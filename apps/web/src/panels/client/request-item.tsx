@@ -38,7 +38,7 @@ const ReturnedValue = memo(function ReturnedValue({
   const bytes = returnedBytesOf(tracked, tracked.response);
   if (bytes === null) return null;
   return (
-    <code>
+    <code translate="no">
       {tracked.isCustom === true ? " → " : " = "}
       <span className="gain">
         <BytesLabel name="Value" label={labelOf(bytes, RESULT_LENGTH_MAX)} load={() => bytes} />
@@ -80,7 +80,7 @@ export function RequestItem(props: RequestItemProps) {
           <span className="symbol" aria-hidden="true">
             {SYMBOLS[line.outcome]}
           </span>{" "}
-          <RichText spans={line.title} /> <code>{line.subject}</code>
+          <RichText spans={line.title} /> <code translate="no">{line.subject}</code>
           {isOk ? <ReturnedValue tracked={tracked} /> : null}{" "}
         </>
       }

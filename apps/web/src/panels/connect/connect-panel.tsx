@@ -61,7 +61,8 @@ function RunInstructions({ file, run }: { readonly file: string; readonly run: s
   return (
     <>
       <p>
-        Save it as <code>{file}</code>, start it with <code>{run}</code>
+        Save it as <code translate="no">{file}</code>, start it with{" "}
+        <code translate="no">{run}</code>
       </p>
       <p>
         <CrashLeaderButton label="Now crash the leader here" /> and watch it recover.
@@ -89,7 +90,13 @@ function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
         onChoose={setChosen}
       />
       <div className="code">
-        <pre ref={code} tabIndex={0} role="region" aria-label={`${chosen.name} snippet`}>
+        <pre
+          translate="no"
+          ref={code}
+          tabIndex={0}
+          role="region"
+          aria-label={`${chosen.name} snippet`}
+        >
           {text.split(AFTER_ADDRESS).map((part, at) => (
             <Fragment key={at}>
               {part}
@@ -101,7 +108,7 @@ function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
       </div>
       {chosen.prerequisite === "" ? null : (
         <p>
-          Requires <code>{chosen.prerequisite}</code>
+          Requires <code translate="no">{chosen.prerequisite}</code>
         </p>
       )}
       {isRemoteHost ? <p>The nodes answer only on the machine that they run on.</p> : null}

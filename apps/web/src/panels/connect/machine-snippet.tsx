@@ -21,10 +21,11 @@ export function MachineSnippet({ addresses }: { readonly addresses: readonly str
     <>
       <p>
         This cluster runs a custom state machine, so etcd's key-value API is unavailable. Any node
-        accepts <code>Propose</code> and <code>Query</code> of <code>StateMachineService</code>.
+        accepts <code translate="no">Propose</code> and <code translate="no">Query</code> of{" "}
+        <code translate="no">StateMachineService</code>.
       </p>
       <div className="code">
-        <pre ref={code} tabIndex={0} role="region" aria-label="Node.js snippet">
+        <pre translate="no" ref={code} tabIndex={0} role="region" aria-label="Node.js snippet">
           {text}
         </pre>
         <TextButton onClick={() => void copyText(text, code.current)}>copy</TextButton>

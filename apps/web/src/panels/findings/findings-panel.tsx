@@ -12,9 +12,15 @@ import "./findings.css";
 
 /** Renders text in which backticks enclose code. */
 function TextWithCode({ text }: { readonly text: string }) {
-  return text
-    .split(/`([^`]+)`/)
-    .map((part, at) => (at % 2 === 1 ? <code key={at}>{part}</code> : part));
+  return text.split(/`([^`]+)`/).map((part, at) =>
+    at % 2 === 1 ? (
+      <code translate="no" key={at}>
+        {part}
+      </code>
+    ) : (
+      part
+    ),
+  );
 }
 
 function Details({ finding }: { readonly finding: ClientFinding }) {
@@ -69,7 +75,8 @@ export default function FindingsPanel() {
               aria-expanded={finding === open}
               onClick={() => openPanelsStore.change({ finding })}
             >
-              <b>{finding.severity === "failure" ? "FAIL" : "WARN"}</b> <code>{finding.kind}</code>{" "}
+              <b>{finding.severity === "failure" ? "FAIL" : "WARN"}</b>{" "}
+              <code translate="no">{finding.kind}</code>{" "}
               <time>{formatClock(finding.atUs - timeline.recording().startUs())}</time>{" "}
               <span>{finding.summary}</span>
             </button>

@@ -73,7 +73,13 @@ export default function OutputPanel() {
     list.current.scrollTop = marker.current.offsetTop - list.current.clientHeight / 2;
   });
   return (
-    <ol ref={list} className="program-output scrolls" aria-label="Printed lines" tabIndex={0}>
+    <ol
+      ref={list}
+      className="program-output scrolls"
+      translate="no"
+      aria-label="Printed lines"
+      tabIndex={0}
+    >
       {renderLines(earlier, "")}
       <li ref={marker} className="shown-moment panel-title">
         this moment

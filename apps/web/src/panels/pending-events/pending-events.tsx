@@ -60,7 +60,9 @@ function Row({ due, isNext, isOpen, isChosen, onOpen, onStep }: RowProps) {
   const text = formatPendingEvent(due);
   return (
     <li className={isNext ? "next" : undefined}>
-      <kbd aria-hidden="true">{isNext ? "N" : ""}</kbd>
+      <kbd translate="no" aria-hidden="true">
+        {isNext ? "N" : ""}
+      </kbd>
       {/* The label starts with "Due: ", because button names that start with "Node " identify the nodes in the cluster diagram. */}
       <button
         type="button"

@@ -40,7 +40,14 @@ function Content({ bytes }: { readonly bytes: Uint8Array }) {
   };
   return (
     <>
-      <textarea className="field" aria-label="Content" readOnly rows={10} value={shown} />
+      <textarea
+        translate="no"
+        className="field"
+        aria-label="Content"
+        readOnly
+        rows={10}
+        value={shown}
+      />
       <div className="action-row">
         <Button onClick={() => void copy()}>Copy</Button>
         <span className="muted">{formatExactBytes(bytes.length) + note}</span>

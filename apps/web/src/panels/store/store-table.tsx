@@ -32,7 +32,11 @@ function Stored({ row: { key }, value }: { readonly row: StoreRow; readonly valu
 }
 
 function PendingValue({ value }: { readonly value: string | null }) {
-  return <em>{value === null ? "to be deleted" : `→ ${sanitizeForDisplay(value)}`}</em>;
+  return value === null ? (
+    <em>to be deleted</em>
+  ) : (
+    <em translate="no">→ {sanitizeForDisplay(value)}</em>
+  );
 }
 
 /** Renders a key's value on the node with the highest applied index. */
@@ -43,7 +47,7 @@ function Value({ row }: { readonly row: StoreRow }) {
       {value === null ? (
         <span className="absent">–</span>
       ) : (
-        <span className={pending === null ? "going" : ""}>
+        <span className={pending === null ? "going" : ""} translate="no">
           <Stored row={row} value={value} />
         </span>
       )}
@@ -64,7 +68,7 @@ function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps
   return (
     <td className={`${state}${faint ? " faint" : ""}`}>
       {value === null ? null : (
-        <span>
+        <span translate="no">
           {state === "same" ? sanitizeForDisplay(value) : <Stored row={row} value={value} />}
         </span>
       )}
@@ -89,7 +93,7 @@ interface RowProps {
 const Row = memo(function Row({ row, faint }: RowProps) {
   return (
     <tr>
-      <th scope="row">
+      <th scope="row" translate="no">
         <Stored row={row} />
       </th>
       <Value row={row} />
