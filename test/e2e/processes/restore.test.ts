@@ -184,6 +184,14 @@ describe("a restore of a state machine on disk", () => {
     expect(await keysIn("undone")).toEqual(["before", "after"]);
   });
 
+  test("leaves a stopped node the log from which it rebuilds its replaced database", async () => {
+    const { folder, restore, keysIn } = await openUsedDatabase();
+    await restore("trial");
+    for (const suffix of ["", "-wal", "-shm"])
+      rmSync(join(folder, `live.db${suffix}`), { force: true });
+    expect(await keysIn("live")).toEqual(["before", "after"]);
+  });
+
   test("only warns if the existing state cannot be read", async () => {
     const { folder, restore, keysIn } = await openUsedDatabase();
     expect(await restore("new", "backup.db", { DAMAGED: "1" })).toMatch(
@@ -212,7 +220,7 @@ describe("a restore of a state machine on disk", () => {
   testUnless(process.platform === "linux" ? undefined : "script(1) needs Linux")(
     "asks on a terminal, and writes nothing unless the answer is yes",
     async () => {
-      const { folder, restoreArguments, keysIn } = await openUsedDatabase();
+      const { folder, restore, restoreArguments, keysIn, storedIndex } = await openUsedDatabase();
       const line = [process.execPath, command, ...restoreArguments("new")].map(
         (word) => `'${word}'`,
       );
@@ -231,6 +239,8 @@ describe("a restore of a state machine on disk", () => {
       expect(await keysIn("live")).toEqual(["before", "after"]);
       expect(await answer("y\n")).toBe(0);
       expect(await keysIn("new")).toEqual(["before"]);
+      await restore("undone", `new.replaced-${storedIndex}.backup`);
+      expect(await keysIn("undone")).toEqual(["before", "after"]);
     },
   );
 

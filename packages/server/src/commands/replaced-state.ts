@@ -25,11 +25,10 @@ export async function protectStoredState(
   const storedIndex = replica.startIndex;
   if (storedIndex === 0) return;
   const state = `the state that ${config.stateMachine} has stored on disk, up to index ${storedIndex}`;
-  if (confirm !== null) {
-    const question = `This restore replaces ${state}.
+  const question = `This restore replaces ${state}.
 A node that uses the same files loses its writes since the backup, even if its dataDir differs.
 Replace that state?`;
-    if (await confirm(question)) return;
+  if (confirm !== null && !(await confirm(question))) {
     throw new Error(
       "the restore was canceled, and nothing was changed; to try a backup, give its state " +
         "machine separate files (docs/guides/backup.md)",
@@ -53,7 +52,7 @@ Replace that state?`;
       throw error;
     }
   }
-  const warning = `this restore replaces ${state}. Stop any node that uses the same files.`;
+  const warning = `this restore replaces ${state}. If a running node uses the same files, stop it now, because no copy has its later writes.`;
   const [dataDir, stem] = [resolve(config.dataDir), `replaced-${storedIndex}`];
   try {
     // A trial's directory is soon deleted, so the copy goes beside it, unless only a volume is writable.
