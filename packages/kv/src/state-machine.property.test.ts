@@ -18,8 +18,9 @@ import type { KvMachine } from "./state-machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";
 import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/reference-model.ts";
 import { apply, del, put, WHOLE_STORE_RANGE } from "./testing/requests.ts";
-import type { KeyCommand } from "./types.ts";
+import type { KeyCommand, KeyValue } from "./types.ts";
 import { validate } from "./validate.ts";
+import { eventsOfKey } from "./watch/events.ts";
 
 // Each test has thousands of runs, which take many seconds on a busy host.
 vi.setConfig({ testTimeout: 60_000 });
@@ -96,29 +97,59 @@ const historyStepArbitrary = fc.record({
   action: fc.constantFrom("put", "put", "put", "leased put", "delete", "compact", "restore"),
   key: fc.constantFrom("a", "b", "c"),
   value: fc.string({ maxLength: 10 }),
-  age: fc.nat(15),
+  age: fc.oneof(fc.nat(15), fc.nat(80)),
 });
 
-test("long histories in shared value blocks match the reference model at past revisions", () => {
-  const property = fc.property(fc.array(historyStepArbitrary, { minLength: 80 }), (steps) => {
-    const model = new ReferenceModel();
-    let machine = createKv();
-    const run = (command: Parameters<typeof apply>[1]): void =>
-      expect(normalizeResult(apply(machine, command))).toEqual(model.apply(command as KeyCommand));
-    run({ kind: "lease-grant", id: 7n, ttl: 10 });
-    for (const { action, key, value, age } of steps) {
-      const revision = Math.max(1, model.compacted, model.revision - age);
-      if (action === "restore") machine = copyOf(machine, 50);
-      else if (action === "compact") run({ kind: "compact", revision });
-      else if (action === "delete") run(del(key));
-      else run(put(key, value, { prevKv: true, ...(action === "leased put" && { lease: 7n }) }));
-      const request = { kind: "range", ...WHOLE_STORE_RANGE, revision } as const;
-      expect(normalizeResult(machine.range(request))).toEqual(model.range(request));
-    }
-  });
-  const knobs = { "store.packedVersionsMax": 3, "versionLog.blockBytes": 96 };
-  withKnobs(knobs, () => fc.assert(property));
-});
+/** Compares the events of a key after `revision` with the differences between the model's states. */
+function expectEventsAfter(
+  machine: KvMachine,
+  model: ReferenceModel,
+  key: string,
+  revision: number,
+): void {
+  const expected = [];
+  for (let at = revision + 1; at <= model.revision; at += 1) {
+    const [before, after] = [model.stateAt(at - 1).get(key), model.stateAt(at).get(key)];
+    if (before?.modRevision !== after?.modRevision)
+      expected.push([at, before?.value ?? null, after?.value ?? null]);
+  }
+  const events = [...eventsOfKey(machine.store(), key, revision + 1, model.revision)];
+  const textOf = (kv: KeyValue | null): string | null => kv && textOfBytes(kv.value);
+  expect(events.map((event) => [event.revision, textOf(event.prevKv), textOf(event.kv)])).toEqual(
+    expected,
+  );
+}
+
+test.each([1, 2])(
+  "past reads and events match the reference model with an index interval of %i",
+  (interval) => {
+    const property = fc.property(fc.array(historyStepArbitrary, { minLength: 80 }), (steps) => {
+      const model = new ReferenceModel();
+      let machine = createKv();
+      const run = (command: Parameters<typeof apply>[1]): void =>
+        expect(normalizeResult(apply(machine, command))).toEqual(
+          model.apply(command as KeyCommand),
+        );
+      run({ kind: "lease-grant", id: 7n, ttl: 10 });
+      for (const { action, key, value, age } of steps) {
+        const revision = Math.max(1, model.compacted, model.revision - age);
+        if (action === "restore") machine = copyOf(machine, 50);
+        else if (action === "compact") run({ kind: "compact", revision });
+        else if (action === "delete") run(del(key));
+        else run(put(key, value, { prevKv: true, ...(action === "leased put" && { lease: 7n }) }));
+        const request = { kind: "range", ...WHOLE_STORE_RANGE, revision } as const;
+        expect(normalizeResult(machine.range(request))).toEqual(model.range(request));
+        expectEventsAfter(machine, model, key, revision);
+      }
+    });
+    const knobs = {
+      "store.packedVersionsMax": 3,
+      "versionLog.blockBytes": 96,
+      "versionLog.indexInterval": interval,
+    };
+    withKnobs(knobs, () => fc.assert(property));
+  },
+);
 
 test("stores that applied the same commands write identical snapshots, even if pruning differs", () => {
   fc.assert(

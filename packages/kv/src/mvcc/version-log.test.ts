@@ -5,6 +5,7 @@ import { encodePut } from "../codec/command.ts";
 import { createKv, type KvMachine } from "../state-machine.ts";
 import { apply, put, range, responseOf } from "../testing/requests.ts";
 import { Store } from "./store.ts";
+import type { KeyEntry } from "./version.ts";
 
 const textOf = (label: number | string): string => String(label).padEnd(256, ".");
 
@@ -62,8 +63,16 @@ test("a history stays readable after its first revision is pruned and its blocks
     const value = bytesOf(textOf(modRevision));
     store.write("a", bytesOf("a"), { value, modRevision, createRevision: 2, version: 1, order: 0 });
   }
-  const position = store.historyOf("a", 2)!.versions[1]!;
-  const { versions } = store.historyOf("a", 300)!;
+  const entries: KeyEntry[] = [];
+  store.scan(
+    "a",
+    null,
+    Infinity,
+    (entry) => entries.push(entry) > 0,
+    () => true,
+  );
+  const position = store.log.latest(entries[0]!, 3)!;
+  const versions = store.log.between(entries[0]!, 300, 300).toReversed();
   store.compact(300);
   while (!store.reclaim());
   const values = versions.map((version) => nameOf(store.log.fieldsOf(version).value!));

@@ -2,15 +2,19 @@
  * The versions of unpacked keys, as records in shared blocks. An object per version would cost
  * several times its size, because V8 lets the heap grow to a multiple of its live data.
  *
- *     position of the key's older record   and of its newer one   mod revision   version
+ *     position of the key's older record   and of its newer one   mod revision   countdown   version
  *
- * The first three fields are doubles, and the last is encoded as in `entry-codec.ts`. Values are
- * never overwritten, so views of them stay valid. Pruning removes every record up to the compacted
- * revision, so a long-lived value does not retain its block.
+ * The first three fields are doubles. The countdown is a byte with the distance to the key's next
+ * record in the `SparseIndex`, or 0 if this record is in it. The version is encoded as in
+ * `entry-codec.ts`.
+ *
+ * Values are never overwritten, so views of them stay valid. Pruning removes every record up to the
+ * compacted revision, so a long-lived value does not retain its block.
  */
 import { ByteReader, ByteWriter, knob } from "@raftarium/bytes";
 import { retainBytes } from "./byte-copies.ts";
 import { isTombstoneAt, readVersion, writeVersion } from "./entry-codec.ts";
+import { SparseIndex } from "./sparse-index.ts";
 import {
   NO_RECORD,
   withValue,
@@ -24,7 +28,12 @@ const BLOCK_BYTES = knob("versionLog.blockBytes", POSITIONS_PER_BLOCK, [128, 102
 /** Larger values keep their own buffers, which bounds the unused space at the end of a block. */
 const sharedBytesMax = (): number => BLOCK_BYTES.value / 16;
 
-const [OLDER_OFFSET, NEWER_OFFSET, REVISION_OFFSET, HEADER_BYTES] = [0, 8, 16, 24] as const;
+const [OLDER_OFFSET, NEWER_OFFSET, REVISION_OFFSET, COUNTDOWN_OFFSET, HEADER_BYTES] = [
+  0, 8, 16, 24, 25,
+];
+
+/** One in this many records of a key is indexed. The maximum is 128, so a countdown fits a byte. */
+const INDEX_INTERVAL = knob("versionLog.indexInterval", 16, [1, 2, 3]);
 
 /** The history of a snapshot is divided into at most this many ranges of revisions. */
 const RESTORED_RANGES_MAX = knob("versionLog.restoredRangesMax", 64, [2]);
@@ -48,6 +57,7 @@ export class VersionLog {
   #nextBlockId = 0;
   /** The block that receives the next record of each range of revisions. */
   readonly #openBlocks = new Map<number, Block>();
+  readonly #index = new SparseIndex((position) => this.revisionOf(position));
   readonly #writer = new ByteWriter();
   #restored = { revision: 0, compactedRevision: 0 };
 
@@ -74,8 +84,16 @@ export class VersionLog {
     block.usedBytes += length;
     block.recordCount += 1;
     const older = entry.newest;
+    // The first interval is longer, because an index costs too much memory for a short history.
+    let countdown = 2 * INDEX_INTERVAL.value - 1;
     if (older === NO_RECORD) entry.oldest = position;
-    else this.#blockOf(older).view.setFloat64(startOf(older) + NEWER_OFFSET, position, true);
+    else {
+      const { view } = this.#blockOf(older);
+      view.setFloat64(startOf(older) + NEWER_OFFSET, position, true);
+      countdown = (view.getUint8(startOf(older) + COUNTDOWN_OFFSET) || INDEX_INTERVAL.value) - 1;
+    }
+    block.bytes[start + COUNTDOWN_OFFSET] = countdown;
+    if (countdown === 0) this.#index.push(entry, position);
     entry.newest = position;
   }
 
@@ -86,6 +104,7 @@ export class VersionLog {
     const block = this.#blockOf(position);
     entry.oldest = block.view.getFloat64(startOf(position) + NEWER_OFFSET, true);
     if (entry.oldest === NO_RECORD) entry.newest = NO_RECORD;
+    if (block.bytes[startOf(position) + COUNTDOWN_OFFSET] === 0) this.#index.shift(entry);
     block.large.delete(position);
     block.recordCount -= 1;
     if (block.recordCount === 0) {
@@ -97,7 +116,23 @@ export class VersionLog {
 
   /** Returns a key's newest version up to `revision`, which may be a tombstone, or null. */
   latest(entry: KeyEntry, revision: number): Version | null {
-    return this.#walk(entry, entry.newest, revision, null);
+    const { newest } = entry;
+    if (newest !== NO_RECORD && this.revisionOf(newest) <= revision) return newest;
+    return this.#walk(entry, this.#index.firstAfter(entry, revision) ?? newest, revision, null);
+  }
+
+  /**
+   * Yields a key's versions in [from, through] and the one before them, oldest first. It reads each
+   * version on demand, so no revision in that range may be pruned between two of them.
+   */
+  *scan(entry: KeyEntry, from: number, through: number): Generator<VersionFields, void, undefined> {
+    const first = this.latest(entry, from - 1) ?? entry.base;
+    let position = typeof first === "number" ? this.#newerThan(first) : entry.oldest;
+    if (first !== null && this.revisionOf(first) <= through) yield this.fieldsOf(first);
+    while (position !== NO_RECORD && this.revisionOf(position) <= through) {
+      yield this.fieldsOf(position);
+      position = this.#newerThan(position);
+    }
   }
 
   /**
@@ -132,6 +167,10 @@ export class VersionLog {
     if (typeof version !== "number") return version.value === null;
     const { bytes, large } = this.#blockOf(version);
     return isTombstoneAt(bytes, startOf(version) + HEADER_BYTES) && !large.has(version);
+  }
+
+  #newerThan(position: number): number {
+    return this.#blockOf(position).view.getFloat64(startOf(position) + NEWER_OFFSET, true);
   }
 
   /** Like `latest`, but starts at the record `first` and adds the records that it skips to `skipped`. */

@@ -50,7 +50,11 @@ export class ReferenceModel {
   }
 
   get newest(): State {
-    return this.#states[this.revision] as State;
+    return this.stateAt(this.revision);
+  }
+
+  stateAt(revision: number): State {
+    return this.#states[revision] as State;
   }
 
   apply(command: KeyCommand): KvResult<never> | KvFailure | { ok: true; response: unknown } {

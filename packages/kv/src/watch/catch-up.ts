@@ -7,14 +7,7 @@
 import { knob } from "@raftarium/bytes";
 import type { Store } from "../mvcc/store.ts";
 import { BYTES_PER_WORK_UNIT, WORK_UNITS_PER_READ, WorkBudget, type Steps } from "../steps.ts";
-import {
-  HistoryReader,
-  containsKey,
-  eventsOfKey,
-  sizeOfEvent,
-  visitEvents,
-  type KvEvent,
-} from "./events.ts";
+import { containsKey, eventsOfKey, sizeOfEvent, visitEvents, type KvEvent } from "./events.ts";
 import { FifoSet } from "./fifo-set.ts";
 import { SharedCompactionHold } from "./shared-hold.ts";
 import type { Watcher } from "./watcher.ts";
@@ -150,12 +143,11 @@ export class WatchCatchUp {
     const lastScanned = watch.end === null ? store.compactedRevision : Infinity;
     let { next } = watch;
     if (next <= lastScanned) {
-      const history = new HistoryReader(store);
       const wants = containsKey(watch.range);
       const last = Math.min(lastScanned, next + BATCH_REVISIONS_MAX.value);
       for (; next <= Math.min(last, newest()); next += 1) {
         if (bytes >= CATCH_UP_BATCH_BYTES.value || watch.isClosed) break;
-        yield* visitEvents(history, next, wants, budget, take);
+        yield* visitEvents(store, next, wants, budget, take);
       }
     }
     if (next > lastScanned) {
@@ -165,12 +157,14 @@ export class WatchCatchUp {
       next = Math.max(next, through + 1);
       let lastRevision = 0;
       for (const event of events) {
+        if (watch.isClosed) return;
         // A revision is never split across batches.
         if (bytes >= CATCH_UP_BATCH_BYTES.value && event.revision !== lastRevision) {
           next = event.revision;
           break;
         }
-        take(event);
+        if (watch.accepts(event)) take(event);
+        else budget.spend(WORK_UNITS_PER_READ);
         lastRevision = event.revision;
         if (budget.isDue) yield* budget.rest();
       }

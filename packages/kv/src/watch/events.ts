@@ -3,11 +3,10 @@ import { ByteReader, ByteWriter, compareBytes, knob, nameOf } from "@raftarium/b
 import { endNameOf } from "../key-range.ts";
 import type { ChangedKey } from "../mvcc/changed-keys.ts";
 import { KeyValueList } from "../mvcc/key-value-list.ts";
-import { partitionPoint } from "../mvcc/binary-search.ts";
 import { WORK_UNITS_PER_READ, type WorkBudget, type Steps } from "../steps.ts";
-import type { KeyHistory, Store } from "../mvcc/store.ts";
+import type { Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";
-import { keyValueOf } from "../mvcc/version.ts";
+import { keyValueOf, type VersionFields } from "../mvcc/version.ts";
 
 /** A put or delete of one key at one revision. */
 export interface KvEvent {
@@ -37,14 +36,11 @@ export function containsKey({ key, rangeEnd }: KeyRange): (candidate: Uint8Array
     compareBytes(candidate, key) >= 0 && (isUnbounded || compareBytes(candidate, rangeEnd) < 0);
 }
 
-/** Builds the event for the version at `index`. One revision may both delete and put a key. */
-function eventOf({ log }: Store, { key, versions }: KeyHistory, index: number): KvEvent {
-  const fields = log.fieldsOf(versions[index]!);
+/** Builds the event for a version. `previous` is the key's last version of an earlier revision. */
+function eventOf(key: Uint8Array, fields: VersionFields, previous: VersionFields | null): KvEvent {
   const { modRevision: revision, createRevision, order } = fields;
-  let before = index - 1;
-  while (before >= 0 && log.revisionOf(versions[before]!) === revision) before -= 1;
-  const hasPrevious = before >= 0 && createRevision !== revision;
-  const prevKv = hasPrevious ? keyValueOf(key, log.fieldsOf(versions[before]!)) : null;
+  const hasPrevious = previous !== null && createRevision !== revision;
+  const prevKv = hasPrevious ? keyValueOf(key, previous) : null;
   return { key, revision, order, kv: keyValueOf(key, fields), prevKv };
 }
 
@@ -55,50 +51,9 @@ function deletionOf({ key, order }: ChangedKey, revision: number): KvEvent {
   return { key, revision, order, kv: null, prevKv: null };
 }
 
-/** Returns the index of the first version at or after `revision`. */
-function indexOfRevision({ log }: Store, { versions }: KeyHistory, revision: number): number {
-  return partitionPoint(versions, (version) => log.revisionOf(version) < revision);
-}
-
-/** `HistoryReader` caches the versions of a key that has more later versions than this. */
-const LATER_VERSIONS_MAX = knob("watch.laterVersionsMax", 64, [1, 3]);
-
 /**
- * Looks up versions for a caller that reads revisions in ascending order while holding the store.
- * Versions are linked newest first, so walking the list for each revision would take quadratic
- * time.
- */
-export class HistoryReader {
-  readonly store: Store;
-  /** The cached versions of keys with long histories. */
-  readonly #longHistories = new Map<string, KeyHistory>();
-
-  constructor(store: Store) {
-    this.store = store;
-  }
-
-  /** Returns the events for the versions of a key that `revision` wrote, oldest first. */
-  eventsAt(name: string, revision: number): KvEvent[] {
-    const { store } = this;
-    let history = this.#longHistories.get(name) ?? null;
-    // Reload at the last cached revision, which may have gained versions since it was cached.
-    if (history === null || store.log.revisionOf(history.versions.at(-1)!) <= revision) {
-      history = store.historyOf(name, revision);
-      if (history === null) return [];
-      if (history.versions.length > LATER_VERSIONS_MAX.value)
-        this.#longHistories.set(name, history);
-    }
-    const events: KvEvent[] = [];
-    const end = indexOfRevision(store, history, revision + 1);
-    for (let at = indexOfRevision(store, history, revision); at < end; at += 1)
-      events.push(eventOf(store, history, at));
-    return events;
-  }
-}
-
-/**
- * Yields the events of one key in [from, through]. `from` must be above the compacted revision, and
- * the caller must prevent pruning with `Store.hold`.
+ * Yields the events of one key in [from, through]. A caller that pauses between events must start
+ * above the compacted revision and prevent pruning with `Store.hold`.
  */
 export function* eventsOfKey(
   store: Store,
@@ -106,21 +61,34 @@ export function* eventsOfKey(
   from: number,
   through: number,
 ): Generator<KvEvent, undefined, undefined> {
-  const history = store.historyOf(name, from);
+  const history = store.historyOf(name, from, through);
   if (history === null) return;
-  const end = indexOfRevision(store, history, through + 1);
-  for (let at = indexOfRevision(store, history, from); at < end; at += 1)
-    yield eventOf(store, history, at);
+  let previous: VersionFields | null = null;
+  let last: VersionFields | null = null;
+  for (const fields of history.versions) {
+    if (fields.modRevision > through) return;
+    // One revision may both delete and put a key.
+    if (last?.modRevision !== fields.modRevision) previous = last;
+    last = fields;
+    if (fields.modRevision >= from) yield eventOf(history.key, fields, previous);
+  }
+}
+
+/** Returns the events for the stored versions of a key that `revision` wrote, oldest first. */
+function eventsAt(store: Store, name: string, revision: number): KvEvent[] {
+  const events: KvEvent[] = [];
+  for (const event of eventsOfKey(store, name, revision, revision)) events.push(event);
+  return events;
 }
 
 /** Returns the events of a key that `revision` wrote, oldest first. */
 export function eventsOfWrite(
-  history: HistoryReader,
+  store: Store,
   revision: number,
   write: ChangedKey,
   name: string,
 ): KvEvent[] {
-  const events = history.eventsAt(name, revision);
+  const events = eventsAt(store, name, revision);
   return events.length === 0 ? [deletionOf(write, revision)] : events;
 }
 
@@ -145,21 +113,21 @@ const ORDER_BYTES = 4;
  * revisions may be written between steps, so the caller must prevent pruning with `Store.hold`.
  */
 export function* visitEvents(
-  history: HistoryReader,
+  store: Store,
   revision: number,
   wants: (key: Uint8Array) => boolean,
   budget: WorkBudget,
   take: (event: KvEvent) => void,
 ): Steps<void> {
-  const { changed } = history.store;
+  const { changed } = store;
   if (changed.hasMoreThan(SORTED_AT_ONCE_MAX.value, revision)) {
-    return yield* visitManyEvents(history, revision, wants, budget, take);
+    return yield* visitManyEvents(store, revision, wants, budget, take);
   }
   const events: KvEvent[] = [];
   for (const write of changed.keysAt(revision)) {
     const { key } = write;
     budget.spend(2);
-    if (wants(key)) events.push(...eventsOfWrite(history, revision, write, nameOf(key)));
+    if (wants(key)) events.push(...eventsOfWrite(store, revision, write, nameOf(key)));
   }
   for (const event of events.toSorted(compareEvents)) take(event);
   budget.spend(WORK_UNITS_PER_READ * (1 + events.length));
@@ -167,7 +135,7 @@ export function* visitEvents(
 }
 
 function* visitManyEvents(
-  history: HistoryReader,
+  store: Store,
   revision: number,
   wants: (key: Uint8Array) => boolean,
   budget: WorkBudget,
@@ -176,11 +144,11 @@ function* visitManyEvents(
   // Encode (order, key) as a value, so that sorting by value gives the event order.
   const sortKeys = new KeyValueList();
   const writer = new ByteWriter();
-  for (const write of history.store.changed.keysAt(revision)) {
+  for (const write of store.changed.keysAt(revision)) {
     const { key } = write;
     budget.spend(1);
     if (wants(key)) {
-      const events = history.eventsAt(nameOf(key), revision);
+      const events = eventsAt(store, nameOf(key), revision);
       for (const { order } of events.length === 0 ? [write] : events) {
         const value = writer.u32(swapBytes(order)).raw(key).take();
         sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
@@ -192,7 +160,7 @@ function* visitManyEvents(
   for (const index of yield* sortKeys.sortedIndexes(Infinity, "value", 1, budget)) {
     const { value } = sortKeys.at(index);
     const [key, order] = [value.slice(ORDER_BYTES), swapBytes(new ByteReader(value).u32())];
-    const events = history.eventsAt(nameOf(key), revision);
+    const events = eventsAt(store, nameOf(key), revision);
     take(events.find((each) => each.order === order) ?? deletionOf({ key, order }, revision));
     budget.spend(WORK_UNITS_PER_READ);
     if (budget.isDue) yield* budget.rest();
