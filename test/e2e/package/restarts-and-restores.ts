@@ -11,6 +11,8 @@ import type { ExternalProject } from "./external-project.ts";
 
 const blockWith = (page: string, part: string): CodeBlock =>
   codeBlocks.find(({ location, text }) => location.startsWith(page) && text.includes(part))!;
+const readme = (part: string) => commandsOf(blockWith("examples/sqlite/README.md", part));
+const guide = (part: string) => blockWith("docs/guides/backup.md", part);
 
 export function testRestartsAndRestores(project: ExternalProject): void {
   test("the SQLite example is restored as the manual says, as a trial beside its node and in place", async () => {
@@ -30,8 +32,6 @@ export function testRestartsAndRestores(project: ExternalProject): void {
       await expect.poll(() => node.output()).toContain("became leader");
       return node;
     };
-    const readme = (part: string) => commandsOf(blockWith("examples/sqlite/README.md", part));
-    const guide = (part: string) => blockWith("docs/guides/backup.md", part);
 
     const [copy, ...writes] = readme("cp -R");
     run(copy!);
