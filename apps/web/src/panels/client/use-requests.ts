@@ -3,7 +3,7 @@ import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
 import { WEB_UI_REQUESTS_KEPT, nodeById, isDueForResend } from "@raftarium/observer";
 import { useEffect, useState } from "react";
-import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts";
+import { REQUEST_DEFAULTS, responseOfError, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import {
   useCommands,
@@ -15,6 +15,7 @@ import {
 import { challengeNavigation } from "../../state/challenge-navigation.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
+import { showFailure } from "../../state/failures.ts";
 import { createStore } from "../../base/store.ts";
 import { admitRequest, requestTimeoutMs } from "./client-model.ts";
 import { saveRead } from "./saved-reads.ts";
@@ -57,10 +58,11 @@ async function sendUntilCanceled(
       stop.abort("this page canceled the request, because Retry is off in Options");
   });
   const signal = AbortSignal.any([stop.signal, timeout.signal]);
-  const response = await send(request, signal);
-  unsubscribe();
-  timeout.end();
-  abortControllers.delete(requestId);
+  const response = await send(request, signal).finally(() => {
+    unsubscribe();
+    timeout.end();
+    abortControllers.delete(requestId);
+  });
   if (!signal.aborted) return { response };
   const isCanceled = !isGuided();
   // As an action, the cancellation reaches a simulated node and is repeated by links and replays.
@@ -165,7 +167,14 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
       ),
     );
     const request = { ...REQUEST_DEFAULTS, ...fields, once };
-    const result = await sendUntilCanceled(services, sendCustom ?? commands.sendRequest, request);
+    const result = await sendUntilCanceled(
+      services,
+      sendCustom ?? commands.sendRequest,
+      request,
+    ).catch((error: unknown) => {
+      showFailure(error);
+      return { response: responseOfError(request, error) };
+    });
     // A refusal because of too many pending writes no longer holds.
     if (refusalStore.get()?.field === undefined) refusalStore.set(null);
     const completed = { ...tracked, ...result, respondedAtUs: timeline.recording().lastUs() };
