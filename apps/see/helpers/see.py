@@ -1,16 +1,39 @@
 """Logs the events of one Raft node. Usage: pytest -v -s | raftarium see"""
 import enum
+import inspect
 import json
 import os
+import re
 import sys
 import threading
 import time
 import uuid
 
+# List the fields that are local to a node here, such as the time at which it received a command.
+IGNORED_FIELDS = []
+
+_SYNCHRONIZATION_MODULES = ("thread", "threading", "asyncio", "concurrent", "queue")
 _output_lock = threading.Lock()
 
 
-def _plain(value):
+def _fields(value, errors):
+    """Returns the fields of an object, including inherited slots."""
+    slots = [name for kind in type(value).__mro__ for name, each in vars(kind).items() if inspect.ismemberdescriptor(each)]
+    names = [name for name in [*getattr(value, "__dict__", ()), *slots] if name not in IGNORED_FIELDS and not name.endswith("__")]
+    fields = {name: getattr(value, name, None) for name in names if not name.startswith("_")}
+    has_public_fields = bool(fields)
+    for name in [name for name in names if name.startswith("_")]:
+        field, public_name = getattr(value, name, None), re.sub(r"^_(\w+?__)?", "", name)
+        if field is None or callable(field) or type(field).__module__.lstrip("_").split(".")[0] in _SYNCHRONIZATION_MODULES:
+            continue
+        if not has_public_fields or isinstance(getattr(type(value), public_name, None), property):
+            fields[name if public_name in fields else public_name] = field
+        else:  # Printing a field that is not replicated would blame a correct program.
+            errors.append(f"the field {name} of {type(value).__name__} is private; make it public, or list it in IGNORED_FIELDS of see.py if it is local to a node")
+    return fields
+
+
+def _plain(value, errors):
     """Converts a message or an entry to JSON: a protobuf message, a named tuple, or any object with fields."""
     if isinstance(value, enum.Enum):
         return value.name
@@ -21,19 +44,20 @@ def _plain(value):
         present = {field.name for field, _ in value.ListFields()}
         fields = [field for field in value.DESCRIPTOR.fields if field.name in present or not field.containing_oneof]
         values = {field.name: getattr(value, field.name) for field in fields}
-        return {name: _plain(each) for name, each in values.items() if name in present or not hasattr(each, "ListFields")}
+        return {name: _plain(each, errors) for name, each in values.items() if name in present or not hasattr(each, "ListFields")}
     if hasattr(value, "_asdict"):
         value = value._asdict()
-    if hasattr(value, "items"):
-        return {str(name): _plain(each) for name, each in value.items()}
+    if callable(getattr(value, "items", None)):
+        return {str(name): _plain(each, errors) for name, each in value.items() if name not in IGNORED_FIELDS}
     if isinstance(value, (set, frozenset)):
-        return sorted(map(repr, value))
-    if hasattr(value, "__len__") and hasattr(value, "__getitem__") and not isinstance(value, (bytes, bytearray)):
-        return [_plain(each) for each in value]
-    names = getattr(value, "__dict__", None) or getattr(value, "__slots__", None)
-    if not names or callable(value):
+        return sorted((_plain(each, errors) for each in value), key=repr)
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        return repr(bytes(value))
+    if inspect.isroutine(value) or isinstance(value, (type, os.PathLike, BaseException, uuid.UUID)):
         return str(value)
-    return {name: _plain(getattr(value, name, None)) for name in names if not name.startswith("_")} or str(value)
+    if hasattr(value, "__len__") and hasattr(value, "__getitem__"):
+        return [_plain(each, errors) for each in value]
+    return _plain(_fields(value, errors), errors) or str(value)
 
 
 class See:
@@ -43,16 +67,17 @@ class See:
     def __init__(self, node, peers, address=None):
         self.node, self.life = node, uuid.uuid4().hex[:12]
         self.last, self.first, self.log = None, 1, []
+        self.errors = []
         test = os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" ")[0]
         known = {name: value for name, value in [("address", address), ("run", test)] if value}
-        self._print("start", peers=peers if isinstance(peers, int) else list(peers), **known)
+        self._print("start", peers=peers if isinstance(peers, int) else list(peers), lossless=True, **known)
 
     def state(self, role, term, vote, commit, log, first=1):
         """Call before each lock.release(), or without a lock, at the end of each handler, timer and reply.
         vote is None if there is none, commit counts the committed entries, and first is the 1-based index of log[0]."""
         state = dict(role=role, term=term, vote=vote, commit=commit, first=first)
         with _output_lock:
-            now = [_plain(entry) for entry in list(log)]
+            now = [_plain(entry, self.errors) for entry in list(log)]
             before = self.log[first - self.first :] if first >= self.first else []
             same = 0
             while same < min(len(now), len(before)) and now[same] == before[same]:
@@ -72,7 +97,9 @@ class See:
 
     def applied(self, index, command):
         """Call for each entry that the state machine applies, in that order. index counts from 1."""
-        self._print("applied", index=index, command=command)
+        is_object = hasattr(command, "__dict__") or hasattr(command, "__slots__")
+        has_type = is_object and not isinstance(command, (dict, list, str, enum.Enum))
+        self._print("applied", index=index, command=command, **({"commandType": type(command).__name__} if has_type else {}))
 
     def restored(self, index):
         """Call when the state machine loads a snapshot that ends at index."""
@@ -87,6 +114,10 @@ class See:
             self._write(kind, fields)
 
     def _write(self, kind, fields):
-        event = {"raft": kind, "node": self.node, "life": self.life, "us": time.time_ns() // 1000, **fields}
-        sys.stdout.write(json.dumps(_plain(event)) + "\n")
+        event = {"raft": kind, **fields, "node": self.node, "life": self.life, "us": time.time_ns() // 1000}
+        text = json.dumps({name: _plain(each, self.errors) for name, each in event.items()})
+        if self.errors and kind != "error":
+            error, self.errors = self.errors[0], []
+            self._write("error", {"error": error})
+        sys.stdout.write(text + "\n")
         sys.stdout.flush()

@@ -20,7 +20,15 @@ fn now_us() -> u128 {
 }
 
 fn quoted(text: impl Display) -> String {
-    format!("\"{}\"", text.to_string().replace('\\', "\\\\").replace('"', "\\\"").replace(char::is_control, " "))
+    let mut json = String::from('"');
+    for c in text.to_string().chars() {
+        match c {
+            '"' | '\\' => json.extend(['\\', c]),
+            _ if c.is_control() => json += &format!("\\\\x{:02x}", c as u32),
+            _ => json.push(c),
+        }
+    }
+    json + "\""
 }
 
 fn object(fields: Fields) -> String {
@@ -43,7 +51,7 @@ impl See {
         let life = format!("{:x}-{}", now_us(), STARTS.fetch_add(1, Ordering::Relaxed));
         let see = See { node, life, last: String::new(), first: 1, log: Vec::new() };
         let run = test_name().map_or(String::new(), |name| format!(",\"run\":{}", quoted(name)));
-        see.print("start", format!(",\"peers\":{}{}", peers, run));
+        see.print("start", format!(",\"peers\":{},\"lossless\":true{}", peers, run));
         see
     }
     /// Call before dropping the lock's guard. vote is -1 if there is none, commit counts the committed entries, log yields

@@ -114,6 +114,12 @@ export function parseSeeOptions(given: readonly string[]): SeeOptions {
   const flags = parseArguments<Flags>(command, args);
   const rest = args.includes("--") ? args.slice(args.indexOf("--") + 1) : [];
   const isCommand = isTestCommand(rest);
+  if (!isCommand && rest.some((file) => file !== "-" && !existsSync(file))) {
+    command.error(
+      `error: expected 'go test', 'make' or existing log files after '--', got '${rest.join(" ")}'; ` +
+        "pipe the output of any other command into 'raftarium see'",
+    );
+  }
   const files = command.args.slice(0, command.args.length - (isCommand ? rest.length : 0));
   if (files.length > 1 && files.includes("-")) {
     command.error("error: expected files or standard input, got both");

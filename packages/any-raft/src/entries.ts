@@ -1,4 +1,5 @@
 /** Parses the log entries that a program prints: `[2, "x=1"]`, or any struct that has a term. */
+import { hashOfText } from "@raftarium/checker";
 import { isJsonObject } from "./events.ts";
 import { byNormalizedName, integerOf, canonicalCommandText } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
@@ -12,21 +13,31 @@ const DESCRIPTION_MAX = 200;
 
 function describeCommand(value: unknown): string {
   const text = canonicalCommandText(value);
-  return text.length <= DESCRIPTION_MAX ? text : `${text.slice(0, DESCRIPTION_MAX)}…`;
+  if (text.length <= DESCRIPTION_MAX) return text;
+  // Entries are compared by their descriptions, so the omitted part must still count.
+  return `${text.slice(0, DESCRIPTION_MAX)}… ${(hashOfText(text) >>> 0).toString(16)}`;
 }
 
 /** Parses an entry. Its term is 0 if none was printed, as in the placeholder at index 0. */
 export function parseEntry(value: unknown, vocabulary: ProgramVocabulary): PrintedEntry {
+  const { term, command } = splitEntry(value, vocabulary);
+  return { term: term ?? 0, description: describeCommand(command) };
+}
+
+/** Returns the term of an entry, or null if it has none, and its command as it was printed. */
+export function splitEntry(
+  value: unknown,
+  vocabulary: ProgramVocabulary,
+): { readonly term: number | null; readonly command?: unknown } {
   if (Array.isArray(value)) {
     const [term, ...rest] = value as readonly unknown[];
-    const command = rest.length > 1 ? rest : rest[0];
-    return { term: integerOf(term) ?? 0, description: describeCommand(command) };
+    return { term: integerOf(term), command: rest.length > 1 ? rest : rest[0] };
   }
-  if (!isJsonObject(value)) return { term: integerOf(value) ?? 0, description: "" };
+  if (!isJsonObject(value)) return { term: integerOf(value) };
   const fields = vocabulary.message(value);
   const name = COMMANDS.find((each) => fields.has(each));
   const command = name === undefined ? payloadOf(byNormalizedName(value)) : fields.get(name);
-  return { term: integerOf(fields.get("term")) ?? 0, description: describeCommand(command) };
+  return { term: integerOf(fields.get("term")), command };
 }
 
 function payloadOf(fields: ReadonlyMap<string, unknown>): unknown {

@@ -49,7 +49,7 @@ export function canonicalCommandText(value: unknown): string {
 }
 
 /** Deeper values are omitted, so that no input can overflow the stack. */
-const DEPTH_MAX = 32;
+export const DEPTH_MAX = 32;
 
 function toSortedJson(value: unknown, depth: number): string {
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "";

@@ -18,6 +18,10 @@ export class IndexConventions {
   #logShift = 0;
   /** True if the printed log begins with a placeholder for index 0 or for the snapshot. */
   #hasPlaceholder = false;
+  /** True while the placeholder may be a real entry whose term was not printed. */
+  #isPlaceholderDoubted = false;
+  /** True if a log was empty before any entry was printed. */
+  #wasLogEmpty = false;
   #isLogSettled = false;
   #commitShift = 0;
   #isCommitSettled = false;
@@ -43,6 +47,8 @@ export class IndexConventions {
     entries: readonly PrintedEntry[] | null,
   ): PrintedLogChange {
     if (!this.#isLogSettled) this.#detectLog(first, from ?? first ?? 1, entries?.[0]);
+    if (!this.#isLogSettled && (first ?? entries) !== null) this.#wasLogEmpty = true;
+    if (entries?.some(({ term }) => term > 0)) this.#isPlaceholderDoubted = false;
     const begin = first === null ? 0 : first + this.#logShift;
     const realFirst = Math.max(1, begin + Number(this.#hasPlaceholder));
     const change = { first: first === null ? null : realFirst, from: null, entries: [] };
@@ -51,6 +57,16 @@ export class IndexConventions {
     const isWhole = from === null && first === null;
     const skipped = isWhole ? Number(this.#hasPlaceholder) : Math.max(0, realFirst - at);
     return { ...change, from: Math.max(at, realFirst), entries: entries.slice(skipped) };
+  }
+
+  /** Records that the next log is one entry without a term, which a leader may have created. */
+  doubtPlaceholder(): void {
+    this.#isPlaceholderDoubted ||= !this.#isLogSettled;
+  }
+
+  /** Returns true if a doubted placeholder was appended or committed, as only a real entry is. */
+  isPlaceholderRefuted(printedCommit: number): boolean {
+    return this.#isPlaceholderDoubted && (this.#wasLogEmpty || printedCommit > 0);
   }
 
   #detectLog(first: number | null, from: number, entry: PrintedEntry | undefined): void {

@@ -1,6 +1,6 @@
 /** Parses and validates the fields of a `state` event. */
 import type { Role, Term } from "@raftarium/raft";
-import { parseEntry } from "./entries.ts";
+import { parseEntry, splitEntry } from "./entries.ts";
 import type { JsonObject } from "./events.ts";
 import { integerOf, nodeNameOf } from "./fields.ts";
 import type { IndexConventions, PrintedLogChange } from "./index-conventions.ts";
@@ -42,8 +42,11 @@ export function parseState(
   const list = event["log"] === null ? [] : event["log"];
   if (list !== undefined && !Array.isArray(list)) return SKIP_REASONS.badLog;
   const entries = list?.map((entry) => parseEntry(entry, vocabulary)) ?? null;
+  const head = list?.length === 1 ? splitEntry(list[0], vocabulary) : null;
+  if (head?.term === null && (term ?? 0) > 0) conventions.doubtPlaceholder();
   const log = conventions.log(first ?? null, from ?? null, entries);
   if (log.entries.some((entry) => entry.term <= 0)) return SKIP_REASONS.badLog;
+  if (conventions.isPlaceholderRefuted(commit ?? 0)) return SKIP_REASONS.badLog;
   const vote = parseVote(event["vote"]);
   return { role, term: term === undefined ? term : Math.max(0, term), vote, commit, log };
 }

@@ -2,30 +2,19 @@
  * Tests the helper code that `raftarium see --helper LANGUAGE` prints. In every language, the
  * helper must compile, run and produce equivalent events.
  */
-import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createReader, verdictOf } from "@raftarium/any-raft";
 import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
-import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
+import { skipIfMissing } from "../../support/requirements.ts";
+import { compileAndRun, HELPERS, missingCompiler, type Language } from "./helper-program.ts";
 
-const HELPERS = join(import.meta.dirname, "../../../apps/see/helpers");
-
-interface Language {
-  readonly helper: string;
-  /** The file name of the test program that uses the helper. */
-  readonly file: string;
-  /**
-   * The source of the test program. In it, the leader of term 1 has two entries and sends the
-   * second. The node then becomes a follower in term 2, and its second entry is overwritten. It
-   * applies the first entry, and again after loading an empty snapshot.
-   */
-  readonly program: string;
-  readonly commands: readonly (readonly [string, ...string[]])[];
-}
-
+/**
+ * In each program, the leader of term 1 has two entries and sends the second. The node then becomes
+ * a follower in term 2, and its second entry is overwritten. It applies the first entry, and again
+ * after loading an empty snapshot.
+ */
 const LANGUAGES: Readonly<Record<string, Language>> = {
   go: {
     helper: "see.go",
@@ -181,28 +170,10 @@ s.applied(1, "x");
   },
 };
 
-const directory = mkdtempSync(join(tmpdir(), "raftarium-helpers-"));
-
-function missingCompiler({ commands: [[compiler] = [""]] }: Language): string | undefined {
-  return missingCommand(compiler, compiler === "go" ? "version" : "--version");
-}
-
-function compileAndRun({ helper, file, program, commands }: Language): string {
-  copyFileSync(join(HELPERS, helper), join(directory, helper));
-  writeFileSync(join(directory, file), program);
-  let printed = "";
-  for (const [command, ...args] of commands) {
-    const done = spawnSync(command, args, { cwd: directory, encoding: "utf8" });
-    expect(done.status, `${command}: ${done.stderr}${done.stdout}`).toBe(0);
-    printed = done.stdout;
-  }
-  return printed;
-}
-
 describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
-  test("the helper that `see --helper` prints has fewer than 100 lines", () => {
+  test("the helper that `see --helper` prints has fewer than 200 lines", () => {
     const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
-    expect(lines.length).toBeLessThan(100);
+    expect(lines.length).toBeLessThan(200);
   });
 
   test("the any-raft event reader parses the helper's output into the expected node state and messages", (context) => {

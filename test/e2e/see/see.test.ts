@@ -42,6 +42,12 @@ test("see --check copies its input to stdout, and its exit code reports whether 
   expect(nothing.err).toContain("--helper LANGUAGE");
 });
 
+test("see says which commands it can run, instead of reading another program as a log", async () => {
+  const { code, err } = await see("", "--", process.execPath, "--test");
+  expect(err).toContain("expected 'go test', 'make' or existing log files after '--'");
+  expect(code).toBe(64);
+});
+
 test("see rejects a binary file, even one of unbounded length", async () => {
   expect(await see("", "--check", "/dev/zero")).toMatchObject({
     code: 64,

@@ -13,6 +13,8 @@ export interface AppliedCommand {
   readonly index: LogIndex;
   /** Null if the command was not printed. */
   readonly command: string | null;
+  /** The class of the command, if printed. It tells apart commands that have equal fields. */
+  readonly commandType: string | null;
   readonly isSnapshot: boolean;
   readonly source: Finding["source"];
 }
@@ -96,9 +98,13 @@ export class AppliedCommands {
       dropOldest(this.#byIndex, REMEMBERED_MAX);
       return null;
     }
-    if (before.command === command) return null;
+    const types = [applied.commandType, before.commandType];
+    const typesDiffer = !types.includes(null) && types[0] !== types[1];
+    if (before.command === command && !typesDiffer) return null;
+    const describe = (each: AppliedCommand): string =>
+      `${typesDiffer ? `${each.commandType} ` : ""}${each.command}`;
     const other = naming.node(before.nodeId);
-    const sentence = richText`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command ?? ""}.`;
+    const sentence = richText`${naming.Node(nodeId)} applies ${describe(applied)} at index ${index}, where ${other} has applied ${describe(before)}.`;
     return {
       ...problemOf(applied, INVARIANTS["state-machine safety"], sentence),
       isIndirect: true,

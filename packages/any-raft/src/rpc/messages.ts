@@ -1,5 +1,5 @@
 /** Recognizes a program's Raft messages by their type or by the field names of Figure 2. */
-import { isJsonObject, tryParseObject, type JsonObject } from "../events.ts";
+import { isEmptyObject, isJsonObject, tryParseObject, type JsonObject } from "../events.ts";
 import { booleanOf, integerOf, normalizeName } from "../fields.ts";
 import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 import { isMessageField, type ProgramVocabulary } from "../vocabulary.ts";
@@ -68,6 +68,8 @@ function successOf(fields: NormalizedFields): boolean | null {
 function entryCountOf(fields: NormalizedFields): number | null {
   const entries = fields.get("entries");
   if (Array.isArray(entries)) return entries.length;
+  // The Java helper of releases up to 0.6.0 prints an array of any length as {}.
+  if (isEmptyObject(entries)) return null;
   if (entries === null || isJsonObject(entries)) return entries === null ? 0 : 1;
   const count = integerOf(entries);
   return count === null || count < 0 ? null : count;
@@ -97,7 +99,9 @@ export function parseMessage(
   const isUnreadable =
     (named ?? inferred) === null ||
     (isReply === false && term === null) ||
-    (fields.has("entries") && entryCountOf(fields) === null) ||
+    (fields.has("entries") &&
+      entryCountOf(fields) === null &&
+      !isEmptyObject(fields.get("entries"))) ||
     (success === null && (fields.has("votegranted") || fields.has("success")));
   if (isUnreadable) return SKIP_REASONS.unknownMessage;
   const parsed = {

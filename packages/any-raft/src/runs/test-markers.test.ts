@@ -99,3 +99,10 @@ test("a subtest that starts no nodes continues the run of its parent test", () =
   const lines = ["=== RUN   TestAll", ...before, "=== RUN   TestAll/election", ...after];
   expect(runs(`${lines.join("\n")}\n--- PASS: TestAll (0.1s)\n`)).toEqual(["TestAll passed"]);
 });
+
+test("Maven's colors hide neither a test class nor its outcome", () => {
+  const info = "[\x1b[1;34mINFO\x1b[m]";
+  const text = `${info} Running raft.\x1b[1mRaftTest\x1b[m
+${nodes()}${info} \x1b[1;32mTests run: \x1b[0;1;32m1\x1b[m, Failures: 0, Errors: 0 -- in raft.\x1b[1mRaftTest\x1b[m\n`;
+  expect(runs(text)).toEqual(["raft.RaftTest passed"]);
+});

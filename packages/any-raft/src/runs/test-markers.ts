@@ -81,13 +81,17 @@ const RULES: readonly Rule[] = [
 /** Only the start of a line is searched, because some patterns take quadratic time. */
 const MARKER_LENGTH_MAX = 500;
 
+/** Some runners, such as Debian's Maven, print colors even into a pipe. */
+// oxlint-disable-next-line no-control-regex -- a color begins with the escape character
+const COLOR = /\x1b\[[\d;]*m/g;
+
 const FAILED = /^(FAIL|FAILED|ERROR|panic|not ok|Tests run: .*(Failures|Errors): [1-9])/;
 
 /**
  * Returns the test marker in a line, or null. The test's own output may follow on the same line.
  */
 export function parseTestMarker(text: string): TestMarker | null {
-  const line = text.slice(0, MARKER_LENGTH_MAX);
+  const line = text.slice(0, MARKER_LENGTH_MAX).replaceAll(COLOR, "");
   const rule = RULES.find(
     ({ substring: has, pattern }) => line.includes(has) && pattern.test(line),
   );
