@@ -1,15 +1,16 @@
 /**
- * Fuzzes the hand-written decoders against the generated ones. The mutations keep the lengths of
+ * Fuzzes the hand-written codecs against the generated ones. The mutations keep the lengths of
  * enclosing messages valid, so they reach nested fields. Set FUZZ_RUNS for a longer campaign.
  */
 import { create, fromBinary, toBinary, type DescMessage } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { FrameSchema } from "./gen/raftarium/raft/v1/raft_pb.ts";
+import { EnvelopeSchema, FrameSchema } from "./gen/raftarium/raft/v1/raft_pb.ts";
 import { decodeAppendFrame } from "./peer/append-codec.ts";
+import type { Frame } from "./peer/envelope.ts";
 import { decodeForwardedFrame } from "./peer/forwarded-codec.ts";
-import { frameFromWire } from "./peer/frame.ts";
+import { decodeFrame, encodeFrame, frameFromWire } from "./peer/frame.ts";
 import { messageArbitraryOf } from "./testing/wire.ts";
 
 const RUNS = Number(process.env["FUZZ_RUNS"] ?? 1000);
@@ -100,33 +101,38 @@ function inputsOf(desc: DescMessage, messages: fc.Arbitrary<object>) {
   });
 }
 
-function framesOf(
-  kind: "requests" | "answers" | "envelope",
-  wrap = (value: object) => value,
-  path: string[] = [],
-) {
-  const desc = [kind, ...path].reduce<DescMessage>(
-    (outer, name) => outer.field[name]!.message!,
-    FrameSchema,
-  );
-  return messageArbitraryOf(desc).map((value) => ({ content: { case: kind, value: wrap(value) } }));
+function framesOf(kind: "requests" | "answers") {
+  return messageArbitraryOf(FrameSchema.field[kind].message!).map((value) => ({
+    content: { case: kind, value },
+  }));
 }
-const appendsOf = (type: string) =>
-  framesOf("envelope", (value) => ({ source: 1n, target: 2n, message: { case: type, value } }), [
-    type,
-  ]);
+
+function envelopesOf(type: keyof typeof EnvelopeSchema.field) {
+  const messages = messageArbitraryOf(EnvelopeSchema.field[type].message!);
+  return fc.tuple(messageArbitraryOf(EnvelopeSchema), messages).map(([envelope, value]) => ({
+    // Only the envelope of a vote response has a refusal.
+    content: {
+      case: "envelope",
+      value: { ...envelope, refusal: undefined, message: { case: type, value } },
+    },
+  }));
+}
 
 function decodeAppend(input: Uint8Array): object | null {
   const envelope = decodeAppendFrame(input);
   return envelope && { kind: "envelope", envelope };
 }
 
-test.each([
+const CODECS = [
   ["forwarded requests", framesOf("requests"), decodeForwardedFrame],
   ["forwarded responses", framesOf("answers"), decodeForwardedFrame],
-  ["AppendEntries", appendsOf("appendEntries"), decodeAppend],
-  ["AppendEntries responses", appendsOf("appendEntriesResponse"), decodeAppend],
-] as const)(
+  ["AppendEntries", envelopesOf("appendEntries"), decodeAppend],
+  ["AppendEntries responses", envelopesOf("appendEntriesResponse"), decodeAppend],
+  ["ReadIndex", envelopesOf("readIndex"), decodeAppend],
+  ["ReadIndex responses", envelopesOf("readIndexResponse"), decodeAppend],
+] as const;
+
+test.each(CODECS)(
   "the decoder of %s returns null or what the generated code returns",
   (_name, messages, decode) => {
     let decodedCount = 0;
@@ -138,5 +144,30 @@ test.each([
     });
     fc.assert(property, { numRuns: RUNS, ...SEED });
     expect(decodedCount).toBeGreaterThan(0);
+  },
+);
+
+/** The encoder omits a `logIndex` of 0, which means that the request wrote no entry. */
+function withoutZeroLogIndex(frame: Frame): object {
+  if (frame.kind !== "answers") return frame;
+  const answers = frame.answers.map((answer) => ({
+    ...answer,
+    logIndex: answer.logIndex || undefined,
+  }));
+  return { ...frame, answers };
+}
+
+// The messages are generated from the schema, so a new field fails here until its codec knows it.
+test.each(CODECS)(
+  "the hand-written codec of %s keeps every field of raft.proto",
+  (_name, messages: fc.Arbitrary<object>) => {
+    const property = fc.property(messages, (message) => {
+      const frame = frameFromWire(create(FrameSchema, message));
+      const bytes = encodeFrame(frame);
+      const expected = withoutZeroLogIndex(frame);
+      expect(frameFromWire(fromBinary(FrameSchema, bytes))).toEqual(expected);
+      expect(decodeFrame(bytes)).toEqual(expected);
+    });
+    fc.assert(property, { numRuns: Math.ceil(RUNS / 10), ...SEED });
   },
 );

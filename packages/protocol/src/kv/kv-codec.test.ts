@@ -6,28 +6,37 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
 import { describe, expect, test } from "vitest";
-import { PutResponseSchema, RangeResponseSchema } from "../gen/etcdserverpb/rpc_pb.ts";
+import {
+  PutResponseSchema,
+  RangeResponseSchema,
+  ResponseHeaderSchema,
+} from "../gen/etcdserverpb/rpc_pb.ts";
+import { KeyValueSchema } from "../gen/mvccpb/kv_pb.ts";
 import { writePutResponse, writeRangeResponse } from "./kv-codec.ts";
+import { messageArbitraryOf } from "../testing/wire.ts";
 import { integer } from "../testing/arbitraries.ts";
 
 const bytes = fc.uint8Array({ maxLength: 300 });
 const safeBigInt = integer.map(BigInt);
 const int64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 const uint64 = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
-const bool = fc.boolean();
 
-const header = fc.record({
-  clusterId: uint64,
-  memberId: safeBigInt,
-  revision: safeBigInt,
-  raftTerm: safeBigInt,
-});
-const keyValue = fc.record({
-  key: bytes,
-  value: bytes,
+/** Generates every field of the schema, so that a new field fails until the encoder writes it. */
+function messagesOf(
+  desc: DescMessage,
+  fields: Record<string, Arbitrary<unknown>>,
+): Arbitrary<object> {
+  return fc
+    .tuple(messageArbitraryOf(desc), fc.record(fields))
+    .map(([all, common]) => ({ ...all, ...common }));
+}
+
+const header = messagesOf(ResponseHeaderSchema, { clusterId: uint64, revision: safeBigInt });
+const keyValue = messagesOf(KeyValueSchema, {
   createRevision: safeBigInt,
   modRevision: safeBigInt,
   version: safeBigInt,
+  lease: fc.constant(0n),
 });
 
 /**
@@ -83,7 +92,7 @@ describe("PutResponse", () => {
   testEncoder(
     PutResponseSchema,
     writePutResponse,
-    fc.record({ header }),
+    messagesOf(PutResponseSchema, { header, prevKv: fc.constant(undefined) }),
     uncommon as Arbitrary<MessageInitShape<typeof PutResponseSchema>>,
   );
 });
@@ -94,7 +103,7 @@ describe("RangeResponse", () => {
   testEncoder(
     RangeResponseSchema,
     writeRangeResponse,
-    fc.record({ header, kvs, more: bool, count: safeBigInt }),
+    messagesOf(RangeResponseSchema, { header, kvs, count: safeBigInt }),
     uncommon as Arbitrary<MessageInitShape<typeof RangeResponseSchema>>,
   );
 });
