@@ -21,7 +21,8 @@ const SHELLS: readonly Shell[] = ["bash", "zsh", "fish"];
 const EXAMPLES = `
 To enable completion, run one of these commands, or add it to your shell's startup file:
   source <(raftarium completion bash)        (or zsh)
-  raftarium completion fish | source`;
+  raftarium completion fish | source
+In zsh, run 'autoload -Uz compinit && compinit' first, unless your startup file does.`;
 
 export function createCompletionCommand(): Command {
   return defineCommand("raftarium completion")

@@ -10,7 +10,8 @@ const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 const HELP = `
 To enable completion, run one of these commands, or add it to your shell's startup file:
   source <(raft-client completion bash)        (or zsh)
-  raft-client completion fish | source`;
+  raft-client completion fish | source
+In zsh, run 'autoload -Uz compinit && compinit' first, unless your startup file does.`;
 
 export function addCompletionCommand(program: Command, io: CliIo): void {
   program
