@@ -16,11 +16,18 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
+    permissions:
+      contents: read
+      pages: read
     steps:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
-      - run: npx --yes pnpm@12 build:static --out dist/site --source-url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/main"
+      - id: site
+        uses: actions/configure-pages@v6.0.0
+      - run: npx --yes pnpm@12 build:static --out dist/site --url "$SITE_URL" --source-url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/main"
+        env:
+          SITE_URL: ${{ steps.site.outputs.base_url }}
       - uses: actions/upload-pages-artifact@v5.0.0
         with:
           path: dist/site

@@ -5,8 +5,8 @@
 import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildWebUi } from "@raftarium/app-playground/web-ui/build-page";
+import { formatLicenseNotices, NOTICES_FILE } from "@raftarium/app-web/notices";
 import { buildLibraries } from "./libraries.ts";
-import { formatLicenseNotices } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
 /** @param outDir the package's `dist` directory. Its previous contents are deleted. */
@@ -22,8 +22,5 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
   const bundled = [programs, ...libraries].flatMap(({ inputs }) =>
     Object.keys(inputs).map((path) => join(root, path)),
   );
-  writeFileSync(
-    join(outDir, "THIRD-PARTY-NOTICES.txt"),
-    formatLicenseNotices([...bundled, ...page]),
-  );
+  writeFileSync(join(outDir, NOTICES_FILE), formatLicenseNotices([...bundled, ...page]));
 }

@@ -1,11 +1,13 @@
 /** Tests the manual that `pnpm build:static` adds to the static site. */
 import { expect, onTestFinished, test } from "vitest";
+import { expectLicenseNotices } from "../package/license-notices.ts";
 import { launchBrowser, openPage } from "./recorded-page.ts";
 import { buildSite } from "./static-site.ts";
 
 test("the help links to the manual, which has navigation, search and a link back under any base path", async () => {
   const site = await buildSite({ manual: true });
   onTestFinished(() => site.close());
+  expectLicenseNotices(site.directory, ["vitepress", "@vue/runtime-core", "minisearch"]);
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());
   const { page, consoleErrors } = await openPage(browser, site.url, { width: 1440, height: 900 });

@@ -19,7 +19,7 @@ export const BASE_PATH = "/some/where/";
 function serve(directory: string): Promise<Server> {
   const server = createServer((request, response) => {
     const { pathname } = new URL(request.url ?? "/", "http://localhost");
-    const name = pathname === BASE_PATH ? "index.html" : pathname.slice(BASE_PATH.length);
+    const name = pathname.replace(/\/$/, "/index.html").slice(BASE_PATH.length);
     const respond = async () => {
       if (!pathname.startsWith(BASE_PATH)) throw new Error("outside");
       const body = await readFile(join(directory, name));
@@ -44,7 +44,14 @@ export interface Site {
 /** Runs `pnpm build:static`. */
 export async function buildSiteIn(directory: string, { manual = false } = {}): Promise<void> {
   const script = join(import.meta.dirname, "../../../apps/web/bin/build-static.ts");
-  const args = [script, "--out", directory, ...(manual ? [] : ["--no-manual"])];
+  const args = [
+    script,
+    "--out",
+    directory,
+    "--url",
+    "https://example.org/raft",
+    ...(manual ? [] : ["--no-manual"]),
+  ];
   const { stderr } = await promisify(execFile)(process.execPath, args);
   if (stderr !== "") throw new Error(`expected the static site to build, got: ${stderr}`);
 }
@@ -54,13 +61,18 @@ export async function buildSite({ manual = false } = {}): Promise<Site> {
   const shared = manual ? undefined : process.env["BUILT_SITE"];
   const directory = shared ?? mkdtempSync(join(tmpdir(), "raftarium-public-"));
   if (shared === undefined) await buildSiteIn(directory, { manual });
+  return serveSite(directory, shared !== undefined);
+}
+
+/** Serves a directory, which `close` deletes unless it is shared. */
+export async function serveSite(directory: string, isShared = false): Promise<Site> {
   const server = await serve(directory);
   return {
     directory,
     url: `http://localhost:${(server.address() as AddressInfo).port}${BASE_PATH}`,
     close() {
       server.close();
-      if (shared === undefined) rmSync(directory, { recursive: true, force: true });
+      if (!isShared) rmSync(directory, { recursive: true, force: true });
     },
   };
 }

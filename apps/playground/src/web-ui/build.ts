@@ -96,6 +96,13 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
   const { build } = await import("vite");
   const copy = copySourcesIfNeeded(root);
   const source = copy ?? root;
+  // The result of the build lists a worker as one asset, without its sources.
+  const workerFiles: string[] = [];
+  const collector = {
+    name: "worker-files",
+    renderChunk: (_code: string, chunk: { moduleIds: string[] }) =>
+      void workerFiles.push(...chunk.moduleIds),
+  };
   try {
     const built = await build({
       root: join(source, WEB_UI_DIRECTORY),
@@ -103,16 +110,18 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
       logLevel: "silent",
       clearScreen: false,
       build: { outDir, emptyOutDir: true },
+      worker: { plugins: () => [collector] },
       resolve: { alias: copy === null ? {} : { [FONTS]: join(copy, FONTS) } },
     });
     const outputs = "output" in built ? built.output : [];
-    return outputs.flatMap((file) =>
+    const pageFiles = outputs.flatMap((file) =>
       file.type === "chunk"
         ? file.moduleIds.map((id) =>
             id.replace(join(source, WEB_UI_DIRECTORY), join(root, WEB_UI_DIRECTORY)),
           )
         : file.originalFileNames.map((name) => join(root, WEB_UI_DIRECTORY, name)),
     );
+    return [...pageFiles, ...workerFiles];
   } finally {
     if (copy !== null) rmSync(copy, { recursive: true, force: true });
   }

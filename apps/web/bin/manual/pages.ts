@@ -8,6 +8,7 @@ export const MANUAL_INDEX_FILE = "docs/README.md";
 export const PUBLISHED_FILES = [
   "docs/**/*.{md,png,svg,webp}",
   "examples/*/README.md",
+  "protos/README.md",
   "{ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md",
 ];
 
