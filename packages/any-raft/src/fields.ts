@@ -41,12 +41,15 @@ export function nodeNameOf(value: unknown): string | null {
 
 /**
  * Formats a command as text that is equal on all nodes: keys are sorted, and the memory addresses
- * in Python's default representation are removed.
+ * and buffer positions in the default representations of Python and Java are removed.
  */
 export function canonicalCommandText(value: unknown): string {
   const text = typeof value === "string" ? value : toSortedJson(value, 0);
-  return text.includes(" at 0x") ? text.replaceAll(/ at 0x[0-9a-f]+>/gi, ">") : text;
+  return text.replaceAll(LOCAL_DETAILS, "$1$2");
 }
+
+const LOCAL_DETAILS =
+  / at 0x[0-9a-fA-F]+(?=>)|(Buffer\[)pos=\d+ |(Optional\[\[?[\w.$]+)@[0-9a-f]+(?=\])/g;
 
 /** Deeper values are omitted, so that no input can overflow the stack. */
 export const DEPTH_MAX = 32;

@@ -36,7 +36,6 @@ test.each([
   ["go", [7, {}, {}], "inconclusive"],
   ["go", ["\ufffd"], "inconclusive"],
   ["java", [{ key: "k", value: {} }], "inconclusive"],
-  ["java", ["java.nio.HeapByteBuffer[pos=0 lim=1 cap=1]"], "inconclusive"],
   ["typescript", [["put", {}]], "inconclusive"],
   ["python", ["<raft.Put object at 0x7f01>"], "inconclusive"],
   ["go", [{}, "x", "y"], "no violation"],
@@ -53,6 +52,16 @@ test("a violation that does not depend on the dropped commands is still reported
   cluster.state(1, { log: [] });
   expect(verdictOn(cluster.text)).toBe("violation");
 });
+
+test.each(["java.nio.HeapByteBuffer[pos=# lim=1 cap=1]", "Optional[raft.Put@7a#]"])(
+  "a difference in the text %s proves nothing",
+  (text) => {
+    const cluster = new PrintedCluster();
+    for (const node of [0, 1])
+      cluster.print("applied", node, { index: 1, command: text.replace("#", String(node)) });
+    expect(verdictOn(cluster.text, "java")).toBe("inconclusive");
+  },
+);
 
 test("a run whose messages are all empty is inconclusive", () => {
   const text = clusterWith("x").text.replaceAll(/"message":.*/g, '"message":{}}');

@@ -15,8 +15,8 @@ const PYTHON_LIFE = /^[0-9a-f]{12}$/;
 const OTHER_LIFE = /^(?:[0-9a-f]{16}-\d+|-?\d{10,}|0\.\d+)$/;
 /** Python's text for an object without public fields, except for a means of synchronization. */
 const PYTHON_OBJECT = /^<(?!threading\.|asyncio\.|queue\.)[\w.<>]+ object at 0x\w+>$/;
-/** The remains of a Java buffer, or of bytes that are not UTF-8. */
-const DROPPED_BYTES = /^java\.nio\.\w+\[pos=|\ufffd/;
+/** The remains of a Java buffer or optional object, or of bytes that are not UTF-8. */
+const REMAINS = /^java\.nio\.\w+\[pos=|^Optional\[\[?[\w.$]+@[0-9a-f]+\]$|\ufffd/;
 const NO_OP = /\bno[-_ ]?op/i;
 const PATHS_MAX = 10_000;
 
@@ -83,7 +83,7 @@ export class DroppedData {
   #visit(value: unknown, path: readonly string[], position: InputPosition): void {
     const text = typeof value === "string" ? value : "";
     if ((value ?? "") === "" || NO_OP.test(text) || path.length >= DEPTH_MAX) return;
-    if (DROPPED_BYTES.test(text)) this.#droppedAt ??= position;
+    if (REMAINS.test(text)) this.#droppedAt ??= position;
     this.#record(`.${path.join(".")}`, this.#isEmpty(value) ? position : null);
     if (typeof value !== "object" || value === null) return;
     for (const [name, field] of Object.entries(value)) {

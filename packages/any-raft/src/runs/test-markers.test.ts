@@ -1,6 +1,7 @@
 /** Tests how the output of each supported test runner is divided into runs. */
 import { expect, test } from "vitest";
 import { PrintedCluster, runsOf } from "../testing/cluster.ts";
+import { verdictOf } from "../verdict.ts";
 
 function nodes(count = 3): string {
   const cluster = new PrintedCluster(count);
@@ -106,3 +107,15 @@ test("Maven's colors hide neither a test class nor its outcome", () => {
 ${nodes()}${info} \x1b[1;32mTests run: \x1b[0;1;32m1\x1b[m, Failures: 0, Errors: 0 -- in raft.\x1b[1mRaftTest\x1b[m\n`;
   expect(runs(text)).toEqual(["raft.RaftTest passed"]);
 });
+
+test.each([
+  [1, "violation"],
+  [2, "inconclusive"],
+])(
+  "if all nodes restart empty in a failed Maven class with %i tests, the verdict is: %s",
+  (count, verdict) => {
+    const text = `[INFO] Running RaftTest\n${nodes()}${nodes()}
+[ERROR] Tests run: ${count}, Failures: 1, Errors: 0 <<< FAILURE! -- in RaftTest\n`;
+    expect(verdictOf(runsOf(text))).toBe(verdict);
+  },
+);

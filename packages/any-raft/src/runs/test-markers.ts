@@ -112,6 +112,11 @@ export function parseTimeoutUs(line: string): number | null {
   return found === null ? null : (Number(found[1] ?? 0) * 60 + Number(found[2])) * 1_000_000;
 }
 
+/** Returns true if a line is Maven's result for a class with several tests. */
+export function endsSeveralTests(line: string): boolean {
+  return Number(/Tests run: (\d+),/.exec(line.replaceAll(COLOR, ""))?.[1]) > 1;
+}
+
 /** Compares test names, which a runner may spell differently in its results and its output. */
 export function isSameTest(one: string, other: string): boolean {
   return one === other || shortTestName(one) === shortTestName(other);
