@@ -12,19 +12,23 @@ import uuid
 # List the fields that are local to a node here, such as the time at which it received a command.
 IGNORED_FIELDS = []
 
-_SYNCHRONIZATION_MODULES = ("thread", "threading", "asyncio", "concurrent", "queue")
 _output_lock = threading.Lock()
 
 
+def _is_synchronization(value):
+    """Returns true for a lock, an event, a future or a queue, whose state is local to a node."""
+    return type(value).__module__.lstrip("_").split(".")[0] in ("thread", "threading", "asyncio", "concurrent", "queue")
+
+
 def _fields(value, errors):
-    """Returns the fields of an object, including inherited slots."""
+    """Returns the fields of an object, including inherited slots. If errors is None, private fields are left out."""
     slots = [name for kind in type(value).__mro__ for name, each in vars(kind).items() if inspect.ismemberdescriptor(each)]
     names = [name for name in [*getattr(value, "__dict__", ()), *slots] if name not in IGNORED_FIELDS and not name.endswith("__")]
     fields = {name: getattr(value, name, None) for name in names if not name.startswith("_")}
     has_public_fields = bool(fields)
-    for name in [name for name in names if name.startswith("_")]:
+    for name in [name for name in names if name.startswith("_") and errors is not None]:
         field, public_name = getattr(value, name, None), re.sub(r"^_(\w+?__)?", "", name)
-        if field is None or callable(field) or type(field).__module__.lstrip("_").split(".")[0] in _SYNCHRONIZATION_MODULES:
+        if field is None or callable(field) or _is_synchronization(field):
             continue
         if not has_public_fields or isinstance(getattr(type(value), public_name, None), property):
             fields[name if public_name in fields else public_name] = field
@@ -53,6 +57,8 @@ def _plain(value, errors):
         return sorted((_plain(each, errors) for each in value), key=repr)
     if isinstance(value, (bytes, bytearray, memoryview)):
         return repr(bytes(value))
+    if _is_synchronization(value):
+        return None
     if inspect.isroutine(value) or isinstance(value, (type, os.PathLike, BaseException, uuid.UUID)):
         return str(value)
     if hasattr(value, "__len__") and hasattr(value, "__getitem__"):
@@ -77,7 +83,7 @@ class See:
         vote is None if there is none, commit counts the committed entries, and first is the 1-based index of log[0]."""
         state = dict(role=role, term=term, vote=vote, commit=commit, first=first)
         with _output_lock:
-            now = [_plain(entry, self.errors) for entry in list(log)]
+            now = [self._data(entry) for entry in list(log)]
             before = self.log[first - self.first :] if first >= self.first else []
             same = 0
             while same < min(len(now), len(before)) and now[same] == before[same]:
@@ -109,14 +115,22 @@ class See:
         """Marks the node as stopped. Whatever it prints afterward is not held against it."""
         self._print("stop")
 
+    def _data(self, value):
+        try:
+            return _plain(value, self.errors)
+        except RecursionError:
+            self.errors.append(f"a field of {type(value).__name__} is cyclic; list it in IGNORED_FIELDS of see.py")
+            return None
+
     def _print(self, kind, **fields):
         with _output_lock:
             self._write(kind, fields)
 
     def _write(self, kind, fields):
         event = {"raft": kind, **fields, "node": self.node, "life": self.life, "us": time.time_ns() // 1000}
-        text = json.dumps({name: _plain(each, self.errors) for name, each in event.items()})
-        if self.errors and kind != "error":
+        # A role or a node's name may be an object that only its text identifies.
+        text = json.dumps({name: self._data(each) if name in ("message", "command") else _plain(each, None) for name, each in event.items()})
+        if self.errors:
             error, self.errors = self.errors[0], []
             self._write("error", {"error": error})
         sys.stdout.write(text + "\n")

@@ -121,15 +121,20 @@ ${expressions.map((each) => `run((n, node) -> ${each});`).join("\n")}
       "[Put, Delete][n - 1](key=1)",
       "[Put, dict][node](key=n)",
       "Put(key=n, _arrival=node, _done=threading.Event())",
+      "Put(key=n, done=[threading.Condition(), None][node])",
       "Put(items=[n / 3])",
     ],
-    refused: { "Put(key=1, _secret=n)": "list it in IGNORED_FIELDS" },
+    refused: { "Put(key=1, _secret=n)": "list it in IGNORED_FIELDS", "Cycle()": "is cyclic" },
     programOf: (expressions) => `import see, threading
 see.IGNORED_FIELDS = ["_arrival"]
 class Put:
     def __init__(self, **fields): self.__dict__ = fields
     value = property(lambda self: self._value)
 class Delete(Put): pass
+class Cycle:
+    def __init__(self): self._next = self
+class Follower(Cycle):
+    def __str__(self): return "follower"
 class Base: __slots__ = "key"
 class Derived(Base):
     __slots__ = ("kind",)
@@ -139,7 +144,7 @@ def run(command):
         print(${BEGIN})
         for node, n in enumerate([1, other]):
             helper = see.See(node, 2)
-            helper.state("follower", 1, None, 0, [(1, command(n, node))])
+            helper.state(Follower(), 1, None, 0, [(1, command(n, node))])
             helper.applied(1, command(n, node))
 ${expressions.map((each) => `run(lambda n, node: ${each})`).join("\n")}`,
     commands: [["python3", "program.py"]],
