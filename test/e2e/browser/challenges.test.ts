@@ -192,4 +192,10 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   expect(readFileSync(await file.path(), "utf8")).toMatch(
     /\nAnn,,,.*damaged.*\nBo,1,2,0,1,\d{6},,,Bo,http.*\nCy,,,.*Expected a link with answers/,
   );
+
+  await page.getByLabel("Hand-in links").fill(`A,n/a,missing\nBo,20261234,${handedIn}`);
+  const header = page.getByRole("combobox", { name: "Header row" });
+  expect(await header.inputValue()).toBe("A,n/a,missing");
+  await header.selectOption("None");
+  await page.getByRole("rowheader", { name: "A, n/a, missing" }).waitFor();
 });

@@ -5,7 +5,7 @@ import { downloadFile } from "../share/save.ts";
 import { useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { formatGradesCsv, gradeHandIn, problemPositionsOf, type GradedHandIn } from "./hand-ins.ts";
-import { readPastedRows } from "./pasted-rows.ts";
+import { readPastedRows, type PastedRows } from "./pasted-rows.ts";
 import { linkTo } from "../challenges/problem-sets.ts";
 
 function Mark({ grade }: { readonly grade: boolean | null }) {
@@ -73,10 +73,34 @@ function summaryOf(rows: readonly GradedHandIn[]): string {
   return `${graded.length} of ${rows.length} graded.${warning}`;
 }
 
-function Grades({ text }: { readonly text: string }) {
+interface HeaderChoiceProps extends PastedRows {
+  readonly onChoose: (line: string) => void;
+}
+
+/** Shows the rows that are not graded, because a student without a link can look like a header. */
+function HeaderChoice({ headerLine, headerChoices, titles, onChoose }: HeaderChoiceProps) {
+  const note =
+    headerLine === ""
+      ? "Every row counts as a student. If one has the titles of the columns, choose it."
+      : "This row is not graded. If it is a student, choose “None”.";
+  const skipped = titles.map((title) => ` “${title.trim()}” is skipped as a title above it.`);
+  return (
+    <Field label="Header row" note={note + skipped.join("")}>
+      <select value={headerLine} onChange={({ target }) => onChoose(target.value)}>
+        <option value="">None</option>
+        {headerChoices.map((line) => (
+          <option key={line} value={line}>
+            {line.replaceAll("\t", ", ")}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+}
+
+function Grades({ header, handIns }: PastedRows) {
   const { simulation } = useServices();
   const [rows, setRows] = useState<readonly GradedHandIn[]>([]);
-  const { header, handIns } = useMemo(() => readPastedRows(text), [text]);
   useEffect(() => {
     let isCurrent = true;
     void (async () => {
@@ -114,6 +138,8 @@ function Grades({ text }: { readonly text: string }) {
 
 export function GradePage() {
   const [text, setText] = useState("");
+  const [chosenHeader, setChosenHeader] = useState<string>();
+  const pasted = useMemo(() => readPastedRows(text, chosenHeader), [text, chosenHeader]);
   return (
     <section className="grade-page" aria-label="Grade a class">
       <h2>Grade a class</h2>
@@ -130,8 +156,11 @@ export function GradePage() {
             onChange={({ target }) => setText(target.value)}
           />
         </Field>
+        {pasted.headerChoices.length === 0 ? null : (
+          <HeaderChoice {...pasted} onChoose={setChosenHeader} />
+        )}
       </div>
-      <Grades key={text} text={text} />
+      <Grades key={`${pasted.headerLine}\n${text}`} {...pasted} />
     </section>
   );
 }

@@ -80,3 +80,21 @@ test("the pasted columns follow the grades, with numbers unchanged and formulas 
     ",0,0,,,,008,,,",
   ]);
 });
+
+test.each(["A,n/a,missing", "Name,CS101 link", "Student,Link,2026"])(
+  "the lecturer decides whether %j is the header or a student",
+  (first) => {
+    const text = `${first}\nBo,20261234,${link}`;
+    const [cells, bo] = [first.split(","), { query }];
+    expect(readPastedRows(text).headerChoices).toEqual([first]);
+    expect(readPastedRows(text, first)).toMatchObject({ header: cells, handIns: [bo] });
+    expect(readPastedRows(text, "")).toMatchObject({ header: [], handIns: [{ cells }, bo] });
+  },
+);
+
+test("a skipped title is reported, and a choice from an earlier text is ignored", () => {
+  expect(readPastedRows(`Week 3\nName,Link\nBo,${link}`, "Student,URL")).toMatchObject({
+    headerLine: "Name,Link",
+    titles: ["Week 3"],
+  });
+});

@@ -14,6 +14,12 @@ export interface PastedRows {
   /** The titles of the columns, or none if there is no header. */
   readonly header: readonly string[];
   readonly handIns: readonly HandIn[];
+  /** The line that was taken as the header, or empty. */
+  readonly headerLine: string;
+  /** The lines that can be the header, which are those before the first link. */
+  readonly headerChoices: readonly string[];
+  /** The lines above the header that were skipped as the title of the table. */
+  readonly titles: readonly string[];
 }
 
 const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
@@ -99,28 +105,36 @@ function isHeader(cells: readonly string[], sample: readonly string[]): boolean 
   return isFull && sample.some((cell, at) => at !== linkAt && IDENTIFIER.test(cell));
 }
 
-/** Reads each line on its own, so that a stray quote cannot swallow the rows after it. */
-export function readPastedRows(text: string): PastedRows {
+/**
+ * Reads each line on its own, so that a stray quote cannot swallow the rows after it.
+ *
+ * @param chosenHeader the line that the lecturer chose as the header, or empty for none. The header
+ *   is guessed if this is omitted, or if the text no longer has that line.
+ */
+export function readPastedRows(text: string, chosenHeader?: string): PastedRows {
   const lines = text
     .replace(/^\uFEFF/, "")
     .replaceAll(QUOTED_CELL, (cell) =>
       queriesOf(cell).length > 1 ? cell : cell.replaceAll(/[\r\n]+/g, " "),
     )
-    .split(/[\r\n]+/);
+    .split(/[\r\n]+/)
+    .filter((line) => cellsOf(line).some(Boolean));
   // A header may follow a title, but not a link.
   const sampleAt = lines.findIndex((line) => queriesOf(line).length > 0);
-  const headerAt = lines
-    .slice(0, sampleAt === -1 ? undefined : sampleAt)
-    .findIndex((line) =>
-      isHeader(cellsOf(line), cellsOf(lines[sampleAt] ?? "", delimiterOf(line))),
-    );
-  const headerLine = lines[headerAt] ?? "";
+  const headerChoices = [...new Set(lines.slice(0, sampleAt === -1 ? undefined : sampleAt))];
+  const guess = headerChoices.find((line) =>
+    isHeader(cellsOf(line), cellsOf(lines[sampleAt] ?? "", delimiterOf(line))),
+  );
+  const headerLine = ["", ...headerChoices].find((line) => line === chosenHeader) ?? guess ?? "";
+  const headerAt = lines.indexOf(headerLine);
   const header = cellsOf(headerLine);
   const delimiter = header.length > 1 ? delimiterOf(headerLine) : undefined;
+  const titles: string[] = [];
   const handIns = lines.flatMap((line, at) => {
     const cells = cellsOf(line, delimiter);
     const filledCount = cells.filter(Boolean).length;
     const isTitle = at < headerAt && (filledCount < 2 || cells.length < header.length);
+    if (isTitle) titles.push(line);
     if (filledCount === 0 || isTitle || line === headerLine) return [];
     const queries = queriesOf(line);
     return (queries.length > 0 ? queries : [""]).map((query) => ({
@@ -129,5 +143,5 @@ export function readPastedRows(text: string): PastedRows {
       cells,
     }));
   });
-  return { header, handIns };
+  return { header, handIns, headerLine, headerChoices, titles };
 }
