@@ -23,6 +23,7 @@ import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { CreatedLink, Field } from "./fields.tsx";
 import { encodeExercise, nodeIdsOf } from "./links.ts";
+import { autoFocus, autoScrollTo } from "../ui/attention.ts";
 
 const DRAFT_KEY = "raftarium.exercise";
 
@@ -129,7 +130,7 @@ async function createLink(draft: Draft, services: AppServices): Promise<EditorRe
 }
 
 function reveal(element: HTMLElement | null): void {
-  element?.scrollIntoView({ block: "nearest" });
+  autoScrollTo(element);
 }
 
 function addToSet(link: string): void {
@@ -223,9 +224,9 @@ export function ExerciseEditor() {
   const [result, setResult] = useState<EditorResult>({});
   const panel = useRef<HTMLElement>(null);
   useEffect(() => {
-    panel.current?.focus();
+    autoFocus(panel.current);
     // The side column keeps the scroll position of the list that the editor replaces.
-    panel.current?.scrollIntoView({ block: "start" });
+    autoScrollTo(panel.current, "start");
   }, []);
   const bind = (name: keyof Draft) => ({
     className: "field",

@@ -6,11 +6,12 @@ import { challengeNavigation, closeChallenges } from "../state/challenge-navigat
 import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { fewestActionsToSolve, formatActionCount } from "./progress.ts";
+import { autoFocus } from "../ui/attention.ts";
 
 /** @param problem explains why the challenge in the URL cannot be opened, or is empty. */
 export function ChallengeList({ problem }: { readonly problem: string }) {
   const panel = useRef<HTMLElement>(null);
-  useEffect(() => panel.current?.focus(), []);
+  useEffect(() => autoFocus(panel.current), []);
   const current = new URLSearchParams(location.search).get("challenge");
   const solvedCount = CHALLENGES.filter(({ name }) => fewestActionsToSolve(name) !== null).length;
   return (

@@ -22,6 +22,7 @@ import { ExerciseAnswer } from "./exercise-answer.tsx";
 import { encodeSolution } from "./links.ts";
 import { Moves } from "./moves.tsx";
 import { formatActionCount } from "./progress.ts";
+import { autoFocus } from "../ui/attention.ts";
 
 interface Props {
   readonly controller: ChallengeController;
@@ -267,7 +268,7 @@ export function ChallengePage({
   useEffect(() => {
     if (text.current !== null) scrollToNewest(text.current);
     // The focused button is replaced when the state changes.
-    if (document.activeElement === document.body) page.current?.focus({ preventScroll: true });
+    if (document.activeElement === document.body) autoFocus(page.current, { preventScroll: true });
   });
   const props = { controller, state };
   useChallengeView(props, simulation);

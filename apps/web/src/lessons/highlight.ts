@@ -7,6 +7,7 @@ import { useLayoutEffect, useRef, type RefObject } from "react";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { fillClientForm } from "../state/client-form.ts";
 import { directionStore } from "../state/direction.ts";
+import { autoScrollTo } from "../ui/attention.ts";
 
 /** How often to look for controls that have appeared or changed, such as the items of a menu. */
 const POLL_MS = 100;
@@ -42,7 +43,7 @@ function scrollIntoView(element: HTMLElement, lesson: HTMLElement): void {
   const isBelow = !isSheet && element.closest(".page:not([data-directed]) .side") !== null;
   element.style.scrollMarginTop = `${(isBelow ? height : 0) + MARGIN_PX}px`;
   element.style.scrollMarginBottom = `${(isSheet ? innerHeight - top : 0) + MARGIN_PX}px`;
-  element.scrollIntoView({ block: "nearest" });
+  autoScrollTo(element);
 }
 
 /** Highlights the control until the returned function is called. */

@@ -7,12 +7,13 @@ import { useStore } from "../state/hooks.ts";
 import { isLessonFinished } from "./completion.ts";
 import { LessonLink } from "./lesson-link.tsx";
 import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
+import { autoFocus } from "../ui/attention.ts";
 
 export function LessonList() {
   const { name } = useStore(lessonNavigation);
   const panel = useRef<HTMLElement>(null);
   // Move keyboard focus to the panel when it opens.
-  useEffect(() => panel.current?.focus(), []);
+  useEffect(() => autoFocus(panel.current), []);
   return (
     <Panel
       ref={panel}

@@ -10,6 +10,7 @@ import { useCallback, useRef, useState, type ReactNode } from "react";
 import { Button, TextButton } from "../ui/button.tsx";
 import { Board } from "./board.tsx";
 import { Demonstration } from "./demonstration.tsx";
+import { autoFocus, autoScrollTo } from "../ui/attention.ts";
 
 interface ExplanationProps {
   readonly part: Part;
@@ -25,7 +26,7 @@ export function Explanation({
   const [isOpen, setOpen] = useState(startsOpen);
   const item = useRef<HTMLLIElement>(null);
   const reveal = useCallback(() => {
-    item.current?.scrollIntoView({ block: "nearest" });
+    autoScrollTo(item.current);
   }, []);
   return (
     <li ref={item}>
@@ -67,7 +68,7 @@ export function Statement({
 
 /** Lets the keyboard and screen readers continue at the top of a new page. */
 export function focusPage(element: HTMLElement | null): void {
-  element?.focus({ preventScroll: true });
+  autoFocus(element, { preventScroll: true });
   element?.closest(".quiz")?.scrollTo({ top: 0, behavior: "instant" });
 }
 

@@ -16,6 +16,7 @@ import { Panel } from "../ui/panel.tsx";
 import { changeMissingRule } from "./change-rule.ts";
 import { RuleCode } from "./rule-code.tsx";
 import { decisionsAbout, decisionsAt, mainDecision, useDecisions } from "./use-decisions.ts";
+import { autoScrollTo } from "../ui/attention.ts";
 
 const NAMES = Object.keys(RAFT_RULES) as readonly RuleName[];
 const GROUPS = [...new Set(NAMES.map((name) => RAFT_RULES[name].group))];
@@ -139,7 +140,7 @@ export default function RulesPanel() {
   const panel = useRef<HTMLElement>(null);
   const list = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    panel.current?.scrollIntoView({ block: "nearest" });
+    autoScrollTo(panel.current);
   }, []);
   const mainText = main?.text;
   // Scroll only the list, so that a running cluster does not move the page.

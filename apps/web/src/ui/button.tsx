@@ -1,5 +1,6 @@
 /** Outlined buttons and inline text buttons. */
 import { useLayoutEffect, useRef, type ComponentProps } from "react";
+import { autoFocus } from "./attention.ts";
 
 type ButtonProps = Omit<ComponentProps<"button">, "type">;
 
@@ -15,7 +16,7 @@ export function TextButton({ className = "", ...rest }: ButtonProps) {
 export function CloseButton(props: Pick<ButtonProps, "onClick" | "aria-label">) {
   const button = useRef<HTMLButtonElement>(null);
   // Focusing scrolls the panel, so it must happen before a lesson scrolls to one of the controls.
-  useLayoutEffect(() => button.current?.focus(), []);
+  useLayoutEffect(() => autoFocus(button.current), []);
   return (
     <TextButton ref={button} {...props}>
       close

@@ -21,6 +21,7 @@ import {
   formatOutage,
   formatWatches,
 } from "./client-facts.ts";
+import { autoScrollTo } from "../../ui/attention.ts";
 import "./client-inspector.css";
 
 const NAME_LENGTH_MAX = 60;
@@ -126,7 +127,7 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
   const panel = useRef<HTMLElement>(null);
   // In a small window, the inspector opens below the visible part of the page.
   useEffect(() => {
-    panel.current?.scrollIntoView({ block: "nearest" });
+    autoScrollTo(panel.current);
   }, []);
   const client = clientById(view, clientId);
   if (client === undefined) return null;
