@@ -35,7 +35,7 @@ test("a stale leader stays under the paper's elections, and then catches up by s
     .waitFor();
 });
 
-test("Start over empties the cluster only after a confirmation", async () => {
+test("Start over empties the cluster only after a confirmation, and keeps the elections", async () => {
   await press("Put");
   const startOver = async (answer: "accept" | "dismiss"): Promise<void> => {
     page.once("dialog", (dialog) => void dialog[answer]());
@@ -51,4 +51,5 @@ test("Start over empties the cluster only after a confirmation", async () => {
   await displayedLeaderId();
   expect(await nodeButton("\\d").count()).toBe(3);
   expect(await page.getByText(/fruit ?=/).count()).toBe(0);
+  await lines().getByText("without PreVote and CheckQuorum, as in the paper").waitFor();
 });

@@ -47,7 +47,7 @@ function useStartOverItems(): readonly Item[] {
   const run = (): void =>
     void (simulation === null
       ? startProcessesOver(commands, timeline.recording().view())
-      : startSimulationOver(simulation));
+      : startSimulationOver(simulation, timeline.recording().view()));
   return [{ name: "Start over", hint: "with an empty cluster", final: true, run }];
 }
 

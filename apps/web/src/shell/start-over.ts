@@ -1,12 +1,15 @@
 /** Replaces the page's cluster with an empty one, after a confirmation. */
+import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import { clientLabel, type ClusterView } from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
-import type { ClusterCommands } from "../commands/types.ts";
+import { electionRulesOf } from "../commands/reset-faults.ts";
+import { combineResults, type ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { showNotice } from "../state/ui.ts";
 
-const QUESTION = "Start over with an empty cluster? All keys, logs, faults and settings are reset.";
+const QUESTION =
+  "Start over with an empty cluster? All keys, logs, faults and settings are reset, except Elections.";
 
 const NAMED_PROGRAMS_MAX = 8;
 
@@ -23,25 +26,38 @@ function programsWarning({ clients = [] }: ClusterView): string {
   );
 }
 
+/** Returns the actions that give a new cluster the current rules of elections. */
+function keptElections({ timing }: ClusterView, startsBasic = false): readonly ClusterAction[] {
+  const rules = electionRulesOf(timing, startsBasic);
+  const areInitial = rules.preVote === !startsBasic && rules.checkQuorum === !startsBasic;
+  return areInitial ? [] : [{ kind: "timing", timing: { ...DEFAULT_TIMING, ...rules } }];
+}
+
 /** Loads the page again afterward, which also ends its requests, its session and the autopilot. */
 export async function startProcessesOver(
-  { startOver }: ClusterCommands,
+  commands: ClusterCommands,
   view: ClusterView,
 ): Promise<void> {
-  if (startOver === undefined) return;
+  if (commands.startOver === undefined) return;
   const question = `${QUESTION} With --data-dir, the old data is kept in a folder there.`;
   if (!confirm(question + programsWarning(view))) return;
   showNotice("Starting over…");
-  const { ok, message } = await startOver();
-  if (ok) location.replace(location.pathname);
-  else showNotice(message);
+  let result = await commands.startOver();
+  if (result.ok)
+    result = await combineResults(keptElections(view).map((action) => commands.act(action)));
+  if (result.ok) location.replace(location.pathname);
+  else showNotice(result.message);
 }
 
 /** Opens the same seed and options, without the actions and the initial logs. */
-export async function startSimulationOver(simulation: Simulation): Promise<void> {
+export async function startSimulationOver(
+  simulation: Simulation,
+  view: ClusterView,
+): Promise<void> {
   if (!confirm(QUESTION)) return;
   const { logs: _logs, ...run } = (await simulation.moment(null)).run;
-  const empty = { run: { ...run, actions: [] }, atUs: null, traceHash: null };
+  const actions = keptElections(view, run.basicElections).map((action) => ({ atUs: 0, action }));
+  const empty = { run: { ...run, actions }, atUs: null, traceHash: null };
   const url = await encodeRunUrl(empty, location.href);
   if (url !== null) location.assign(url);
 }

@@ -90,7 +90,7 @@ export const preVoteLesson: Lesson = {
     },
     {
       title: "Repeat it with PreVote",
-      text: "With PreVote, a node increments its term only if a quorum would vote for it.",
+      text: "With PreVote, the default, a node increments its term only if a quorum would vote for it.",
       view: {
         shows: "ring",
         evidence: [note("a", "stays in {a.term}", "no quorum answers its PreVote")],

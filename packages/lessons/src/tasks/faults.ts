@@ -174,7 +174,7 @@ function timingOf({ view }: LessonContext): RaftTiming {
 }
 
 export const enablePreVote: Task = settingTask(
-  ["Elections", 1, "default, which turns PreVote on"],
+  ["Elections", 1, "default"],
   holds((context) => timingOf(context).preVote !== false),
   (context) => {
     const { preVote: _preVote, ...timing } = timingOf(context);
