@@ -37,6 +37,7 @@ const put = () =>
     .getByRole("button", { name: "Put" })
     .click({ force: true });
 const result = () => page.getByRole("region", { name: "Result" }).textContent();
+const firstNode = () => page.getByRole("button", { name: /^Node 1, / });
 const statusLine = () => page.locator(".sentence").textContent();
 
 test("the web UI reports that the playground is unreachable and rejects actions", async () => {
@@ -46,6 +47,10 @@ test("the web UI reports that the playground is unreachable and rejects actions"
     .getByRole("region", { name: "Result" })
     .getByTitle(/^revision \d+, /)
     .waitFor();
+  // The next test expects this selection to end with the cluster.
+  await firstNode().click();
+  await page.getByRole("menuitem", { name: "Inspect" }).click();
+  await page.getByText("Details", { exact: true }).waitFor();
   await playground.close();
   await expect.poll(statusLine).toContain("The playground does not answer");
   await put();
@@ -54,12 +59,16 @@ test("the web UI reports that the playground is unreachable and rejects actions"
   await page.locator(".notice", { hasText: "The playground does not answer" }).waitFor();
 });
 
-test("the web UI reconnects to a new playground on the same port and discards the old events", async () => {
+test("the web UI reconnects to a new playground on the same port and discards the old events and selections", async () => {
+  await firstNode().click();
+  const selections = page.locator(".stage .selected, [role=menu]");
+  await expect.poll(() => selections.count()).toBe(2);
   const { port } = new URL(playground.url);
   playground = await startStablePlayground([...ARGUMENTS, "--port", port]);
   await expect
     .poll(statusLine)
     .toMatch(/^Node \d leads term \d+\. Writes succeed, even if one node fails/);
+  expect(await selections.count()).toBe(0);
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("Committed fruit = pear");
   await put();
@@ -70,4 +79,12 @@ test("the web UI reconnects to a new playground on the same port and discards th
     .waitFor();
   await expect.poll(() => feed.textContent()).toContain("Committed fruit = pear");
   expect(errors).toEqual([]);
+});
+
+test("after a reload, a read keeps its value, and the pinned label is above the write", async () => {
+  await page.getByRole("button", { name: "Get", exact: true }).click();
+  await expect.poll(result).toContain("Read fruit = pear");
+  await page.reload();
+  await page.getByRole("listitem").filter({ hasText: "Read fruit = pear" }).waitFor();
+  expect(await page.locator(".pinned + * > li").first().textContent()).toContain("Committed");
 });

@@ -88,11 +88,16 @@ test("the 'What if' button continues in a simulated copy of the cluster and leav
   // the real nodes.
   const held: Route[] = [];
   await page.route(/CopyCluster$/, (route) => void held.push(route), { times: 1 });
+  await page.locator(".log-row .cell").first().click();
   await button("What if…").click();
   await button("Crash the leader").click({ force: true });
   await page.getByText("The cluster is being copied").first().waitFor();
   await (await eventually("the CopyCluster request", () => held[0])).continue();
   await page.getByText(/^Simulated from your cluster at \d\d:\d\d:\d\d$/).waitFor();
+  await button(leader).waitFor();
+  expect(await page.locator(".log-area").textContent()).not.toContain(
+    "This part of the page failed",
+  );
   await button(leader).click();
   await page.getByRole("menuitem", { name: "Crash" }).click();
   await button(new RegExp(`^${leader.slice(0, 6)}, .*crashed`)).waitFor();

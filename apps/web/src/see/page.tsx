@@ -8,7 +8,7 @@ import { PageArea } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { ShareMenu } from "../shell/share.tsx";
 import { ThemeToggle } from "./theme-toggle.tsx";
-import { uiStore } from "../state/ui.ts";
+import { clearSelections } from "../state/selections.ts";
 import { GettingStarted } from "./getting-started.tsx";
 import type { OutputController } from "./output-controller.ts";
 import { RunsPanel } from "./runs-panel.tsx";
@@ -42,7 +42,9 @@ function Caption() {
 }
 
 function Run() {
-  const [{ runs, isReading, problem }] = useOutput();
+  const [{ runs, runId, isReading, problem }] = useOutput();
+  // Each run has its own cluster.
+  useEffect(() => (runId === null ? undefined : clearSelections), [runId]);
   if (runs.length === 0 && !isReading && problem === null) return <GettingStarted />;
   return (
     <>
@@ -65,7 +67,6 @@ function Run() {
 }
 
 export function OutputPage({ output }: { readonly output: OutputController }) {
-  useEffect(() => () => uiStore.change({ selectedNodeId: null }), []);
   return (
     <OutputContext value={output}>
       <div className="page output">

@@ -1,6 +1,7 @@
 /** Tracks the one menu or popover that is open on the stage. */
-import { useRef, useState, type ReactNode } from "react";
+import { useEffect, useRef, useState, type ReactNode } from "react";
 import { uiStore } from "../state/ui.ts";
+import { selectionEpoch } from "../state/selections.ts";
 
 /** The open menu or popover, and the node that it belongs to, if any. */
 interface OpenPopup {
@@ -12,6 +13,7 @@ interface OpenPopup {
 export function usePopup() {
   const opener = useRef<HTMLElement | SVGElement | null>(null);
   const [open, setOpen] = useState<OpenPopup | null>(null);
+  useEffect(() => selectionEpoch.subscribe(() => setOpen(null)), []);
   const show = (menu: ReactNode, from: typeof opener.current, nodeId: number | null = null) => {
     opener.current = from;
     setOpen({ nodeId, menu });
