@@ -12,6 +12,10 @@ import { startPlayground } from "./playground.ts";
 /** Forces an exit, so that shutdown never takes more than 3 s. */
 const SHUTDOWN_MS_MAX = 2_900;
 
+const LAUNCHER_EXITED =
+  "Raftarium is shutting down, because the npx, npm or pnpm that started it seems to have exited. " +
+  "To prevent this, start it with --keep-running.";
+
 /**
  * Runs a playground until the process receives a signal. Prints the URL on stdout when ready. If
  * startup fails, prints the error on stderr and exits with code 1, or 64 for a usage error.
@@ -69,7 +73,12 @@ async function start(options: PlaygroundOptions, createAssets: AssetsFactory): P
   process.on("SIGHUP", () => {
     if (!options.keepRunning) void shutDown();
   });
-  if (!options.keepRunning) onLauncherExit(() => void shutDown());
+  if (!options.keepRunning) {
+    onLauncherExit(() => {
+      if (!shuttingDown) report(LAUNCHER_EXITED);
+      void shutDown();
+    });
+  }
 
   const playground = await started;
   await playground.ready;

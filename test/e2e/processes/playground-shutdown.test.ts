@@ -74,6 +74,7 @@ test("after SIGTERM to npx, which does not forward signals, the nodes exit and t
   const nodes = await pids(playground);
   playground.running.child.kill("SIGTERM");
   await waitForExit(nodes);
+  await expect.poll(() => playground.running.output()).toMatch(/have exited.*--keep-running/);
   await eventually("the web UI's port is free", () =>
     fetch(playground.url).then(
       () => undefined,
