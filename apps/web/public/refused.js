@@ -8,11 +8,42 @@ function showMessage(message) {
   document.getElementById("root")?.replaceChildren(reason);
 }
 
-// Behind a proxy, the playground may reject requests from an unknown origin. The body of its 403
-// response explains the fix.
-async function showRejection() {
-  const response = await fetch("./", { method: "POST" });
-  if (response.status === 403) showMessage(await response.text());
+async function explainLoadFailure(script) {
+  const directory = new URL("./", location.href);
+  if (!script.src.startsWith(directory.href)) {
+    return (
+      `Raftarium can't run below the path prefix ${directory.pathname}. Forward its port to a host ` +
+      "name or a port of its own, and open that address without a path."
+    );
+  }
+  // Behind a proxy, the playground may reject requests from an unknown origin. The body of its 403
+  // response explains the fix.
+  const response = await fetch("./", { method: "POST" }).catch(() => null);
+  if (response !== null && response.status === 403) return response.text();
+  return "Raftarium's code could not be loaded. Check the connection, and reload the page.";
+}
+
+// The user may continue, because parts of the page work in a slightly older browser.
+function warnOfOldBrowser() {
+  const warning = document.createElement("p");
+  warning.setAttribute("role", "alert");
+  warning.style.cssText =
+    "position: fixed; z-index: 100; top: 0; left: 0; right: 0; margin: 0; padding: 1rem; " +
+    "font: 1rem/1.6 system-ui; color: black; background: #ffe9a8";
+  const dismiss = document.createElement("button");
+  dismiss.style.cssText = "color: inherit; text-decoration: underline";
+  dismiss.textContent = "Continue anyway";
+  dismiss.addEventListener("click", () => warning.remove());
+  warning.append(
+    "This browser is too old for Raftarium. Use at least Chrome or Edge 123, Firefox 124 or Safari 17.5. ",
+    dismiss,
+  );
+  document.body.prepend(warning);
+}
+
+// These are the newest features that the web UI needs.
+if (!CSS.supports("color", "light-dark(red, red)") || !AbortSignal.any) {
+  addEventListener("DOMContentLoaded", warnOfOldBrowser);
 }
 
 if (location.protocol === "file:") {
@@ -34,7 +65,9 @@ if (location.protocol === "file:") {
   addEventListener(
     "error",
     ({ target }) => {
-      if (target instanceof HTMLScriptElement) void showRejection();
+      // Extensions and translators add scripts of their own, whose failures do not matter.
+      if (target.type === "module" && target.src.startsWith(`${origin}/`))
+        void explainLoadFailure(target).then(showMessage);
     },
     true,
   );

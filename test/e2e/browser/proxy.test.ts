@@ -93,3 +93,14 @@ test("at an origin that is not allowed, the web UI shows the --allow-origin flag
   await page.getByText(`--allow-origin ${address} `).waitFor();
   expect(await page.getByRole("button").count()).toBe(0);
 });
+
+test("below a path prefix, the web UI says that it needs an address without a path", async () => {
+  const address = `http://127.0.0.1:${port}`;
+  const { page } = await openPage(browser, `${address}/${token}`, SIZE);
+  await page.route(
+    ({ pathname }) => !pathname.startsWith("/proxy/7100/"),
+    (route) => route.fulfill({ status: 404 }),
+  );
+  await page.goto(`${address}/proxy/7100/`);
+  await page.getByText("can't run below the path prefix /proxy/7100/").waitFor();
+});

@@ -1,6 +1,9 @@
 /** Tests the gateway's Host, Origin and Sec-Fetch-Site checks. */
-import { expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { originOf, checkOrigin } from "./origin-guard.ts";
+
+beforeEach(() => void vi.stubEnv("CODESPACES", undefined));
+afterEach(() => void vi.unstubAllEnvs());
 
 test("a loopback Host with the gateway's port is allowed, with a matching Origin or none", () => {
   for (const host of ["localhost:7100", "127.0.0.1:7100", "[::1]:7100", "LOCALHOST:7100"]) {
@@ -96,7 +99,45 @@ test("an allowed origin must match in scheme, host and port, regardless of X-For
   }
   const headers = { host: "evil.example", "x-forwarded-host": "raft.example.com" };
   expect(checkOrigin(headers, 7100, NAMED)).toContain("got 'evil.example'");
-  expect(checkOrigin({ host: "10.0.0.1:8080", origin: NAMED[0] }, 7100, NAMED)).toContain("got");
+});
+
+test("an allowed host accepts every allowed origin, and no foreign one", () => {
+  const host = "10.0.0.1:8080";
+  expect(checkOrigin({ host, origin: NAMED[0] }, 7100, NAMED)).toBeNull();
+  for (const origin of ["https://evil.example", "http://localhost:3000", `https://${host}`])
+    expect(checkOrigin({ host, origin }, 7100, NAMED)).toContain(`got '${origin}'`);
+});
+
+test("https://localhost with the gateway's port is accepted only in a codespace", () => {
+  const headers = { host: "localhost:7100", origin: "https://localhost:7100" };
+  expect(checkOrigin(headers, 7100)).toContain("rejects cross-origin");
+  vi.stubEnv("CODESPACES", "true");
+  expect(checkOrigin(headers, 7100)).toBeNull();
+  expect(checkOrigin({ ...headers, "sec-fetch-site": "cross-site" }, 7100)).toContain("cross-site");
+  for (const origin of ["https://localhost:3000", "https://other-7100.app.github.dev"])
+    expect(checkOrigin({ ...headers, origin }, 7100)).toContain(`got '${origin}'`);
+});
+
+test.each([
+  ["a tunnel from another port", { host: "localhost:8000" }, "http://localhost:8000"],
+  ["a proxy that rewrites both headers", { host: "localhost:7100" }, "https://localhost:7100"],
+  ["a proxy that rewrites only Origin", { host: "ide.example" }, "http://localhost:7100"],
+  [
+    "a local TLS proxy",
+    { host: "localhost:8443", "x-forwarded-proto": "https" },
+    "https://localhost:8443",
+  ],
+  [
+    "a proxy without TLS",
+    { host: "ide.example", "upgrade-insecure-requests": "1" },
+    "http://ide.example",
+  ],
+])("behind %s, the first advice makes the page work", (_, navigation, origin) => {
+  const request = { ...navigation, origin };
+  const rejection = checkOrigin(navigation, 7100) ?? checkOrigin(request, 7100);
+  const advised = /--allow-origin (\S+)/.exec(rejection!)![1]!;
+  expect(checkOrigin(navigation, 7100, [advised])).toBeNull();
+  expect(checkOrigin(request, 7100, [advised])).toBeNull();
 });
 
 test("a rejection suggests --allow-origin only if the rejected value is a valid origin", () => {

@@ -11,11 +11,11 @@ const HOSTS = ["localhost", "127.0.0.1", "[::1]"] as const;
  * Returns null if a request with these headers is allowed, or else the reason for rejecting it.
  *
  * - Host must be a loopback name with the gateway's port, or the host of an allowed origin.
- * - Origin, if present, must match that host or be an allowed origin.
+ * - Origin, if present, must be the gateway's own or an allowed origin.
  * - Requests that Sec-Fetch-Site marks as cross-site are rejected, except for navigations. For
  *   frames, the Content Security Policy in `static-server.ts` decides what is shown.
  *
- * Proxy headers such as X-Forwarded-Host are ignored, because any client can forge them.
+ * Proxy headers such as X-Forwarded-Host allow nothing, because any client can forge them.
  *
  * @param allowedOrigins the origins from --allow-origin, normalized by `originOf`.
  * @param isExposed true if other hosts can reach the port, which then also requires a token. Any IP
@@ -34,18 +34,21 @@ export function checkOrigin(
   const suffix = port === defaultPort ? ["", `:${defaultPort}`] : [`:${port}`];
   const own = HOSTS.flatMap((name) => suffix.map((end) => name + end));
   const isOwn = own.includes(host) || (isExposed && isAddressOrLocalhost(host));
-  // A proxy may preserve the original Host header or replace it with the gateway's own address.
-  const origins = isOwn
-    ? [`${scheme}://${host}`, ...allowedOrigins]
-    : allowedOrigins.filter((origin) => hostsOf(origin).includes(host));
-  if (origins.length === 0) {
+  if (!isOwn && !allowedOrigins.flatMap(hostsOf).includes(host)) {
     const got = headers.host ?? "";
     return (
       `This playground is served only at ${scheme}://localhost:${port}: expected the header Host to be ` +
       `one of ${[...own, ...allowedOrigins.flatMap(hostsOf)].join(", ")}, got '${got}'.` +
-      advice(originOf(`https://${got}`))
+      advice(originOf(`${guessScheme(headers, scheme)}://${got}`))
     );
   }
+  // A proxy may replace Host, Origin or both with the gateway's own address.
+  const origins = [
+    ...(isOwn ? [host] : own).map((name) => `${scheme}://${name}`),
+    ...allowedOrigins,
+    // The port forwarding of GitHub Codespaces replaces only the origin's host, and keeps its scheme.
+    ...(process.env["CODESPACES"] ? [`https://localhost:${port}`] : []),
+  ];
   const { origin } = headers;
   if (origin !== undefined && !origins.includes(origin.toLowerCase())) {
     return (
@@ -99,10 +102,21 @@ function hostsOf(origin: string): string[] {
   return port === "" ? [host, `${host}:${protocol === "https:" ? 443 : 80}`] : [host];
 }
 
+/** Guesses the scheme in the browser's address bar. The result is used only for advice. */
+function guessScheme(headers: IncomingHttpHeaders, ownScheme: string): string {
+  const forwarded = headers["x-forwarded-proto"];
+  if (forwarded === "http" || forwarded === "https") return forwarded;
+  // A tunnel from another port forwards the connection unchanged.
+  if (isAddressOrLocalhost(headers.host ?? "")) return ownScheme;
+  // Browsers omit the Sec-Fetch headers when they navigate to a host name over plain HTTP.
+  const isPlain = "upgrade-insecure-requests" in headers && !("sec-fetch-mode" in headers);
+  return isPlain ? "http" : "https";
+}
+
 function advice(origin: string | null): string {
   if (origin === null) return "";
   return (
     " If you reach the playground through a proxy or a tunnel, start it with " +
-    `--allow-origin ${origin} (the address as your browser shows it).`
+    `--allow-origin ${origin} and reload this page.`
   );
 }

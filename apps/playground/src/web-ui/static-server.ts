@@ -73,6 +73,8 @@ export function staticWebUi(dist: string): WebUi {
       }
       // Ignore range requests: they are not needed, and sirv fails on an invalid range.
       delete request.headers.range;
+      // index.html is served at any depth, and loads this script by a relative URL.
+      if (request.url?.endsWith("/refused.js") === true) request.url = "/refused.js";
       response.setHeader(
         "content-security-policy",
         contentSecurityPolicy(request.url ?? "").join("; "),
