@@ -5,6 +5,7 @@ import type { Simulation } from "../state/simulation.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
 import type { ChallengeController } from "./controller.ts";
+import { markLiterals } from "../ui/literals.tsx";
 
 const AUTHORS = {
   learner: "Your actions",
@@ -38,7 +39,7 @@ export function Moves({ controller, simulation }: MovesProps) {
       <ol className="checklist moves" aria-label={title}>
         {moves.map(({ text }, at) => (
           <li key={at} aria-current={shown?.doneCount === at ? "step" : undefined}>
-            {at + 1}. <span>{text}</span>
+            {at + 1}. <span>{markLiterals(text)}</span>
             {shown === null ? (
               <TextButton
                 aria-label={`Take back action ${at + 1}`}

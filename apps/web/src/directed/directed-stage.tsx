@@ -13,6 +13,7 @@ import { useSelector, useTimeline } from "../state/hooks.ts";
 import { LargeLog } from "./large-log.tsx";
 import { LogStage } from "./log-stage.tsx";
 import { MarkLabel } from "./mark-label.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 
 /** Puts each node's mark on the outside of the ring. */
 function RingNotes({
@@ -99,7 +100,7 @@ function DirectedStage({ marksOf, shows, hidden, legend, brokenProperty, ...log 
         .filter(({ kind }) => kind === "decision")
         .map(({ text }) => (
           <p key={text} className="key-decision">
-            {text}
+            {markLiterals(text)}
           </p>
         ))}
       <SymbolKey legend={shows === "logs" ? [] : legend} view={view} />

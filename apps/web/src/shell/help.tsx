@@ -7,6 +7,7 @@ import { MessageGlyphList, type GlyphMeaning } from "../stage/glyphs.tsx";
 import { GLOSSARY } from "../ui/glossary.ts";
 import "../styles/help.css";
 import { lazyComponent } from "../ui/lazy-component.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 
 const HelpLessons = lazyComponent(() => import("../lessons/help-lessons.tsx"));
 
@@ -69,9 +70,9 @@ function Glossary() {
   return (
     <dl>
       {GLOSSARY.map(({ term, meaning, source }) => [
-        <dt key={term}>{term}</dt>,
+        <dt key={term}>{markLiterals(term)}</dt>,
         <dd key={meaning}>
-          {meaning} <span className="muted">{source}.</span>
+          {markLiterals(meaning)} <span className="muted">{source}.</span>
         </dd>,
       ])}
     </dl>
@@ -83,7 +84,7 @@ function Meanings({ of }: { readonly of: Readonly<Record<string, string>> }) {
     <dl>
       {Object.entries(of).map(([sign, meaning]) => [
         <dt key={sign}>{sign}</dt>,
-        <dd key={meaning}>{meaning}</dd>,
+        <dd key={meaning}>{markLiterals(meaning)}</dd>,
       ])}
     </dl>
   );

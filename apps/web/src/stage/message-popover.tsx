@@ -108,7 +108,7 @@ export default function MessagePopover({ flight, anchor, onClose }: MessagePopov
       onClose={onClose}
     >
       <header>
-        <h2>
+        <h2 translate="no">
           {TITLES[message.kind]}
           {message.reply ? ", reply" : ""}
         </h2>

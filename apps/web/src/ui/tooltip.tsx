@@ -1,6 +1,7 @@
 /** A multi-line tooltip. */
 import { useLayoutEffect, useRef } from "react";
 import { createPortal } from "react-dom";
+import { markLiterals } from "./literals.tsx";
 
 interface TooltipProps {
   readonly id?: string;
@@ -32,7 +33,7 @@ export function Tooltip({ id, className = "", lines, positionFor }: TooltipProps
   return createPortal(
     <div ref={box} className={`tip ${className}`} id={id} role="tooltip" popover="manual">
       {lines.map((line) => (
-        <p key={line}>{line}</p>
+        <p key={line}>{markLiterals(line)}</p>
       ))}
     </div>,
     document.querySelector("main") ?? document.body,

@@ -21,6 +21,7 @@ import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
 import { uiStore } from "../../state/ui.ts";
 import { activeRunUntilStore } from "./step-button.tsx";
 import { WhatIfButton } from "./what-if.tsx";
+import { markLiterals } from "../../ui/literals.tsx";
 
 const CONDITIONS: Record<StopCondition, string> = {
   leader: "another node leads",
@@ -70,7 +71,7 @@ function Row({ due, isNext, isOpen, isChosen, onOpen, onStep }: RowProps) {
         aria-expanded={isOpen}
         onClick={() => onOpen(keyOf(due))}
       >
-        {text}
+        {markLiterals(text)}
       </button>
       <span className="wait">
         {/* Only the term tells two elections' messages apart. */}
