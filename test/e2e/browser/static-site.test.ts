@@ -2,7 +2,7 @@
  * Tests the static site (`pnpm build:static`), served from a subdirectory of a plain file server
  * with no backend.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
@@ -80,7 +80,7 @@ async function clickNodeMenuItem(page: Page, node: string, ...items: string[]): 
   for (const name of items) await page.getByRole("menuitem", { name }).click();
 }
 
-test("the static site loads under 400 kB of gzipped code, simulator included, before it shows a leader", async () => {
+test("the static site loads under 335 kB of gzipped code, simulator included, before it shows a leader", async () => {
   const loaded = await visit(async (page) => {
     const names = new Set<string>();
     page.on("request", (request) =>
@@ -92,7 +92,7 @@ test("the static site loads under 400 kB of gzipped code, simulator included, be
   });
   expect(loaded.some((name) => name.includes("worker"))).toBe(true);
   const gzippedSizes = loaded.map((name) => gzipSync(readFileSync(join(directory, name))).length);
-  expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(400_000);
+  expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(335_000);
 });
 
 test("a link to a seed's run says so if another version made it", async () => {
@@ -395,4 +395,12 @@ test("the static site explains that it cannot run from a file URL or in a sandbo
   await page.setContent(`<iframe sandbox="allow-scripts" src="${url}"></iframe>`);
   await page.frameLocator("iframe").getByText("can't run in this frame").waitFor();
   await page.close();
+});
+
+test("no chunk imports a worker's entry, which WebKit would evaluate a second time", () => {
+  const assets = join(directory, "assets");
+  const importers = readdirSync(assets).filter((name) =>
+    /(from|import)\s*"\.\/\w+-worker-/.test(readFileSync(join(assets, name), "utf8")),
+  );
+  expect(importers).toEqual([]);
 });
