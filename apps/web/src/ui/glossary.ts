@@ -77,6 +77,66 @@ export const GLOSSARY: readonly GlossaryEntry[] = [
       "position in the log, which also holds no-ops and configurations, so the two differ.",
     source: "etcd's data model; for the index, Raft paper, §5.3",
   },
+  {
+    term: "No-op",
+    pattern: "no-op",
+    meaning:
+      "An empty entry that a new leader appends. Committing it also commits all earlier entries.",
+    source: "Raft paper, §8",
+  },
+  {
+    term: "commitIndex",
+    pattern: "commitIndex|leaderCommit",
+    meaning:
+      "The highest index that a node knows to be committed. A leader passes it on as leaderCommit.",
+    source: "Raft paper, §5.3 and Figure 2",
+  },
+  {
+    term: "lastApplied",
+    pattern: "lastApplied",
+    meaning: "The index of the last entry that a node has applied to its state machine.",
+    source: "Raft paper, §5.3 and Figure 2",
+  },
+  {
+    term: "nextIndex",
+    pattern: "nextIndex",
+    meaning:
+      "The index of the next entry that the leader will send to a follower. This leader raises it as it sends (pipelining), and lowers it after a rejection.",
+    source: "Raft paper, §5.3 and Figure 2",
+  },
+  {
+    term: "matchIndex",
+    pattern: "matchIndex",
+    meaning:
+      "The highest index up to which the leader knows that a follower has stored the leader's log.",
+    source: "Raft paper, §5.3 and Figure 2",
+  },
+  {
+    term: "prevLogIndex",
+    pattern: "prevLog(?:Index|Term)",
+    meaning:
+      "With prevLogTerm, it names the entry before the new ones, which the follower must have.",
+    source: "Raft paper, §5.3 and Figure 2",
+  },
+  {
+    term: "lastLogIndex",
+    pattern: "lastLog(?:Index|Term)",
+    meaning:
+      "With lastLogTerm, it names a candidate's last entry, which a voter compares with its own.",
+    source: "Raft paper, §5.4.1 and Figure 2",
+  },
+  {
+    term: "currentTerm",
+    pattern: "currentTerm",
+    meaning: "The latest term that a node has seen. It is kept on disk, and never decreases.",
+    source: "Raft paper, §5.1 and Figure 2",
+  },
+  {
+    term: "votedFor",
+    pattern: "votedFor",
+    meaning: "The candidate that has a node's vote in its current term. It is kept on disk.",
+    source: "Raft paper, §5.2 and Figure 2",
+  },
 ];
 
 const ANY_TERM = new RegExp(`\\b(${GLOSSARY.map(({ pattern }) => pattern).join("|")})\\b`, "i");
