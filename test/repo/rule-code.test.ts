@@ -1,21 +1,41 @@
-/** Checks that the web UI finds the function of every rule of Raft in the source. */
+/** Checks that the web UI finds the code of every rule and every kind of decision in the source. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { extractRuleCode } from "../../apps/web/bin/rule-code.ts";
-import { RAFT_RULES, type RuleName } from "../../packages/lessons/src/rules/index.ts";
+import { RAFT_RULES, type RuleCode } from "../../packages/lessons/src/rules/index.ts";
+import { DECISION_CODE } from "../../packages/lessons/src/walkthrough/code.ts";
 
-const extracted = extractRuleCode();
+const { rules, decisions } = extractRuleCode();
 
-test.each(Object.keys(RAFT_RULES) as RuleName[])(
-  "the code of the rule %s is a whole function at the stated line",
+/** Removes the white space and the signs that differ once a comment's lines are joined. */
+const essenceOf = (lines: readonly string[]) => lines.join("").replaceAll(/[\s*/]/gu, "");
+
+function expectWholeFunction({ path, rows }: RuleCode): void {
+  const file = readFileSync(join(import.meta.dirname, "../..", path), "utf8").split("\n");
+  const [first, last] = [rows[0]!, rows.at(-1)!];
+  expect(essenceOf(rows.map(({ text }) => text))).toBe(
+    essenceOf(file.slice(first.line - 1, last.line)),
+  );
+  expect(file[first.line - 2]).not.toContain("*");
+  expect(last.text).toBe("}");
+}
+
+test.each(Object.keys(RAFT_RULES))(
+  "the code of the rule %s is a whole function with its comment",
   (rule) => {
-    expect(extracted[rule], "update FUNCTIONS in apps/web/bin/rule-code.ts").toBeDefined();
-    const { path, line, text } = extracted[rule]!;
-    const linesOf = (source: string) => source.split("\n").map((each) => each.trim());
-    const file = linesOf(readFileSync(join(import.meta.dirname, "../..", path), "utf8"));
-    const code = linesOf(text);
-    expect(file.slice(line - 1, line - 1 + code.length)).toEqual(code);
-    expect(text).toMatch(/\n\}$/);
+    expect(rules[rule], "update FUNCTIONS in apps/web/bin/rule-code.ts").toBeDefined();
+    expectWholeFunction(rules[rule]![0]!);
+  },
+);
+
+test.each(Object.keys(DECISION_CODE))(
+  "each function of the decision %s shows a marked line",
+  (name) => {
+    expect(decisions[name], "update packages/lessons/src/walkthrough/code.ts").toBeDefined();
+    for (const code of decisions[name]!) {
+      expectWholeFunction(code);
+      expect(code.rows.some(({ markLength, isFolded }) => markLength && !isFolded)).toBe(true);
+    }
   },
 );

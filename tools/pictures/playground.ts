@@ -202,7 +202,7 @@ export function takeWalkthroughPicture(browser: Browser): Promise<void> {
       .first()
       .click();
     await button("Code").click();
-    await page.locator("pre").waitFor();
+    await page.locator("pre mark").first().waitFor();
     await saveScreenshot(page, "walkthrough");
   });
 }

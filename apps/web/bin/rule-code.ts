@@ -1,18 +1,19 @@
-/** A Vite plugin that extracts the function behind each rule of Raft from the nodes' source. */
-import { readFileSync } from "node:fs";
+/** A Vite plugin that gives the web UI the source code behind each rule and each decision. */
 import { join } from "node:path";
 import type { RuleCode, RuleName } from "@raftarium/lessons/rules";
-import { parseSync, Visitor, type Plugin } from "vite";
+import {
+  core,
+  DECISION_CODE,
+  node,
+  services,
+  type CodeLocation,
+} from "@raftarium/lessons/walkthrough/code";
+import type { Plugin } from "vite";
+import { extractFunction, ROOT } from "./extract-function.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
 const MODULE_ID = "virtual:rule-code";
 
-type Location = readonly [path: string, name: string];
-
-const core = (file: string, name: string): Location => [`packages/raft/src/${file}.ts`, name];
-const node = (file: string, name: string): Location => [`packages/node/src/${file}.ts`, name];
-
-const FUNCTIONS: Readonly<Record<RuleName, Location>> = {
+const FUNCTIONS: Readonly<Record<RuleName, CodeLocation>> = {
   "higher-term": core("raft", "enterLaterTerm"),
   "stale-requests": core("raft", "handleEarlierTerm"),
   "stale-replies": core("core", "isForThisElection"),
@@ -38,6 +39,10 @@ const FUNCTIONS: Readonly<Record<RuleName, Location>> = {
   "joint-consensus": core("quorum", "quorumValue"),
   "configuration-entry": core("membership", "proposeChange"),
   snapshot: core("replication", "sendEntries"),
+  "install-snapshot": core("snapshots", "handleInstallSnapshot"),
+  learner: core("membership", "hasCaughtUp"),
+  "no-op": core("reads", "mayServe"),
+  "serializable-read": services("rpc/reads", "read"),
   forward: node("requests/dispatcher", "forwardToLeader"),
   "read-index": core("reads", "releaseReady"),
   "confirm-reads": core("reads", "confirmRound"),
@@ -48,31 +53,22 @@ const FUNCTIONS: Readonly<Record<RuleName, Location>> = {
   transfer: core("election", "handleTimeoutNow"),
 };
 
-/** Returns a function or a method, or undefined if the file lacks it. */
-function extract([path, name]: Location): RuleCode | undefined {
-  const source = readFileSync(join(ROOT, path), "utf8");
-  const { program } = parseSync(path, source);
-  type Range = Readonly<{ start: number; end: number }>;
-  const found: Range[] = [];
-  const visit = (id: Range | null, whole: Range): void => {
-    if (id !== null && source.slice(id.start, id.end) === name) found.push(whole);
-  };
-  new Visitor({
-    FunctionDeclaration: (each) => visit(each.id, each),
-    MethodDefinition: (each) => visit(each.key, each),
-  }).visit(program);
-  const [range] = found;
-  if (range === undefined) return undefined;
-  const lineAt = (offset: number): number => source.slice(0, offset).split("\n").length;
-  const line = lineAt(range.start);
-  const lines = source.split(/\r?\n/).slice(line - 1, lineAt(range.end));
-  const indent = lines[0]!.search(/\S/);
-  return { path, line, text: lines.map((each) => each.slice(indent)).join("\n") };
+type Listings = Record<string, readonly RuleCode[]>;
+
+/** Leaves out the code that it cannot find, so that a learner's edit does not fail a build. */
+function extractAll(
+  table: Readonly<Record<string, CodeLocation | readonly CodeLocation[]>>,
+): Listings {
+  const listings: Listings = {};
+  for (const [name, locations] of Object.entries(table)) {
+    const functions = [locations].flat().map((each) => extractFunction(each));
+    if (functions.every((each) => each !== undefined)) listings[name] = functions;
+  }
+  return listings;
 }
 
-/** Returns the code of each rule. A learner may rename a function, so that does not fail a build. */
-export function extractRuleCode(): Partial<Record<RuleName, RuleCode>> {
-  return Object.fromEntries(Object.entries(FUNCTIONS).map(([rule, at]) => [rule, extract(at)]));
+export function extractRuleCode(): Record<"rules" | "decisions", Listings> {
+  return { rules: extractAll(FUNCTIONS), decisions: extractAll(DECISION_CODE) };
 }
 
 export function ruleCodePlugin(): Plugin {
@@ -81,7 +77,8 @@ export function ruleCodePlugin(): Plugin {
     resolveId: (id) => (id === MODULE_ID ? `\0${MODULE_ID}` : null),
     load(id) {
       if (id !== `\0${MODULE_ID}`) return null;
-      for (const [path] of Object.values(FUNCTIONS)) this.addWatchFile(join(ROOT, path));
+      for (const { path } of [...Object.values(FUNCTIONS), ...Object.values(DECISION_CODE).flat()])
+        this.addWatchFile(join(ROOT, path));
       return `export default ${JSON.stringify(extractRuleCode())};`;
     },
   };

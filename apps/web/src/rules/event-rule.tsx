@@ -1,5 +1,6 @@
 /** Names the rule behind the selected event, because the rules panel may be scrolled out of view. */
 import { RAFT_RULES } from "@raftarium/lessons/rules";
+import { markLiterals } from "../ui/literals.tsx";
 import { decisionsAt, mainDecision, useDecisions } from "./use-decisions.ts";
 
 export default function EventRule({ atUs }: { readonly atUs: number }) {
@@ -7,7 +8,7 @@ export default function EventRule({ atUs }: { readonly atUs: number }) {
   if (decision === undefined) return null;
   return (
     <span className="event-rule">
-      <b>Rule: {RAFT_RULES[decision.rules[0]].title}.</b> {decision.text}
+      <b>Rule: {RAFT_RULES[decision.rules[0]].title}.</b> {markLiterals(decision.text)}
     </span>
   );
 }

@@ -4,6 +4,7 @@ import type { MessageFlight } from "@raftarium/observer";
 import "./rules.css";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { TextButton } from "../ui/button.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
 
 export function MessageRule({ flight }: { readonly flight: MessageFlight }) {
@@ -11,7 +12,7 @@ export function MessageRule({ flight }: { readonly flight: MessageFlight }) {
   if (decision === undefined) return null;
   return (
     <p className="message-rule">
-      {decision.text}{" "}
+      {markLiterals(decision.text)}{" "}
       <TextButton onClick={() => openPanelsStore.change({ rulesOpen: true })}>
         Rule: {RAFT_RULES[decision.rules[0]].title}
       </TextButton>

@@ -12,6 +12,7 @@ import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { showError, uiStore } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { changeMissingRule } from "./change-rule.ts";
 import { RuleCode } from "./rule-code.tsx";
@@ -118,11 +119,11 @@ function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProp
         </TextButton>
       )}
       <p>
-        {text} <cite>({source})</cite>
+        {markLiterals(text)} <cite>({source})</cite>
       </p>
       {[...texts].slice(0, SHOWN_PER_RULE_MAX).map(([sentence, effect]) => (
         <p key={sentence} className="decision" data-effect={effect}>
-          {sentence}
+          {markLiterals(sentence)}
         </p>
       ))}
       {isMissing ? null : (

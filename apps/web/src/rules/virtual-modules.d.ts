@@ -1,7 +1,7 @@
 /** Declares the module that bin/rule-code.ts generates. */
 declare module "virtual:rule-code" {
-  import type { RuleCode, RuleName } from "@raftarium/lessons/rules";
+  import type { RuleCode } from "@raftarium/lessons/rules";
 
-  const code: Partial<Record<RuleName, RuleCode>>;
+  const code: Record<"rules" | "decisions", Record<string, readonly RuleCode[]>>;
   export default code;
 }

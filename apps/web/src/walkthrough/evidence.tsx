@@ -1,4 +1,4 @@
-/** Shows why a step happened: its rule, the values that were compared, and the rule's code. */
+/** Shows why a step happened: its rule, the values that were compared, and the code that ran. */
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import type { Comparison, Operand, WalkthroughStep } from "@raftarium/lessons/walkthrough";
@@ -6,6 +6,8 @@ import { MarkLabel } from "../directed/mark-label.tsx";
 import { RuleCode } from "../rules/rule-code.tsx";
 import { useStore } from "../state/hooks.ts";
 import { walkthroughStore } from "../state/walkthrough.ts";
+import { GlossaryText } from "../ui/glossary-text.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 
 function relationOf({ left: { value: a }, right: { value: b }, isUnordered }: Comparison): string {
   if (a === b) return "=";
@@ -17,19 +19,20 @@ function OperandName({ name, nodeIds, isCount }: Operand) {
   const nodes = `${isCount ? "" : "at "}node${nodeIds.length === 1 ? "" : "s"} ${nodeIds.join(", ")}`;
   return (
     <td>
-      {name} {nodeIds.length > 0 ? <small>{nodes}</small> : null}
+      <GlossaryText isTabStop={false}>{name}</GlossaryText>{" "}
+      {nodeIds.length > 0 ? <small>{nodes}</small> : null}
     </td>
   );
 }
 
 function Operands(comparison: Comparison) {
   const { left, right } = comparison;
-  // A missing vote or leader decides by itself, whatever it is compared with.
+  // A missing vote decides by itself, whatever it is compared with.
   const isMissing = right.value === "none";
   return (
     <>
       <OperandName {...(isMissing ? right : left)} />
-      <td className="relation">
+      <td className="relation" translate="no">
         {isMissing ? "" : `${left.value} ${relationOf(comparison)} `}
         {right.value}
       </td>
@@ -55,7 +58,7 @@ function Values({ comparisons }: Pick<WalkthroughStep, "comparisons">) {
   );
 }
 
-export function Evidence({ rule, comparisons, decisions }: WalkthroughStep) {
+export function Evidence({ rule, code, comparisons, decisions }: WalkthroughStep) {
   const { isCodeOpen } = useStore(walkthroughStore);
   if (rule === undefined)
     return (
@@ -71,9 +74,11 @@ export function Evidence({ rule, comparisons, decisions }: WalkthroughStep) {
     <>
       <div className="evidence">
         <h3>
-          {isBroken ? "Broken rule" : "Rule"}: {title} <cite>{source}</cite>
+          {isBroken ? "Broken rule" : "Rule"}: {markLiterals(title)} <cite>{source}</cite>
         </h3>
-        <p className="rule-text">{text}</p>
+        <p className="rule-text">
+          <GlossaryText>{text}</GlossaryText>
+        </p>
         {comparisons.length > 0 ? <Values comparisons={comparisons} /> : null}
         {challenge && (
           <a href={`?challenge=${challenge.name}`} target="_blank" title="Opens in a new tab">
@@ -81,7 +86,9 @@ export function Evidence({ rule, comparisons, decisions }: WalkthroughStep) {
           </a>
         )}
       </div>
-      {isBroken ? null : <RuleCode rule={rule} isOpen={isCodeOpen} onToggle={toggle} />}
+      {code === undefined ? null : (
+        <RuleCode rule={rule} decision={code} isOpen={isCodeOpen} onToggle={toggle} />
+      )}
     </>
   );
 }

@@ -9,6 +9,15 @@ import type { Timeline } from "../state/timeline.ts";
 const CHUNKS_MAX = 150;
 /** A node may reply, or report what it has omitted, a little after a line's outcome. */
 const MARGIN_US = 1_000_000;
+const MARGIN_US_MAX = 10_000_000;
+
+/**
+ * Returns the time up to which a closed line may have steps. Its followers learn the outcome
+ * within one message delay, which is less than the line itself took.
+ */
+export function lastStepUs({ fromUs, toUs }: ReplaySubject): number | undefined {
+  return toUs === undefined ? undefined : toUs + Math.min(MARGIN_US + toUs - fromUs, MARGIN_US_MAX);
+}
 
 export async function loadWalkthrough(
   timeline: Timeline,
@@ -20,7 +29,7 @@ export async function loadWalkthrough(
   const shownUs = subject.toUs === undefined ? timeline.getState().view.timeUs : Infinity;
   // The previous chunk has the requests for the first replies.
   const [first] = recording.between(subject.fromUs, subject.fromUs);
-  const stored = recording.between(first!.fromUs - 1, (subject.toUs ?? shownUs) + MARGIN_US);
+  const stored = recording.between(first!.fromUs - 1, lastStepUs(subject) ?? shownUs);
   if (stored.slice(1).some(({ packed }) => packed?.summary.thinnedTimes !== undefined))
     return { steps: [], missing: ["The messages of this period were discarded to save memory."] };
   let builder: WalkthroughBuilder | undefined;

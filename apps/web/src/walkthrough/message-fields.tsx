@@ -3,6 +3,7 @@ import type { StepMessage } from "@raftarium/lessons/walkthrough";
 import { formatNodes, messageName } from "@raftarium/narration";
 import { Glyph } from "../stage/glyphs.tsx";
 import { fieldsOf } from "../stage/message-popover.tsx";
+import { GlossaryText } from "../ui/glossary-text.tsx";
 
 export function MessageFields({ messages }: { readonly messages: readonly StepMessage[] }) {
   const last = messages.at(-1)!.message;
@@ -16,10 +17,12 @@ export function MessageFields({ messages }: { readonly messages: readonly StepMe
   return (
     <p className="message-fields">
       <span>
-        <Glyph kind={last.kind} reply={last.reply} entries={last.entryCount} /> <b>{name}</b> from{" "}
-        {nodes("source")} to {nodes("target")}
+        <Glyph kind={last.kind} reply={last.reply} entries={last.entryCount} />{" "}
+        <b translate="no">{name}</b> from {nodes("source")} to {nodes("target")}
       </span>{" "}
-      <code>{fields.join(", ")}</code>
+      <code translate="no">
+        <GlossaryText isTabStop={false}>{fields.join(", ")}</GlossaryText>
+      </code>
     </p>
   );
 }

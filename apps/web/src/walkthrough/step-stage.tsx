@@ -1,7 +1,14 @@
 /** Draws one step: its nodes, messages and log entries stand out, and the others recede. */
 import type { StageMark } from "@raftarium/lessons";
 import type { StepMessage, WalkthroughStep } from "@raftarium/lessons/walkthrough";
-import { EMPTY_VIEW, linkKey, nodeById, type MessageKind } from "@raftarium/observer";
+import { nodeLabel } from "@raftarium/narration";
+import {
+  EMPTY_VIEW,
+  linkKey,
+  nodeById,
+  type ClusterNode,
+  type MessageKind,
+} from "@raftarium/observer";
 import * as scene from "@raftarium/scene";
 import { useRef, type CSSProperties } from "react";
 import { LargeLog } from "../directed/large-log.tsx";
@@ -9,6 +16,7 @@ import { useSize } from "../stage/measure.ts";
 import { drawToElements, SceneMark, usePalette } from "../stage/scene-mark.tsx";
 import { isJsonEqual } from "../state/hooks.ts";
 import { MessageFields } from "./message-fields.tsx";
+import { NodeState } from "./node-state.tsx";
 
 /** The number of entries that the logs show before the first one that any step involves. */
 const CONTEXT_ENTRIES = 2;
@@ -19,6 +27,7 @@ const SENT_KINDS: Readonly<Record<string, MessageKind>> = {
   "pre-vote": "pre-vote",
   "start-election": "vote",
   "leader-append": "append",
+  "no-op": "append",
   "read-index": "read-index",
   "confirm-reads": "heartbeat",
 };
@@ -98,12 +107,17 @@ function routesOf(
   });
 }
 
-interface RingProps {
+interface Inspection {
+  readonly inspectedId: number | null;
+  readonly onInspect: (nodeId: number | null) => void;
+}
+
+interface RingProps extends Inspection {
   readonly step: WalkthroughStep;
   readonly routes: readonly Route[];
 }
 
-function Ring({ step, routes }: RingProps) {
+function Ring({ step, routes, inspectedId, onInspect }: RingProps) {
   const element = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(element);
   // On a phone, captions would leave no room for the messages, and the sentence says the same.
@@ -140,6 +154,17 @@ function Ring({ step, routes }: RingProps) {
         {TIMEOUT_RULES.has(step.rule) &&
           drawToElements((pen) => scene.drawMotion(pen, { timeUs, stage, motion }, palette, false))}
       </svg>
+      {stage.nodes.map(({ nodeId, x, y, radius }) => (
+        <button
+          key={nodeId}
+          type="button"
+          aria-label={nodeLabel(nodeById(view, nodeId)!, view)}
+          aria-expanded={nodeId === inspectedId}
+          title="Shows the node's state after this step"
+          style={{ left: x, top: y, width: 2 * radius + 6 }}
+          onClick={() => onInspect(nodeId === inspectedId ? null : nodeId)}
+        />
+      ))}
     </div>
   );
 }
@@ -147,26 +172,56 @@ function Ring({ step, routes }: RingProps) {
 const entriesOf = ({ decisions }: WalkthroughStep) =>
   decisions.flatMap((each) => each.entries ?? []).filter(({ index }) => index > 0);
 
-interface StepStageProps {
+/** Tags the followers' entries to which the leader's matchIndex and nextIndex point. */
+function progressTagsOf({ decisions, view }: WalkthroughStep) {
+  const { nodeId, progressOf } = decisions.at(-1)!;
+  return nodeById(view, nodeId)!.progress.flatMap((progress) => {
+    const tag = (text: "matchIndex" | "nextIndex") =>
+      ({ kind: "cell", nodeId: progress.peerId, index: progress[text], text }) as const;
+    if (progressOf === progress.peerId) return [tag("matchIndex"), tag("nextIndex")];
+    return progressOf === "all" ? [tag("matchIndex")] : [];
+  });
+}
+
+function cellMarksOf(step: WalkthroughStep): readonly StageMark[] {
+  const involved = entriesOf(step).map(
+    (entry) => ({ ...entry, kind: "cell", text: "", tone: "yes" }) as const,
+  );
+  const tags = progressTagsOf(step).map((tag) => ({
+    ...involved.find(({ nodeId, index }) => nodeId === tag.nodeId && index === tag.index),
+    ...tag,
+  }));
+  return [...involved, ...tags];
+}
+
+/** Leaves a configuration only its description, such as "learner 6", which fits on one line. */
+function withShortLabels(node: ClusterNode): ClusterNode {
+  const entries = node.entries.map((entry) => {
+    const { intent: _, ...short } = entry;
+    return entry.kind === "configuration" ? short : entry;
+  });
+  return { ...node, entries };
+}
+
+interface StepStageProps extends Inspection {
   readonly steps: readonly WalkthroughStep[];
   readonly position: number;
 }
 
-export function StepStage({ steps, position }: StepStageProps) {
+export function StepStage({ steps, position, ...inspection }: StepStageProps) {
   const step = steps[position]!;
   const { decisions, view } = step;
   const messages = decisions.flatMap((each) => each.messages ?? []);
-  const marks = entriesOf(step).map((entry): StageMark => ({
-    ...entry,
-    kind: "cell",
-    text: "",
-    tone: "yes",
-  }));
+  const inspected = view.nodes.find(({ nodeId }) => nodeId === inspection.inspectedId);
+  const { nodeId, progressOf } = decisions.at(-1)!;
   const lastIndex = Math.max(...view.nodes.map((node) => node.lastIndex));
   const firstIndex = Math.min(lastIndex, ...steps.flatMap(entriesOf).map(({ index }) => index));
   return (
     <div className="scene" data-shows="both">
-      <Ring step={step} routes={routesOf(step, steps.slice(position + 1))} />
+      <div className="step-cluster">
+        <Ring step={step} routes={routesOf(step, steps.slice(position + 1))} {...inspection} />
+        {inspected && <NodeState node={inspected} onClose={() => inspection.onInspect(null)} />}
+      </div>
       {messages.length > 0 ? (
         <MessageFields messages={messages} />
       ) : (
@@ -177,9 +232,11 @@ export function StepStage({ steps, position }: StepStageProps) {
         </p>
       )}
       <LargeLog
-        nodes={view.nodes}
-        marks={marks}
-        keyNote="Pale: not part of this step."
+        nodes={view.nodes.map(withShortLabels)}
+        marks={cellMarksOf(step)}
+        keyNote={
+          progressOf === undefined ? "Pale: not part of this step." : `Tags: node ${nodeId}'s view.`
+        }
         fromIndex={Math.max(1, firstIndex - CONTEXT_ENTRIES)}
       />
     </div>

@@ -24,7 +24,8 @@ export interface StepControls {
 }
 
 export function useSteps(count: number, onEscape: () => void): StepControls {
-  const [position, setPosition] = useState(0);
+  const [wanted, setPosition] = useState(0);
+  const position = Math.max(0, Math.min(count - 1, wanted));
   const [wantsPlay, setWantsPlay] = useState(false);
   const isPlaying = wantsPlay && position < count - 1;
   const goTo = (next: number): void => {
@@ -37,11 +38,15 @@ export function useSteps(count: number, onEscape: () => void): StepControls {
     return () => clearTimeout(timer);
   }, [isPlaying, position]);
   const press = useEffectEvent((event: KeyboardEvent) => {
+    const { key, target } = event;
+    if (key === "Escape" && document.querySelector(".tip.definition") !== null) return;
     // The shortcuts of the hidden page would crash or step the cluster.
     event.stopImmediatePropagation();
-    const { key, target } = event;
     if (key === "Escape") return onEscape();
-    const scrollsCode = target instanceof HTMLPreElement && ["ArrowUp", "ArrowDown"].includes(key);
+    const scrollsCode =
+      target instanceof Element &&
+      target.matches(".listings") &&
+      ["ArrowUp", "ArrowDown"].includes(key);
     const move = MOVES[key];
     if (move === undefined || hasModifier(event) || scrollsCode) return;
     event.preventDefault();

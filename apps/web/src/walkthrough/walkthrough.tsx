@@ -4,31 +4,43 @@
  */
 import type { Walkthrough as Steps, WalkthroughStep } from "@raftarium/lessons/walkthrough";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
-import { flushSync } from "react-dom";
 import { messageOf } from "../commands/types.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { walkthroughStore, type ReplayedLine } from "../state/walkthrough.ts";
 import { Button } from "../ui/button.tsx";
 import { ErrorBoundary } from "../ui/error-boundary.tsx";
+import { GlossaryText } from "../ui/glossary-text.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 import { Evidence } from "./evidence.tsx";
-import { loadWalkthrough } from "./load.ts";
+import { lastStepUs, loadWalkthrough } from "./load.ts";
 import { StepStage } from "./step-stage.tsx";
 import { useSteps, type StepControls } from "./use-steps.ts";
 import "./walkthrough.css";
+
+const RELOAD_US = 250_000;
 
 /** Returns the line's steps, or null while they load. Playback of the past waits meanwhile. */
 function useWalkthrough({ subject }: ReplayedLine): Steps | null {
   const { timeline } = useServices();
   const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
-  const [loaded, setLoaded] = useState<Steps | null>(null);
+  const [loaded, setLoaded] = useState<(Steps & { readonly untilUs: number }) | null>(null);
+  // The last steps of a line that has just ended are still to come, so it is loaded again.
+  const isGrowing = loaded !== null && loaded.untilUs < (lastStepUs(subject) ?? 0);
+  const isOutdated = useTimeline(
+    () => isGrowing && timeline.recording().lastUs() > loaded.untilUs + RELOAD_US,
+  );
   useEffect(() => {
-    if (isLoadingHistory || loaded !== null) return undefined;
+    if (isLoadingHistory || (loaded !== null && !isOutdated)) return undefined;
     const loading = new AbortController();
-    loadWalkthrough(timeline, subject, loading.signal).then(setLoaded, (error: unknown) => {
-      if (!loading.signal.aborted) setLoaded({ steps: [], missing: [messageOf(error)] });
-    });
+    const untilUs = timeline.recording().lastUs();
+    const show = (steps: Steps): void => {
+      if (!loading.signal.aborted) setLoaded({ ...steps, untilUs });
+    };
+    loadWalkthrough(timeline, subject, loading.signal).then(show, (error: unknown) =>
+      show({ steps: [], missing: [messageOf(error)] }),
+    );
     return () => loading.abort();
-  }, [timeline, subject, isLoadingHistory, loaded]);
+  }, [timeline, subject, isLoadingHistory, loaded, isOutdated]);
   useEffect(() => {
     if (!timeline.getState().playing) return undefined;
     timeline.pause();
@@ -37,9 +49,10 @@ function useWalkthrough({ subject }: ReplayedLine): Steps | null {
   return loaded;
 }
 
-/** Closes the walkthrough and focuses its line, which may have moved or collapsed meanwhile. */
-function close({ id }: ReplayedLine): void {
-  flushSync(() => walkthroughStore.change({ line: null }));
+const close = (): void => walkthroughStore.change({ line: null });
+
+/** Focuses a line, which may have moved or collapsed while its walkthrough was open. */
+function focusLine(id: string): void {
   const line = document.querySelector<HTMLElement>(`[data-line="${CSS.escape(id)}"]`);
   (line?.querySelector<HTMLElement>(".replay") ?? line)?.focus();
 }
@@ -103,7 +116,7 @@ function StepList({ steps, position, goTo }: StepsProps) {
       {steps.map(({ title }, at) => (
         <li key={at} aria-current={at === position ? "step" : undefined}>
           <button type="button" tabIndex={at === position ? 0 : -1} onClick={() => goTo(at)}>
-            <span>{at + 1}.</span> {title}
+            <span>{at + 1}.</span> <span>{markLiterals(title)}</span>
           </button>
         </li>
       ))}
@@ -115,35 +128,48 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
   const loaded = useWalkthrough(line);
   const { steps = [], missing = [] } = loaded ?? {};
   const { isCodeOpen } = useStore(walkthroughStore);
-  const controls = useSteps(steps.length, () => close(line));
+  const [inspectedId, inspect] = useState<number | null>(null);
+  const controls = useSteps(steps.length, inspectedId === null ? close : () => inspect(null));
+  useEffect(() => () => focusLine(line.id), [line.id]);
   const step = steps[controls.position];
   const placeholder =
     loaded === null ? "Reading the recording…" : "No decision is recorded for this line.";
   const isAtEnd = controls.position >= steps.length - 1;
+  const notes = [step?.meanwhile, step?.note, isAtEnd && line.note].filter(Boolean).join(" ");
   return (
     <main className="walkthrough">
       <section aria-label="Walkthrough" data-code={isCodeOpen ? "" : undefined}>
         <header className="top">
           <h1 className="wordmark">Raftarium</h1>
           <p className="step-sentence" role="status">
-            {step?.sentence ?? placeholder}
+            <GlossaryText key={step?.sentence}>{step?.sentence ?? placeholder}</GlossaryText>
           </p>
         </header>
-        <Controls {...controls} steps={steps} onClose={() => close(line)} />
+        <Controls {...controls} steps={steps} onClose={close} />
         <div className="stage-area">
           <ErrorBoundary>
-            {step && <StepStage steps={steps} position={controls.position} />}
+            {step && (
+              <StepStage
+                steps={steps}
+                position={controls.position}
+                inspectedId={inspectedId}
+                onInspect={inspect}
+              />
+            )}
           </ErrorBoundary>
         </div>
         <div className="step-side scrolls">
-          <h2>{line.title}</h2>
+          <h2>{markLiterals(line.title)}</h2>
           <p className="muted skipped">
-            Unrelated messages and events between these steps are skipped.
+            Unrelated events are skipped. Select a node to see its state.
           </p>
           {missing.length > 0 ? <p className="missing-steps">{missing.join(" ")}</p> : null}
           <StepList {...controls} steps={steps} />
-          {step?.meanwhile ? <p className="line-note">{step.meanwhile}</p> : null}
-          {isAtEnd && line.note !== "" ? <p className="line-note">{line.note}</p> : null}
+          {notes === "" ? null : (
+            <p key={notes} className="line-note">
+              <GlossaryText>{notes}</GlossaryText>
+            </p>
+          )}
           {step && <Evidence {...step} />}
         </div>
       </section>

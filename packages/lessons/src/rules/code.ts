@@ -3,11 +3,22 @@ import type { ClusterView } from "@raftarium/observer";
 import { REMOVABLE_RULES, VARIANTS } from "@raftarium/simulator/variants";
 import type { RuleName } from "./rules.ts";
 
+/** A line of code, or a whole comment. */
+export interface CodeRow {
+  readonly text: string;
+  readonly line: number;
+  /** The length of the marked beginning of `text`, if the line decides. */
+  readonly markLength?: number;
+  /** True if the row is hidden until the user asks for the whole function. */
+  readonly isFolded?: true;
+}
+
+/** A function with its doc comment. */
 export interface RuleCode {
   /** The file, relative to the root of the repository. */
   readonly path: string;
   readonly line: number;
-  readonly text: string;
+  readonly rows: readonly CodeRow[];
 }
 
 /** One function implements both of these rules, so a variant that lacks either replaces it. */

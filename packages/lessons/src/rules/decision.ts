@@ -1,5 +1,6 @@
 /** Defines a decision, which is one application of a rule by one node. */
 import type { ClusterNode, MessageSummary } from "@raftarium/observer";
+import type { RefusedVote } from "@raftarium/raft";
 import type { RuleName } from "./rules.ts";
 
 export interface RuleVerdict {
@@ -45,6 +46,8 @@ export interface ReceivedRequest {
   readonly receiver: ClusterNode;
   /** The first entry that the request replaced, and the term of the new one. */
   replaced?: { readonly index: number; readonly newTerm: number | null };
+  /** The voter's reason for a refusal, which the candidate reports when it counts the reply. */
+  refusal?: RefusedVote["why"];
 }
 
 /** Formats a range of entries, such as "entry 3" or "entries 3 to 5". */

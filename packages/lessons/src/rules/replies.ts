@@ -50,6 +50,25 @@ function staleLogOf({
   return { rules: ["terms-first", "up-to-date"], text: `${text}, ${lengths}` };
 }
 
+/**
+ * Returns the reason for a refused vote or PreVote: the reported one, or else the one that follows
+ * from the voter's state in the order of the core's checks. Returns undefined if several may apply.
+ */
+export function refusalOf(request: ReceivedRequest): ReceivedRequest["refusal"] {
+  const { senderId, message, receiver, refusal } = request;
+  if (refusal !== undefined) return refusal;
+  const { term, leaderId, votedFor } = receiver;
+  const isStale = staleLogOf(request) !== null;
+  // The leader's lease is checked before the log, and no observation tells when it expires.
+  if (message.kind === "pre-vote" && message.term > term)
+    return isStale || leaderId === null ? undefined : "hears-leader";
+  if (message.term === term && votedFor !== senderId) {
+    if (leaderId !== null) return "hears-leader";
+    if (votedFor !== null) return "has-voted";
+  }
+  return isStale ? "longer-log" : undefined;
+}
+
 function explainPreVote(request: ReceivedRequest, isGranted: boolean): RuleVerdict {
   const { senderId, message, receiver } = request;
   const node = `Node ${receiver.nodeId}`;
@@ -61,18 +80,21 @@ function explainPreVote(request: ReceivedRequest, isGranted: boolean): RuleVerdi
     );
   }
   const refusal = `${node} would not vote for node ${senderId}`;
-  const stale = staleLogOf(request);
+  const why = refusalOf(request);
+  const stale = why === "longer-log" ? staleLogOf(request) : null;
   if (stale !== null) return ruleVerdict("prevented", stale.rules, `${refusal}: ${stale.text}.`);
-  const { leaderId, nodeId } = receiver;
-  const leader =
-    leaderId === nodeId
-      ? "it is the leader"
-      : `it recently heard from its leader, node ${leaderId}`;
-  return ruleVerdict(
-    "prevented",
-    "pre-vote",
-    leaderId === null ? `${refusal} yet.` : `${refusal}: ${leader}.`,
-  );
+  const reason =
+    why === "hears-leader"
+      ? `: ${formatLiveLeader(request)}`
+      : why === "has-voted"
+        ? `: it has voted in term ${receiver.term}`
+        : "";
+  return ruleVerdict("prevented", "pre-vote", `${refusal}${reason}.`);
+}
+
+function formatLiveLeader({ receiver: { nodeId, leaderId } }: ReceivedRequest): string {
+  if (leaderId === null) return "it recently heard from a leader";
+  return leaderId === nodeId ? "it is the leader" : `it still follows node ${leaderId}`;
 }
 
 function explainVote(
@@ -112,6 +134,8 @@ function explainVote(
     return ruleVerdict("notable", ["one-vote", "up-to-date"], text);
   }
   const rejects = `${node} rejects node ${senderId}`;
+  if (refusalOf(request) === "hears-leader")
+    return ruleVerdict("notable", "yield-to-leader", `${rejects}: ${formatLiveLeader(request)}.`);
   if (rivalId !== undefined) {
     if (hasRestarted) {
       const text = `${rejects}: it restarted with votedFor = ${rivalId} for term ${term} on its disk.`;
@@ -125,11 +149,7 @@ function explainVote(
     );
   }
   if (stale !== null) return ruleVerdict("prevented", stale.rules, `${rejects}: ${stale.text}.`);
-  const reason =
-    receiver.leaderId === null
-      ? "it recently heard from a leader"
-      : `it follows node ${receiver.leaderId}`;
-  return ruleVerdict("notable", "yield-to-leader", `${rejects}: ${reason}.`);
+  return ruleVerdict("notable", "one-vote", `${rejects}.`);
 }
 
 function explainAppend(

@@ -162,8 +162,14 @@ export const RAFT_RULES = {
   "configuration-entry": rule(
     BEYOND,
     "Change members through the log",
-    "A membership change is a log entry, which a node obeys as soon as it has it. A new node joins as a learner, which counts toward no majority.",
-    "section 6",
+    "A membership change is a log entry, which a node obeys as soon as it has it. One voter may be added or removed directly, because every old majority then overlaps every new one.",
+    "thesis section 4.1",
+  ),
+  learner: rule(
+    BEYOND,
+    "Catch up before voting",
+    "A new node joins as a learner, which receives the log but counts toward no majority. It becomes a voter once it has caught up.",
+    "thesis section 4.2.1",
   ),
   snapshot: rule(
     BEYOND,
@@ -171,10 +177,16 @@ export const RAFT_RULES = {
     "A leader sends its snapshot to a follower that needs entries which it has compacted.",
     "section 7",
   ),
+  "install-snapshot": rule(
+    BEYOND,
+    "Install a snapshot",
+    "A follower that lacks a snapshot's last entry discards its log, and resets its state machine from the snapshot.",
+    "section 7, Figure 13",
+  ),
   forward: rule(
     BEYOND,
     "Forward to the leader",
-    "Writes and linearizable reads need the leader. Another node forwards a write to it, and holds a request while it knows no leader.",
+    "Writes and linearizable reads need the leader. Another node forwards a write to it, and holds a request while it knows no leader or cannot reach it.",
     "thesis section 6.2",
   ),
   "read-index": rule(
@@ -183,11 +195,23 @@ export const RAFT_RULES = {
     "The leader's commitIndex becomes a read's index. A node serves the read once it has applied its own log up to that index.",
     "thesis section 6.4",
   ),
+  "no-op": rule(
+    BEYOND,
+    "Commit a no-op first",
+    "A new leader may not know which of its entries are committed. It commits a no-op of its own term before it serves a linearizable read.",
+    "section 8",
+  ),
   "confirm-reads": rule(
     BEYOND,
     "Confirm leadership before a read",
     "A linearizable read is served only after a majority has confirmed that the leader still leads.",
     "section 8",
+  ),
+  "serializable-read": rule(
+    BEYOND,
+    "Serve a serializable read locally",
+    "A client may ask for a serializable read, which a node serves from its own state without asking another node. The result may be stale.",
+    "etcd's API, in contrast to section 8",
   ),
   deduplicate: rule(
     BEYOND,
@@ -198,7 +222,7 @@ export const RAFT_RULES = {
   "pre-vote": rule(
     BEYOND,
     "PreVote",
-    "Before it increments its term, a node asks whether it could win. A node that has a live leader says no.",
+    "Before it increments its term, a node asks whether it could win. A node that has recently heard from a leader says no.",
     "thesis section 9.6",
   ),
   "check-quorum": rule(

@@ -184,7 +184,7 @@ function explainTally(
   return ruleVerdict(
     "routine",
     "joint-consensus",
-    `${has}, and needs a majority of the ${old} and one of the ${fresh}.`,
+    `${has}, and needs a majority of the ${old} and a majority of the ${fresh}.`,
   );
 }
 
@@ -264,7 +264,7 @@ function explainConfiguration(
   const { voters, votersOutgoing } = configuration;
   const { voters: old, votersOutgoing: wasOutgoing } = leader.configuration;
   if (votersOutgoing.length > 0) {
-    const text = `${node} enters joint consensus: it needs a majority of ${formatList(votersOutgoing)} and one of ${formatList(voters)}.`;
+    const text = `${node} enters joint consensus: it needs a majority of ${formatList(votersOutgoing)} and a majority of ${formatList(voters)}.`;
     return ruleVerdict("notable", "joint-consensus", text);
   }
   if (wasOutgoing.length > 0) {

@@ -1,6 +1,7 @@
 /** Derives from a stream of observations which rule decided each step of each node. */
 import {
   createFold,
+  dropOldest,
   messageKey,
   nodeById,
   termAt,
@@ -10,6 +11,7 @@ import {
   type MessageSummary,
   type Observation,
 } from "@raftarium/observer";
+import type { RefusedVote } from "@raftarium/raft";
 import {
   ruleVerdict,
   type RuleDecision,
@@ -23,8 +25,10 @@ import { explainChange, explainReceivedReply, explainRequest } from "./state-cha
 /** Requests can go unanswered, so only this many per node wait for their replies. */
 const UNANSWERED_MAX = 64;
 
+type TracedRequest = ReceivedRequest & { readonly earlierVote: CastVote | undefined };
+
 interface NodeTrace {
-  unanswered: (ReceivedRequest & { readonly earlierVote: CastVote | undefined })[];
+  unanswered: TracedRequest[];
   vote?: CastVote;
   /**
    * The last message that the node received. Observations with the same timestamp are attributed to
@@ -93,10 +97,17 @@ export class RuleTracer {
   readonly #fold: Fold;
   readonly #nodes = new Map<number, NodeTrace>();
   readonly #retries = new RetryDetector();
+  /** The refused vote requests, by the key of the reply. */
+  readonly #refused = new Map<string, readonly [TracedRequest, MessageSummary]>();
   #answered: ReceivedRequest | undefined;
 
   constructor(start?: ClusterView) {
     this.#fold = createFold(start);
+  }
+
+  /** The cluster after the latest observation. It is valid only until the next one. */
+  get view(): ClusterView {
+    return this.#fold.glance();
   }
 
   take(observation: Observation): void {
@@ -157,6 +168,7 @@ export class RuleTracer {
         const request = takeRequest(trace, target, message);
         if (request === undefined) return;
         this.#answered = request;
+        this.#noteRefusal(messageKey(id), request, message);
         return add(
           explainReply(request, message, request.earlierVote),
           [request.key, messageKey(id)],
@@ -184,6 +196,7 @@ export class RuleTracer {
         }
         break;
       case "votes-changed": {
+        if (body.refusal && trace.cause) this.#reviseRefusal(trace.cause.key, body.refusal);
         const voterId = cause?.staleVoteOf ?? null;
         if (
           voterId === null ||
@@ -204,6 +217,24 @@ export class RuleTracer {
       default:
     }
     add(explainChange(body, before));
+  }
+
+  #noteRefusal(key: string, request: TracedRequest, reply: MessageSummary): void {
+    if (reply.success || !reply.kind.endsWith("vote")) return;
+    this.#refused.set(key, [request, reply]);
+    dropOldest(this.#refused, UNANSWERED_MAX);
+  }
+
+  /** Explains a refusal again, now that its candidate has reported the voter's own reason. */
+  #reviseRefusal(key: string, { from, why }: RefusedVote): void {
+    const [request, reply] = this.#refused.get(key) ?? [];
+    if (request?.receiver.nodeId !== from) return;
+    this.#refused.delete(key);
+    request.refusal = why;
+    const { decisions } = this;
+    const at = decisions.findLastIndex(({ messageKeys }) => messageKeys[1] === key);
+    if (at >= 0)
+      decisions[at] = { ...decisions[at]!, ...explainReply(request, reply!, request.earlierVote) };
   }
 
   /**

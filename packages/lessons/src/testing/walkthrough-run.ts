@@ -17,6 +17,9 @@ export class WalkthroughRun {
   readonly #chunks: Chunk[] = [];
   readonly #chunker = createChunker({ chunkSize: 500, onChunk: (each) => this.#chunks.push(each) });
   readonly #speed: number;
+  readonly #startUs: number;
+  /** Virtual time is a linear function of display time, because the speed is constant. */
+  #offsetUs: number | undefined;
   #requestCount = 0;
 
   constructor(options: Partial<SimulatedRun> = {}, speed = 0.05) {
@@ -25,12 +28,33 @@ export class WalkthroughRun {
     const run = { seed: 42, nodeCount: 5, extraDelayMs: 20, actions: [], ...truth, ...options };
     this.#driver.begin(run, "leader", { speed, frozen: false });
     this.wait(0.3);
+    this.#startUs = this.#driver.view.timeUs;
   }
 
   /** The leader, if there is one, followed by the other nodes. */
   get nodeIds(): readonly number[] {
     const { nodeIds, leaderId } = this.#driver.session.cluster!;
     return nodeIds.toSorted((a, b) => Number(b === leaderId) - Number(a === leaderId));
+  }
+
+  get leaderId(): number | null {
+    return this.#driver.session.cluster!.leaderId;
+  }
+
+  /** The node whose core took the latest step. */
+  get steppingId(): number {
+    return this.#truth.steppingId;
+  }
+
+  /** The virtual time, which does not advance while a node handles an input. */
+  get nowUs(): number {
+    return this.#driver.session.cluster!.nowUs;
+  }
+
+  /** Converts the time of an observation. The first call repeats the start of the run, so check its steps before. */
+  virtualUs(shownUs: number): number {
+    this.#offsetUs ??= this.#driver.moment(this.#startUs).atUs - this.#startUs * this.#speed;
+    return Math.round(this.#offsetUs + shownUs * this.#speed);
   }
 
   act(...actions: readonly ClusterAction[]): this {
@@ -105,17 +129,23 @@ export class WalkthroughRun {
     const text = spansToText(title);
     const [nodeId, number] = text.match(/\d+/g) ?? [];
     if (text.includes(" won "))
-      return new RegExp(`Node ${nodeId} wins the election for term ${number}\\.$`);
+      return new RegExp(
+        `Node ${nodeId} wins the election for term ${number}\\.( [^.]* follows? node ${nodeId}\\.)*$`,
+      );
+    if (replay?.kind === "step-down") return new RegExp(`^Node ${nodeId} steps down [^.]*\\.$`);
     if (topic === "election") return /follows? node \d+[^.]*\.$/;
     if (topic === "catch-up")
-      return new RegExp(`Node ${nodeId} has applied [^.]* entry ${number}\\.$`);
+      return new RegExp(
+        `Node ${nodeId} ((applies|reports) [^.]* ${number}|(installs|resets) [^.]*)\\.$`,
+      );
     if (replay?.kind === "membership") return new RegExp(`${commits(`entry ${replay.index}`)}$`);
     if (replay?.kind !== "request") return /\.$/;
     const proposals = proposalsOf(replay.request);
     const committed = proposals.find(
       ({ index, term }) => this.#truth.committedTerms[index] === term,
     );
-    const response = replay.request.outcome === "ok" ? " responds [^.]*\\.$" : "";
+    const response =
+      replay.request.outcome === "ok" ? " responds [^.]*\\.( [^.]* learns? that [^.]*\\.)*$" : "";
     if (text === "Committed" && missing.length === 0)
       return new RegExp(`${commits(`entry ${committed?.index}`)}.*${response}`);
     if (text === "Overwritten")
@@ -127,13 +157,29 @@ export class WalkthroughRun {
   }
 }
 
+export function runOfSeed(seed: number): WalkthroughRun {
+  const rng = createRng(seed);
+  const options = { seed, nodeCount: 1 + (seed % 9), extraDelayMs: 20 * rng.integer(0, 1) };
+  const speed = [0.05, 0.05, 0.1, 1][rng.integer(0, 3)];
+  return new WalkthroughRun({ ...options, basicElections: seed % 4 === 0 }, speed);
+}
+
+/** Makes a follower need a snapshot, and then reads at each stage of a failover. */
+function playSnapshotAndFailover(run: WalkthroughRun): void {
+  const [leader = 0, follower = leader] = run.nodeIds;
+  run.act({ kind: "crash", nodeId: follower }).ask("put", leader).wait(0.3);
+  run.act({ kind: "snapshot", nodeId: leader }).wait(0.1);
+  run.act({ kind: "restart", nodeId: follower }).wait(0.5);
+  run.act({ kind: "crash", nodeId: leader });
+  for (const nodeId of run.nodeIds.slice(0, 3)) run.ask("get", nodeId);
+  for (let left = 50; left > 0 && run.leaderId === null; left -= 1) run.wait(0.02);
+  run.ask("get", run.leaderId).wait(0.5);
+}
+
 /** Sends requests during random faults, and checks the lines while some are open and at the end. */
-export function problemsOfSeed(seed: number): readonly string[] {
+export function playSeed(run: WalkthroughRun, seed: number): readonly string[] {
   const rng = createRng(seed);
   const pick = <T>(list: readonly T[]): T => list[rng.integer(0, list.length - 1)]!;
-  const options = { seed, nodeCount: 1 + (seed % 9), extraDelayMs: pick([0, 20]) };
-  const basicElections = seed % 4 === 0;
-  const run = new WalkthroughRun({ ...options, basicElections }, pick([0.05, 0.05, 0.1, 1]));
   const revive = () =>
     run.nodeIds.flatMap((nodeId) =>
       (["restart", "resume"] as const).map((kind) => ({ kind, nodeId })),
@@ -166,5 +212,6 @@ export function problemsOfSeed(seed: number): readonly string[] {
   }
   const whileOpen = run.problems();
   run.act({ kind: "heal" }, { kind: "load", requestsPerSecond: 0 }, ...revive()).wait(1.5);
+  playSnapshotAndFailover(run);
   return [...new Set([...whileOpen, ...run.problems()])];
 }

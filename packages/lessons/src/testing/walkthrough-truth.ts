@@ -3,7 +3,7 @@
  * decision needs a witness: a step of that node's core that did what the text says, with the values
  * that the walkthrough shows. The witnesses must be in the order of the walkthrough's steps.
  */
-import { summarize, type MessageSummary } from "@raftarium/observer";
+import { nodeById, summarize, type MessageSummary } from "@raftarium/observer";
 import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
 import type { Operand, TimedDecision } from "../walkthrough/decision.ts";
 import type { Walkthrough } from "../walkthrough/index.ts";
@@ -20,7 +20,14 @@ interface CoreStep {
   readonly after: CoreState;
   readonly input: { readonly from: number; readonly message: MessageSummary } | null;
   /** The messages that the step produced, and the positions at which they were sent. */
-  readonly sent: { readonly to: number; readonly message: MessageSummary; order: number }[];
+  readonly sent: {
+    readonly to: number;
+    readonly message: MessageSummary;
+    readonly refusal: string | undefined;
+    order: number;
+  }[];
+  /** The indexes of the entries that the step handed to the state machine. */
+  readonly applied: readonly number[];
   readonly readRounds: ReadonlyMap<number, number>;
   readonly cluster: ReadonlyMap<number, CoreState>;
 }
@@ -65,7 +72,15 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => bool
   [/^cannot commit/, (s, index) => isLeader(s) && s.after.commitIndex < index],
   [/^commits/, (s, index) => s.before.role === "leader" && crosses(s, "commitIndex", index)],
   [/^knows that/, ({ after }, index) => after.commitIndex >= index],
-  [/^has applied/, ({ after }, index) => after.appliedIndex >= index],
+  [/^learns that/, (s, index) => !isLeader(s) && crosses(s, "commitIndex", index)],
+  [/^applies/, (s, first, last = first) => s.applied.includes(last)],
+  [/^resets/, ({ after }, index) => after.snapshotIndex === index && after.appliedIndex === index],
+  [/^reports that/, ({ after }, index) => after.appliedIndex >= index],
+  [
+    /^holds the read until/,
+    ({ after }, index) => after.commitIndex < index && after.terms.indexOf(after.term) === index,
+  ],
+  [/^steps down and/, (s) => s.before.role === "leader" && s.before.term < s.after.term],
   [
     /^ignores/,
     ({ input, after, sent }) => sent.length === 0 && after.term < (input?.message.term ?? 0),
@@ -94,20 +109,20 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => bool
     (s, id) =>
       s.after.leaderId === id && replyOf(s)?.message.readRound === s.input?.message.readRound,
   ],
-  [/^checks that/, isLeader],
+  [/^checks that/, (s) => isLeader(s) && s.after.terms[s.after.commitIndex] === s.after.term],
   [/^allows the read/, (s, index) => s.before.role === "leader" && s.after.commitIndex >= index],
   [/^receives the read index/, ({ input }, index) => input?.message.matchIndex === index],
 ];
 
 /** These actions happen between the steps of a core, so only their values have a witness. */
 const OUTSIDE_THE_CORE =
-  /^(forwards|cannot serve|responds|ends the|crashes|stops|is paused|does not receive|lacks a majority)/;
+  /^(forwards|holds the (read|write)$|responds|ends the|crashes|stops|is paused|does not receive|lacks a majority)/;
 
 const node = (id: number | null) => (id === null ? "none" : `node ${id}`);
 
 /** Returns the true value of an operand. */
 function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: string): unknown {
-  const { before, after, input, cluster } = step;
+  const { before, after, input } = step;
   const number = Number(/\d+/.exec(name)?.[0]);
   switch (name.replaceAll(/\d+/g, "N")) {
     case "lastLogIndex":
@@ -128,32 +143,25 @@ function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
       return before.lastTerm;
     case "last index":
       return before.lastIndex;
-    case "commitIndex":
+    case "leaderCommit":
+      return input?.message.leaderCommit;
+    case "previous commitIndex":
       return before.commitIndex;
+    case "commitIndex":
+      return (action.startsWith("applies") ? after : before).commitIndex;
+    case "previous lastApplied":
     case "lastApplied":
       return before.appliedIndex;
-    case "highest commitIndex":
-      return Math.min(Number(value), cluster.get(nodeIds[0]!)?.commitIndex ?? 0);
     case "first index in the log":
       return after.firstIndex;
     case "earlier vote in term N":
       return node(before.term === number ? before.votedFor : null);
-    case "known leader":
-      return node(before.leaderId);
-    case "received by":
-      return node(before.id);
     case "term of entry N":
       return before.terms[number] ?? after.terms[number];
     case "term of new entry N":
       return after.terms[number];
-    case "ticks waited":
-      return before.electionElapsedTicks + 1;
-    case "random timeout":
-      return before.electionTimeoutTicks;
     case "nextIndex for node N":
       return progressOf(after, number)?.nextIndex;
-    case "previous nextIndex":
-      return progressOf(before, input?.from ?? 0)?.nextIndex;
     default:
       return trueCountOf({ name, value, nodeIds }, step, action);
   }
@@ -180,13 +188,13 @@ function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
           answered(id, true) ||
           (id === after.id && isLeader(step) && input === null),
       );
-    case "voters that have not refused":
+    case "votes that are still possible":
       return counting((id) => !before.votesRejected.includes(id) && !answered(id, false));
     case "votes for node N":
       return counting(
         (id) => cluster.get(id)?.term === index && cluster.get(id)?.votedFor === number,
       );
-    case "known copies": {
+    case "known copies (matchIndex)": {
       const stored = (id: number) =>
         id === after.id
           ? after.durableIndex
@@ -197,24 +205,14 @@ function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
       return counting((id) => stored(id) >= Math.max(index, after.commitIndex));
     }
     case "confirmations": {
-      if (action.startsWith("checks")) return counting((id) => id === after.id);
       const round = input?.message.readRound || Infinity;
       return counting(
         (id) => id === after.id || id === input?.from || (step.readRounds.get(id) ?? 0) >= round,
       );
     }
-    case "old voters":
-      return (votersOutgoing.length > 0 ? votersOutgoing : voters).length;
-    case "new voters":
-      return after.configuration.voters.length;
-    case "old learners":
-      return before.configuration.learners.length;
-    case "new learners":
-      return after.configuration.learners.length;
     // These repeat a number from the text of an action.
-    case "entry's index":
+    case "index of the no-op":
     case "read index":
-    case "term of the earlier entry N":
       return value;
     default:
       return (
@@ -225,10 +223,38 @@ function trueCountOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
   }
 }
 
+const REFUSALS: Readonly<Record<string, RegExp>> = {
+  "hears-leader": / leader$/,
+  "has-voted": /already voted/,
+  "longer-log": /'s log /,
+};
+
+/** Returns false if a refusal gives another reason than the voter's reply. */
+function hasReason({ action, reason = "" }: TimedDecision, step: CoreStep): boolean {
+  return (
+    !action.startsWith("refuse") || REFUSALS[replyOf(step)?.refusal ?? ""]?.test(reason) === true
+  );
+}
+
+/** Returns false if the step's log would mark another matchIndex than the leader has. */
+function hasProgress(
+  { nodeId, view, progressOf: peers }: TimedDecision,
+  { after }: CoreStep,
+): boolean {
+  return nodeById(view, nodeId)!
+    .progress.filter(({ peerId }) => peers === "all" || peers === peerId)
+    .every(
+      ({ peerId, matchIndex }) =>
+        (progressOf(after, peerId)?.matchIndex ?? matchIndex) === matchIndex,
+    );
+}
+
 export class WalkthroughTruth {
   readonly #steps: CoreStep[] = [];
   /** The term of each committed entry, by index. */
   readonly committedTerms: (number | null)[] = [];
+
+  steppingId = 0;
 
   readonly createRaft: typeof createRaft = (options) => {
     const raft = createRaft(options);
@@ -236,12 +262,16 @@ export class WalkthroughTruth {
     let state = stateOf(raft, core);
     const produced = new WeakMap<object, CoreStep["sent"][number]>();
     const step: Raft["step"] = (input) => {
+      this.steppingId = options.id;
       const [before, order, effects] = [state, this.#steps.length, raft.step(input)];
       state = stateOf(raft, core, before);
       const sends = effects.filter((effect) => effect.kind === "send");
       const sent = [...sends, ...core.withheld].flatMap(({ to, message }) => {
         if (produced.has(message) && summarize(message).reply) return [];
-        return produced.set(message, { to, message: summarize(message), order }).get(message)!;
+        const refusal = "refusal" in message ? message.refusal?.why : undefined;
+        return produced
+          .set(message, { to, message: summarize(message), refusal, order })
+          .get(message)!;
       });
       for (const { message } of sends) produced.get(message)!.order = order;
       for (let index = before.commitIndex; index <= state.commitIndex; index += 1)
@@ -252,6 +282,9 @@ export class WalkthroughTruth {
         after: state,
         input: input.kind === "message" ? { ...input, message: summarize(input.message) } : null,
         sent,
+        applied: effects
+          .flatMap((each) => (each.kind === "apply" ? each.entries : []))
+          .map(({ index }) => index),
         readRounds: new Map([...core.peers].map(([id, { readRound }]) => [id, readRound])),
         cluster: new Map(this.#steps.at(-1)?.cluster).set(state.id, state),
       });
@@ -271,7 +304,7 @@ export class WalkthroughTruth {
         const action = decision.action.replaceAll(/\{(.*?)\|.*?\}/gu, "$1");
         // A step takes the place of its last decision. A follower applies entries before it replies.
         const isLast = decision === decisions.at(-1);
-        const isEarly = isOutcome === true && action.startsWith("has applied");
+        const isEarly = isOutcome === true && action.startsWith("applies");
         const from = isEarly ? 0 : isLast ? stepOrder : (lastOrders.get(nodeId) ?? 0);
         const order = this.#witnessOf(decision, action, from);
         if (order === undefined) {
@@ -294,8 +327,12 @@ export class WalkthroughTruth {
     const [a, b] = (action.match(/\d+/g) ?? []).map(Number);
     const claim = ACTIONS.find(([pattern]) => pattern.test(action))?.[1];
     if (messages.some(({ target }) => target !== nodeId)) return undefined;
-    const request = /^(would|votes|refuses|rejects|stores|deletes|installs|confirms)/.test(action);
+    const request =
+      /^(would|votes|refuses|rejects|stores|deletes|installs|confirms)/.test(action) ||
+      comparisons[0]?.left.name === "request's term";
     const hasValues = (step: CoreStep) =>
+      hasReason(decision, step) &&
+      hasProgress(decision, step) &&
       comparisons
         .flatMap(({ left, right }) => [left, right])
         .every((each) => trueValueOf(each, step, action) === each.value);
@@ -307,7 +344,8 @@ export class WalkthroughTruth {
         return state !== undefined && hasValues({ ...step, before: state, after: state });
       })?.order;
     }
-    for (const step of this.#steps) {
+    // A reply can be sent later than the step that produced it.
+    for (const step of this.#steps.slice(request ? 0 : from)) {
       if (step.after.id !== nodeId || claim?.(step, a!, b) !== true) continue;
       const order = request ? (replyOf(step)?.order ?? -1) : step.order;
       if (order < from || !hasValues(step)) continue;

@@ -7,8 +7,10 @@ import { catchUpSelector } from "./catch-up.ts";
 import type { Selector, StepMessage, TimedDecision } from "./decision.ts";
 import { ElectionSelector } from "./election.ts";
 import { stepsOf, type WalkthroughStep } from "./join.ts";
+import { Meanwhile } from "./meanwhile.ts";
 import { MembershipSelector } from "./membership.ts";
 import { RequestSelector } from "./request.ts";
+import { stepDownSelector } from "./roles.ts";
 
 export interface Walkthrough {
   readonly steps: readonly WalkthroughStep[];
@@ -25,7 +27,7 @@ interface Traffic {
   completeUs: number;
 }
 
-const NO_TRAFFIC = { readRound: 0, sequence: 0 };
+const NO_TRAFFIC = { readRound: -1, sequence: 0 };
 const INBOX_MAX = 64;
 /** A busy node reports its progress, and what it has omitted, up to this much later. */
 const REPORT_DELAY_US = 500_000;
@@ -36,6 +38,8 @@ function selectorOf(subject: ReplaySubject): Selector {
       return new RequestSelector(subject.request);
     case "election":
       return new ElectionSelector(subject);
+    case "step-down":
+      return stepDownSelector(subject.nodeId, subject.fromUs);
     case "catch-up":
       return catchUpSelector(subject.nodeId, subject.index, subject.toUs ?? Infinity);
     case "membership":
@@ -47,6 +51,9 @@ export class WalkthroughBuilder {
   readonly #subject: ReplaySubject;
   readonly #selector: Selector;
   readonly #tracer: RuleTracer;
+  readonly #meanwhile: Meanwhile;
+  /** The position of the first decision that each node has made on its current input. */
+  readonly #unsettled = new Map<NodeId, number>();
   readonly #traffic = new Map<NodeId, Traffic>();
   readonly #decisions: TimedDecision[] = [];
   /** The time from which some observations of each node may be missing. */
@@ -59,6 +66,7 @@ export class WalkthroughBuilder {
     this.#subject = subject;
     this.#selector = selectorOf(subject);
     this.#tracer = new RuleTracer(start);
+    this.#meanwhile = new Meanwhile(start);
     this.#lostCount = start.lostCount;
     this.#startUs = start.timeUs;
   }
@@ -67,6 +75,8 @@ export class WalkthroughBuilder {
     const { nodeId, timeUs, body } = observation;
     this.#startUs ||= timeUs;
     const traced = this.#tracer.trace(observation);
+    this.#meanwhile.take(observation, traced?.before, this.#tracer.view);
+    this.#settleProgress(observation);
     const { inbox, readRound, completeUs } = this.#noteTraffic(observation);
     const lostCount = traced?.view.lostCount ?? this.#lostCount;
     const isGap = body.kind === "messages-omitted" || lostCount > this.#lostCount;
@@ -81,6 +91,24 @@ export class WalkthroughBuilder {
     if (before === undefined) return;
     const moment = { ...traced, nodeId: before.nodeId, before, inbox, readRound };
     this.#decisions.push(...this.#selector.take(moment));
+  }
+
+  /** Adds a new matchIndex to the views of the decisions that the leader reported just before it. */
+  #settleProgress({ nodeId, body }: Observation): void {
+    if (body.kind === "message-received" || body.kind === "commit-advanced")
+      this.#unsettled.set(nodeId, this.#decisions.length);
+    if (body.kind !== "progress-changed") return;
+    const { peerId, matchIndex } = body.progress;
+    for (const decision of this.#decisions.slice(this.#unsettled.get(nodeId))) {
+      const leader = nodeById(decision.view, nodeId);
+      if (decision.nodeId !== nodeId || leader?.role !== "leader") continue;
+      const known = leader.progress.find((each) => each.peerId === peerId);
+      if (known?.matchIndex === matchIndex) continue;
+      // Each decision has its own copy of the nodes.
+      Object.assign(leader, {
+        progress: [...leader.progress.filter((each) => each !== known), body.progress],
+      });
+    }
   }
 
   #noteTraffic({ nodeId, timeUs, body }: Observation): Traffic {
@@ -107,8 +135,12 @@ export class WalkthroughBuilder {
     const endUs = Math.max(toUs, all.at(-1)?.atUs ?? 0);
     const gaps = [...this.#gapsUs].filter(([, atUs]) => atUs <= endUs);
     const completeUntilUs = Math.min(...gaps.map(([, atUs]) => atUs));
-    const certain = all.filter(({ isInferred, atUs }) => !isInferred || atUs < completeUntilUs);
-    const steps = stepsOf(withOutcomeLast(certain));
+    const certain = all.flatMap((each): TimedDecision[] => {
+      const { progressOf: _, ...rest } = each;
+      if (each.atUs < completeUntilUs) return [hasCurrentProgress(each) ? each : rest];
+      return each.isInferred ? [] : [{ ...rest, ...each.ifBusy }];
+    });
+    const steps = stepsOf(withOutcomeLast(certain), this.#meanwhile);
     const missing: string[] = [];
     if (this.#startUs > fromUs) missing.push("The recording begins after the first steps.");
     if (gaps.length > 0) {
@@ -120,6 +152,16 @@ export class WalkthroughBuilder {
     }
     return { steps, missing };
   }
+}
+
+/** Returns false if the recording ends before the leader reports the matchIndex that it counted. */
+function hasCurrentProgress({ nodeId, view, messages = [] }: TimedDecision): boolean {
+  return nodeById(view, nodeId)!.progress.every(({ peerId, matchIndex }) =>
+    messages.every(
+      ({ source, message }) =>
+        source !== peerId || !message.success || message.matchIndex <= matchIndex,
+    ),
+  );
 }
 
 function withOutcomeLast(decisions: readonly TimedDecision[]): readonly TimedDecision[] {

@@ -3,7 +3,7 @@ import type { BodyOf } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { decided, mark, operand } from "./decision.ts";
 import type { Decision, Moment, Selector } from "./decision.ts";
-import { applyDecision } from "./entry.ts";
+import { applyDecision } from "./apply.ts";
 import { replyDecision } from "./replies.ts";
 import { roleDecision } from "./roles.ts";
 
@@ -15,6 +15,17 @@ export function catchUpSelector(followerId: NodeId, index: LogIndex, toUs: numbe
       const applied = moment.nodeId === followerId ? applyDecision(moment, index) : null;
       const decision = applied ? { ...applied, isOutcome: true } : repairOf(moment, followerId);
       return decided(moment, decision);
+    },
+    /** Ends at the installation of a snapshot that covers the index, which includes the restore. */
+    prune(decisions) {
+      const restore = decisions.find(
+        ({ isOutcome, rule }) => isOutcome && rule === "install-snapshot",
+      );
+      const at = decisions.findLastIndex(({ code }) => code === "install-snapshot");
+      if (restore === undefined || at < 0) return decisions;
+      const earlier = decisions.slice(0, at).filter((each) => each !== restore);
+      // The restore confirms the installation, even if other messages are missing.
+      return [...earlier, { ...decisions[at]!, view: restore.view, isInferred: false }];
     },
   };
 }
@@ -36,28 +47,33 @@ function backtracking(moment: Moment, { progress }: BodyOf<"progress-changed">):
   const earlier = before.progress.find((each) => each.peerId === peerId);
   if (earlier === undefined) return null;
   const messages = inbox.slice(-1).filter((each) => each.source === peerId && each.message.reply);
-  const left = operand(`nextIndex for node ${peerId}`, nextIndex, nodeId);
-  const common = { messages, series: state, isInferred: true };
+  const common = { messages, series: state, progressOf: peerId, isInferred: true };
   if (state === "snapshot" && earlier.state !== "snapshot") {
+    const left = operand(`nextIndex for node ${peerId}`, nextIndex, nodeId);
     const right = operand("first index in the log", before.firstIndex, nodeId);
     return {
       ...common,
       action: `turns to its snapshot for node ${peerId}`,
       reason: `, because it has compacted the entries before ${before.firstIndex}`,
       rule: "snapshot",
+      code: "send-snapshot",
       mark: mark("sends its snapshot"),
       comparisons: [{ left, right, result: "compacted", tone: "no" }],
     };
   }
   if (nextIndex >= earlier.nextIndex || messages[0]?.message.success !== false) return null;
-  const right = operand("previous nextIndex", earlier.nextIndex);
+  const origin =
+    earlier.state === "replicate"
+      ? "This leader pipelines: it raises nextIndex when it sends an entry, whereas Figure 2 waits for the acknowledgment."
+      : "nextIndex is a guess, which starts at the end of the leader's log. The rejection's hint can lower it by several entries at once.";
   return {
     ...common,
     action: `lowers nextIndex to ${nextIndex} for node ${peerId}`,
     reason: `, because the rejection says that their logs match at most up to index ${messages[0].message.matchIndex}`,
     rule: "backtrack",
     mark: mark(`retries from entry ${nextIndex}`),
-    comparisons: [{ left, right, result: "lowered" }],
+    code: "backtrack",
+    note: `Before the rejection, nextIndex was ${earlier.nextIndex} and matchIndex was ${earlier.matchIndex}. ${origin}`,
     entries: [{ nodeId, index: nextIndex }],
   };
 }

@@ -1,9 +1,16 @@
 /** Defines one node's decision in a walkthrough, and the evidence for it. */
 import { tallyOf, type Mark } from "@raftarium/narration";
-import { voterSetsOf, type ClusterView, type MessageFlight } from "@raftarium/observer";
+import {
+  canDeliver,
+  hasProcess,
+  voterSetsOf,
+  type ClusterView,
+  type MessageFlight,
+} from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { RuleName } from "../rules/rules.ts";
 import type { TracedObservation } from "../rules/tracer.ts";
+import type { CodeName } from "./code.ts";
 
 export interface StepMessage extends Pick<MessageFlight, "source" | "target" | "message"> {
   readonly sentAtUs?: number;
@@ -38,6 +45,16 @@ export interface Decision {
   readonly reason?: string;
   /** Omitted for a fault, or for an action that no rule of Raft governs. */
   readonly rule?: RuleName;
+  /** The code that the node ran. It is omitted unless the observations leave only one path. */
+  readonly code?: CodeName | undefined;
+  /** The time of the input that caused the decision, if that is not the moment or its request. */
+  readonly fromUs?: number;
+  /** Whole sentences with background that the decision's own sentence has no room for. */
+  readonly note?: string | undefined;
+  /** More general texts, under which the similar decisions of one round share a step. */
+  readonly summary?: { readonly action: string; readonly reason: string };
+  /** The followers whose matchIndex decided, or the one whose nextIndex did too. */
+  readonly progressOf?: "all" | NodeId;
   /** The node's caption on the stage. */
   readonly mark: Mark;
   readonly comparisons?: readonly Comparison[];
@@ -53,6 +70,8 @@ export interface Decision {
   readonly isCount?: boolean;
   /** True if the decision is inferred from several observations, so that none may be missing. */
   readonly isInferred?: boolean;
+  /** Replaces the parts that may be wrong if a busy node has reported only its latest values. */
+  readonly ifBusy?: Partial<Decision>;
   /** True if the decision ends the walkthrough, even if a node reported one of its causes later. */
   readonly isOutcome?: boolean;
   /** Replaces the sentence if the node broke the rule. */
@@ -61,6 +80,7 @@ export interface Decision {
 
 export interface TimedDecision extends Decision {
   readonly nodeId: NodeId;
+  readonly fromUs: number;
   readonly atUs: number;
   /** The cluster just after the decision. */
   readonly view: ClusterView;
@@ -69,7 +89,7 @@ export interface TimedDecision extends Decision {
 export interface Moment extends TracedObservation {
   /** The latest messages that the node has received, oldest first. */
   readonly inbox: readonly StepMessage[];
-  /** The latest round of heartbeats that the node has sent to confirm reads. */
+  /** The latest round of heartbeats that the node has sent to confirm reads, or -1 if unknown. */
   readonly readRound: number;
 }
 
@@ -89,8 +109,9 @@ export function decided(moment: Moment, decision: Decision | null): TimedDecisio
   const broken = verdict?.effect === "violated" && {
     rule: verdict.rules[0],
     violation: verdict.text,
+    code: undefined,
   };
-  return [{ ...decision, ...broken, nodeId, atUs, view }];
+  return [{ fromUs: moment.request?.atUs ?? atUs, ...decision, ...broken, nodeId, atUs, view }];
 }
 
 export function operand(name: string, value: number | string, ...nodeIds: NodeId[]): Operand {
@@ -120,6 +141,7 @@ export function majorityOf(
   { view, before }: Pick<Moment, "view" | "before">,
   name: string,
   nodeIds: readonly NodeId[],
+  caption = name,
 ): { readonly comparisons: readonly Comparison[]; readonly mark: Mark } {
   const comparisons = voterSetsOf(view, before.configuration).map(({ voters, needed }, at, all) => {
     const counted = voters.filter((voter) => nodeIds.includes(voter));
@@ -134,7 +156,7 @@ export function majorityOf(
   });
   const tally = tallyOf(view, before, nodeIds);
   const count = `${tally.has} of ${tally.of}`;
-  return { comparisons, mark: { wordings: [`${count} ${name}`, count], tally } };
+  return { comparisons, mark: { wordings: [`${count} ${caption}`, count], tally } };
 }
 
 /** Returns the latest matching message that the node has received from each of the sources. */
@@ -146,5 +168,13 @@ export function receivedFrom(
   return sources.flatMap(
     (nodeId) =>
       inbox.findLast(({ source, message }) => source === nodeId && matches(message)) ?? [],
+  );
+}
+
+/** Returns the other nodes that have a process, and a link from the moment's node. */
+export function reachableFrom({ nodeId, view }: Pick<Moment, "nodeId" | "view">): Set<NodeId> {
+  const others = view.nodes.filter((node) => node.nodeId !== nodeId && hasProcess(node));
+  return new Set(
+    others.map((node) => node.nodeId).filter((id) => canDeliver(view, nodeId, id, "append")),
   );
 }

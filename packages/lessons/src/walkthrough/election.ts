@@ -1,10 +1,11 @@
 /** Selects the decisions of an election, from the first timeout on. */
 import { formatNodes, type ReplaySubject } from "@raftarium/narration";
-import { isCampaigning } from "@raftarium/observer";
+import { isCampaigning, nodeById } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
-import { decided, majorityOf, mark } from "./decision.ts";
+import type { ReceivedRequest } from "../rules/decision.ts";
+import { decided, majorityOf, mark, reachableFrom } from "./decision.ts";
 import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
-import { ignoredRequest, replyDecision } from "./replies.ts";
+import { ignoredRequest, recognition, refusal, replyDecision } from "./replies.ts";
 import { campaignDecision, demotion, failureOf, lossOf, roleDecision } from "./roles.ts";
 
 const isVote = (kind: string | undefined): boolean => kind === "vote" || kind === "pre-vote";
@@ -22,6 +23,11 @@ export class ElectionSelector implements Selector {
   /** A request counts as ignored unless its receiver adopts its term at once. */
   readonly #undecided = new Map<NodeId, Decision | undefined>();
   readonly #answered = new Set<Decision | undefined>();
+  /** The request behind each refusal, whose reason the candidate reports only later. */
+  readonly #refused = new Map<Decision, ReceivedRequest>();
+  #victory: TimedDecision | undefined;
+  /** The nodes that the winner's first AppendEntries can reach, and has not reached yet. */
+  #uninformed = new Set<NodeId>();
   #isOver = false;
 
   constructor(subject: Extract<ReplaySubject, { kind: "election" }>) {
@@ -30,14 +36,20 @@ export class ElectionSelector implements Selector {
 
   take(moment: Moment): readonly TimedDecision[] {
     const { nodeId, timeUs, body } = moment;
-    if (this.#isOver) return [];
+    if (this.#isOver) return decided(moment, this.#announcement(moment));
     if (body.kind === "role-changed") this.#answered.add(this.#undecided.get(nodeId));
     if (body.kind === "message-received" || body.kind === "timer-changed") {
       const ignored = decided(moment, ignoredRequest(moment));
       this.#undecided.set(nodeId, ignored[0]);
       return ignored;
     }
-    if (body.kind !== "role-changed") return decided(moment, this.#traffic(moment));
+    if (body.kind !== "role-changed") {
+      const decisions = decided(moment, this.#traffic(moment));
+      const isRefusal = body.kind === "message-sent" && !body.message.success;
+      for (const each of decisions)
+        if (isRefusal && each.rule !== "stale-requests") this.#refused.set(each, moment.request!);
+      return decisions;
+    }
     if (isCampaigning(body)) {
       const isAttempt = body.why?.kind !== "would-win";
       const split = isAttempt ? this.#splitVote(moment) : [];
@@ -50,12 +62,25 @@ export class ElectionSelector implements Selector {
     this.#isOver =
       nodeId === this.#subject.nodeId && timeUs === this.#subject.toUs && body.leaderId !== null;
     if (this.#isOver) {
-      const outcome = roleDecision(moment) ?? demotion(moment, body);
-      return decided(moment, outcome && { ...outcome, isOutcome: true });
+      const outcome = decided(moment, roleDecision(moment) ?? demotion(moment, body));
+      if (body.role === "leader")
+        [this.#victory, this.#uninformed] = [outcome[0], reachableFrom(moment)];
+      return outcome;
     }
     // A node that adopts a candidate's term decides on its vote next, which says more.
     const isAsked = body.why?.kind === "heard-term" && moment.inbox.at(-1)?.message.reply !== true;
-    return decided(moment, isAsked ? null : roleDecision(moment));
+    return decided(
+      moment,
+      isAsked && moment.before.role !== "leader" ? null : roleDecision(moment),
+    );
+  }
+
+  #announcement(moment: Moment): Decision | null {
+    const { nodeId, request } = moment;
+    if (this.#victory === undefined || request?.senderId !== this.#victory.nodeId) return null;
+    if (request.message.term !== nodeById(this.#victory.view, request.senderId)?.term) return null;
+    const decision = recognition(moment);
+    return decision !== null && this.#uninformed.delete(nodeId) ? decision : null;
   }
 
   #traffic(moment: Moment): Decision | null {
@@ -67,7 +92,7 @@ export class ElectionSelector implements Selector {
     if (body.kind !== "message-dropped") return isCampaigning(before) ? failureOf(moment) : null;
     const { kind, reply } = body.message;
     if (!isVote(kind) || !this.#contenders.has(reply ? body.target : body.id.source)) return null;
-    return { ...lossOf(moment, body, reply ? "the reply" : "the request"), rule: "win-election" };
+    return lossOf(moment, body, reply ? "the reply" : "the request");
   }
 
   /** Shows each candidate's votes just before a timeout ends a term in which none had a majority. */
@@ -98,11 +123,20 @@ export class ElectionSelector implements Selector {
   }
 
   prune(all: readonly TimedDecision[]): readonly TimedDecision[] {
-    const decisions = all.filter((each) => !this.#answered.has(each));
-    const victory = decisions.find(({ isOutcome, rule }) => isOutcome && rule === "win-election");
-    const causes = victory ? this.#causesOf(victory, decisions) : decisions;
+    const decisions = all
+      .filter((each) => !this.#answered.has(each))
+      .flatMap((each) => this.#explained(each));
+    const causes = this.#victory ? this.#causesOf(this.#victory, decisions) : decisions;
     // Whole rounds are skipped instead of single decisions, so that the others stay complete.
     return this.#withoutMiddleRounds(causes).map((each) => ({ ...each, series: undefined }));
+  }
+
+  /** Gives a refusal its reported reason. One that still has none was not counted, and is dropped. */
+  #explained(decision: TimedDecision): readonly TimedDecision[] {
+    const request = this.#refused.get(decision);
+    if (request === undefined) return [decision];
+    const explained = refusal(request, decision.rule);
+    return explained.reason === undefined ? [] : [{ ...decision, ...explained }];
   }
 
   /** Removes lost messages and the nodes beyond a partition, which did not affect the victory. */
@@ -139,6 +173,8 @@ export class ElectionSelector implements Selector {
         reason: ", which this walkthrough skips",
         rule: "win-election",
         mark: mark("campaigns"),
+        code: undefined,
+        note: undefined,
       }));
     const [start, end] = [decisions.indexOf(attempts[from]!), decisions.indexOf(attempts[to]!)];
     return decisions.toSpliced(start, end - start, ...summary);

@@ -2,7 +2,7 @@
 import { entryAt, leaderOf, nodeById, termAt, type BodyOf } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
-import type { Comparison, Decision, Moment } from "./decision.ts";
+import type { Decision, Moment } from "./decision.ts";
 import { replyDecision } from "./replies.ts";
 import { leadershipChange, lossOf } from "./roles.ts";
 
@@ -66,7 +66,7 @@ export class FollowedEntry {
     this.#unreached.add(body.target);
     const entries = [body.id.source, body.target].map((nodeId) => ({ nodeId, index: this.index }));
     const loss = lossOf(moment, body, `entry ${this.index}`);
-    return { ...loss, entries, rule: "commit-majority", isInferred: true };
+    return { ...loss, entries, isInferred: true };
   }
 
   /** Describes the first entry that a later leader appends at or after the followed index. */
@@ -79,7 +79,8 @@ export class FollowedEntry {
     this.#decisive.set(term, index);
     const ownTerm = termAt(nodeById(view, nodeId)!, this.index);
     if (ownTerm === null) return null;
-    const common = {
+    const common: Decision = {
+      code: kind === "no-op" ? "append-no-op" : "append",
       action: `appends ${kind === "no-op" ? "a no-op" : "another command"} as entry ${index}`,
       mark: mark(`appended entry ${index}`),
       entries: [index, this.index].map((each) => ({ nodeId, index: each })),
@@ -87,23 +88,15 @@ export class FollowedEntry {
     };
     if (ownTerm !== this.term) {
       const reason = `${kind === "no-op" ? ", as every new leader does to commit earlier entries" : ""}; its log lacks entry ${this.index} of term ${this.term}, so two different entries have that index`;
-      const comparisons = [this.#compareWith(nodeId, ownTerm)];
       const holders = view.nodes.filter((node) => entryAt(node, this.index) !== undefined);
       const entries = holders.map((node) => ({ nodeId: node.nodeId, index: this.index }));
-      return { ...common, reason, rule: "leader-append", comparisons, entries };
+      return { ...common, reason, rule: kind === "no-op" ? "no-op" : "leader-append", entries };
     }
     return {
       ...common,
-      reason: `: it has entry ${this.index}, but may commit that only together with an entry of its own term`,
+      reason: `: it has entry ${this.index} of term ${this.term}, but may commit that only together with an entry of its own term`,
       rule: "commit-current-term",
-      comparisons: [compareWithCurrentTerm(nodeId, this.index, this.term, term)],
     };
-  }
-
-  #compareWith(nodeId: NodeId, term: Term): Comparison {
-    const left = operand(`term of entry ${this.index}`, term, nodeId);
-    const right = operand(`term of the earlier entry ${this.index}`, this.term);
-    return { left, right, result: "different entries", isUnordered: true };
   }
 
   #acknowledgment(moment: Moment, { progress }: BodyOf<"progress-changed">): Decision | null {
@@ -116,8 +109,9 @@ export class FollowedEntry {
     return {
       ...copiesOf(moment, index, holders),
       action: `cannot commit entry ${index} yet`,
-      reason: ", because too few acknowledgments have reached it so far",
+      reason: ", because it does not know of a majority that has stored it",
       rule: "commit-majority",
+      code: "await-majority",
       series: `copies ${index}`,
       isCount: true,
       isInferred: true,
@@ -135,7 +129,6 @@ export class FollowedEntry {
     const term = entryAt(before, index)?.term ?? (lastTerm === this.term ? lastTerm : undefined);
     if (term === undefined) return null;
     this.fate = term === this.term ? "committed" : "overwritten";
-    const conflict = term === this.term ? [] : [this.#compareWith(nodeId, term)];
     const entry = `${term === this.term ? "" : "a different "}entry ${index}`;
     const loss = `, so the entry of term ${this.term} at that index can never be committed`;
     if (quorum === undefined || before.commitIndex >= index) {
@@ -144,7 +137,6 @@ export class FollowedEntry {
         reason: term === this.term ? "" : loss,
         rule: before.role === "leader" ? "commit-majority" : "follow-commit",
         mark: mark("committed"),
-        comparisons: conflict,
         entries: [{ nodeId, index }],
       };
     }
@@ -153,6 +145,16 @@ export class FollowedEntry {
     const own = compareWithCurrentTerm(nodeId, commitIndex, lastTerm ?? before.term, before.term);
     const isJoint = quorum.votersOutgoing.length > 0;
     const majority = isJoint ? "majorities of the old and the new voters have" : "a majority has";
+    const withoutCount = {
+      action: `commits ${entry}`,
+      reason:
+        term === this.term
+          ? ", because a majority has stored it or a later entry of the leader's term"
+          : loss,
+      mark: mark("committed"),
+      comparisons: [],
+      messages: [],
+    };
     return {
       ...copies,
       action: `commits ${later}${entry}`,
@@ -161,7 +163,12 @@ export class FollowedEntry {
           ? `, as soon as it knows that ${majority} stored ${later === "" ? "it" : "both"}`
           : loss,
       rule: isJoint ? "joint-consensus" : "commit-majority",
-      comparisons: [...copies.comparisons, own, ...conflict],
+      comparisons: [...copies.comparisons, own],
+      code: "commit",
+      ifBusy: later === "" ? {} : { ...withoutCount, entries: [{ nodeId, index }] },
+      note: [...quorum.voters, ...quorum.votersOutgoing].includes(nodeId)
+        ? undefined
+        : `Node ${nodeId} does not count its own copy, because it is not a voter in its latest configuration. It leads until that is committed (thesis section 4.2.2).`,
     };
   }
 }
@@ -174,7 +181,8 @@ function copiesOf(moment: Moment, index: LogIndex, holders: readonly NodeId[]) {
       success && matchIndex >= index && term === moment.before.term,
   );
   const entries = holders.map((nodeId) => ({ nodeId, index }));
-  return { ...majorityOf(moment, "known copies", holders), messages, entries };
+  const count = majorityOf(moment, "known copies (matchIndex)", holders, "known copies");
+  return { ...count, messages, entries, progressOf: "all" as const };
 }
 
 function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, currentTerm: Term) {
@@ -189,21 +197,4 @@ function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, cur
 /** Passes a moment to every entry, and returns the newest one's description of that event. */
 export function takeForAll(entries: readonly FollowedEntry[], moment: Moment): Decision | null {
   return entries.map((entry) => entry.take(moment)).findLast((each) => each !== null) ?? null;
-}
-
-/** Returns the decision if the node's state machine reaches `index` at this moment. */
-export function applyDecision({ nodeId, before, view }: Moment, index: LogIndex): Decision | null {
-  const { appliedIndex, commitIndex } = nodeById(view, nodeId) ?? before;
-  if (before.appliedIndex >= index || appliedIndex < index) return null;
-  const left = operand("commitIndex", commitIndex, nodeId);
-  return {
-    action: `has applied its log up to entry ${index}`,
-    reason: " to its state machine, because it knows that the entry is committed",
-    rule: "apply",
-    mark: mark(`applied entry ${index}`, "yes"),
-    comparisons: [
-      { left, right: operand("entry's index", index), result: "committed", tone: "yes" },
-    ],
-    entries: [{ nodeId, index }],
-  };
 }

@@ -2,8 +2,9 @@
 import { formatSubject } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import type { RuleName } from "../rules/rules.ts";
+import type { CodeName } from "./code.ts";
 import type { Comparison, Operand, TimedDecision } from "./decision.ts";
-import { formatMeanwhile } from "./meanwhile.ts";
+import type { Meanwhile } from "./meanwhile.ts";
 
 export interface WalkthroughStep {
   /** A short sentence for the list of steps. */
@@ -13,8 +14,11 @@ export interface WalkthroughStep {
   /** Names other changes since the previous step, or is empty. */
   readonly meanwhile: string;
   readonly rule: RuleName | undefined;
+  /** The code that every node of the step ran. */
+  readonly code: CodeName | undefined;
+  readonly note: string | undefined;
   readonly comparisons: readonly Comparison[];
-  /** One decision for each node, in the order in which they were made. */
+  /** The nodes' decisions, in the order in which they were made. */
   readonly decisions: readonly TimedDecision[];
   /** The cluster just after the last of them. */
   readonly view: ClusterView;
@@ -59,17 +63,48 @@ function dependsOn({ nodeId, messages = [] }: TimedDecision, group: readonly Tim
   );
 }
 
+const groupKeyOf = (decision: TimedDecision): string =>
+  `${decision.code} ${textOf({ ...decision, ...decision.summary })}`;
+
+/** Returns true if a decision may join a group, which then moves past the decisions between them. */
+function mayJoin(
+  decision: TimedDecision,
+  group: readonly TimedDecision[],
+  between: readonly TimedDecision[],
+): boolean {
+  const { nodeId, summary, messages: [cause] = [] } = decision;
+  if (summary === undefined)
+    return (
+      textOf(decision).includes("{") &&
+      ![...between, decision].some((each) => dependsOn(each, group))
+    );
+  const isNextRound = group.some(
+    (each) => each.nodeId === nodeId && each.messages?.[0]?.source === cause?.source,
+  );
+  if (isNextRound) return false;
+  if (cause?.isLost) {
+    const campaigns = between.filter(
+      (each) => !each.summary && (each.rule === "pre-vote" || each.rule === "start-election"),
+    );
+    return !campaigns.some((each) =>
+      group.some((lost) => lost.messages?.[0]?.source === each.nodeId),
+    );
+  }
+  // Another node can depend on a refusal only by receiving it.
+  return !between.some((each) => {
+    const messages =
+      each.messages?.filter(({ message }) => message.reply && !message.success) ?? [];
+    return dependsOn({ ...each, messages }, group);
+  });
+}
+
 /** A group moves to the time of its last decision, but never past a decision that depends on it. */
 function grouped(decisions: readonly Repeated[]): readonly (readonly Repeated[])[] {
   const groups: Repeated[][] = [];
   for (const decision of decisions) {
-    const at = groups.findLastIndex(([first]) => textOf(first!) === textOf(decision));
-    const later = [...groups.slice(at + 1).flat(), decision];
-    const mayJoin =
-      at >= 0 &&
-      textOf(decision).includes("{") &&
-      !later.some((each) => dependsOn(each, groups[at]!));
-    groups.push([...(mayJoin ? groups.splice(at, 1)[0]! : []), decision]);
+    const at = groups.findLastIndex(([first]) => groupKeyOf(first!) === groupKeyOf(decision));
+    const joins = at >= 0 && mayJoin(decision, groups[at]!, groups.slice(at + 1).flat());
+    groups.push([...(joins ? groups.splice(at, 1)[0]! : []), decision]);
   }
   return groups;
 }
@@ -89,19 +124,28 @@ function merged(comparisons: readonly Comparison[]): readonly Comparison[] {
   return [...byValues.values()];
 }
 
-export function stepsOf(decisions: readonly TimedDecision[]): readonly WalkthroughStep[] {
+export function stepsOf(
+  decisions: readonly TimedDecision[],
+  meanwhile: Meanwhile,
+): readonly WalkthroughStep[] {
   return grouped(withoutRepetitions(decisions)).map((group, at, all) => {
-    const { action, reason = "", violation, rule, view } = group.at(-1)!;
-    const subject = formatSubject(group.map(({ nodeId }) => nodeId));
+    const last = group.at(-1)!;
+    const { violation, rule, code, view } = last;
+    const isUniform = group.every((each) => textOf(each) === textOf(last));
+    const { action, reason = "" } = isUniform ? last : last.summary!;
+    const nodeIds = [...new Set(group.map(({ nodeId }) => nodeId))];
+    const subject = formatSubject(nodeIds);
     const inflect = (text: string): string =>
-      text.replaceAll(/\{(.*?)\|(.*?)\}/gu, group.length === 1 ? "$1" : "$2");
+      text.replaceAll(/\{(.*?)\|(.*?)\}/gu, nodeIds.length === 1 ? "$1" : "$2");
     const count = Math.min(...group.map(({ skippedCount }) => skippedCount));
     const skipped = count === 0 ? "" : ` (after ${count} similar step${count === 1 ? "" : "s"})`;
     return {
       title: `${subject} ${inflect(action)}${skipped}.`,
       sentence: violation ?? `${subject} ${inflect(action + reason)}.`,
-      meanwhile: at === 0 ? "" : formatMeanwhile(all[at - 1]!.at(-1)!.view, group),
+      meanwhile: at === 0 ? "" : meanwhile.format(all[at - 1]!.at(-1)!.view, group),
       rule,
+      code,
+      note: group[0]!.note,
       comparisons: merged(group.flatMap(({ comparisons = [] }) => comparisons)),
       decisions: group,
       view,

@@ -1,60 +1,70 @@
-/** Explains the changes between two steps' pictures that skipped events have caused. */
+/** Records the faults and resignations that no step shows, because they change the picture. */
 import { formatNodes } from "@raftarium/narration";
-import { formatList, hasProcess, isCut, nodeById } from "@raftarium/observer";
-import type { ClusterNode, ClusterView } from "@raftarium/observer";
+import { hasProcess, isCut } from "@raftarium/observer";
+import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
 import type { TimedDecision } from "./decision.ts";
+
+interface Change extends Pick<Observation, "nodeId" | "timeUs">, Pick<ClusterView, "version"> {
+  readonly text: string;
+}
+
+const CLAUSES_MAX = 5;
 
 const cutCountOf = ({ links }: ClusterView): number => [...links.values()].filter(isCut).length;
 
-function hasRestarted(old: ClusterNode, now: ClusterNode): boolean {
-  if (!hasProcess(now) || old.health === "starting") return false;
-  const isNewProcess =
-    now.health === "starting" || (old.known && now.incarnation > old.incarnation);
-  return !hasProcess(old) || isNewProcess;
+function formatNodeChange({ body }: Observation, before: ClusterNode): string | null {
+  if (body.kind === "role-changed" && before.role === "leader" && body.role !== "leader") {
+    if (body.term > before.term) return `stepped down on seeing the higher term ${body.term}`;
+    return `stepped down${body.why?.kind === "heard-no-majority" ? " for lack of a majority" : ""}`;
+  }
+  if (body.kind !== "health-changed" || hasProcess(body) === hasProcess(before)) return null;
+  return hasProcess(body) ? "restarted" : "went down";
 }
 
-/** Returns a sentence, or an empty string if the step's own decisions explain the picture. */
-export function formatMeanwhile(earlier: ClusterView, decisions: readonly TimedDecision[]): string {
-  const { view, rule } = decisions.at(-1)!;
-  const isActor = (node: ClusterNode) => decisions.some(({ nodeId }) => nodeId === node.nodeId);
-  const change = (text: string, test: (old: ClusterNode, now: ClusterNode) => boolean) => {
-    const nodes = view.nodes.filter((now) => test(nodeById(earlier, now.nodeId) ?? now, now));
-    return nodes.length === 0 ? [] : `${formatNodes(nodes.map(({ nodeId }) => nodeId))} ${text}`;
-  };
-  const cuts = cutCountOf(view) - cutCountOf(earlier);
-  const isAboutRole = rule === "check-quorum" || rule === "higher-term";
-  const isAboutVote = decisions[0]!.messages?.[0]?.message.kind.endsWith("vote") === true;
-  const hasSteppedDown = (old: ClusterNode, now: ClusterNode): boolean =>
-    old.role === "leader" &&
-    now.role !== "leader" &&
-    !hasRestarted(old, now) &&
-    !(isActor(now) && isAboutRole);
-  const restarts = change("restarted", hasRestarted);
-  const changes = [
-    cuts === 0 ? [] : `links were ${cuts > 0 ? "cut" : "healed"}`,
-    change("went down", (old, now) => hasProcess(old) && !hasProcess(now) && !isActor(now)),
-    restarts,
-    change("stepped down", (old, now) => hasSteppedDown(old, now) && now.term === old.term),
-    change(
-      "stepped down and reached a higher term",
-      (old, now) => hasSteppedDown(old, now) && now.term > old.term,
-    ),
-    change(
-      "appended other entries",
-      (old, now) => now.role === "leader" && now.lastIndex > old.lastIndex && !isActor(now),
-    ),
-    change(
-      "committed more entries",
-      (old, now) => now.role === "leader" && now.commitIndex > old.commitIndex && !isActor(now),
-    ),
-    change(
-      "received a message about an earlier commit",
-      (old, now) => isAboutVote && now.role !== "leader" && now.commitIndex > old.commitIndex,
-    ),
-  ].flat();
-  const reset =
-    restarts.length === 0
-      ? ""
-      : " A restarted node does not lead, and may have to learn the commit index again.";
-  return changes.length === 0 ? "" : `Since the previous step, ${formatList(changes)}.${reset}`;
+export class Meanwhile {
+  readonly #changes: Change[] = [];
+  #cutCount: number;
+
+  constructor(start: ClusterView) {
+    this.#cutCount = cutCountOf(start);
+  }
+
+  /** @param view the cluster after the observation. */
+  take(observation: Observation, before: ClusterNode | undefined, view: ClusterView): void {
+    const { nodeId, timeUs, body } = observation;
+    const text =
+      body.kind === "links-changed"
+        ? this.#linkChange(view)
+        : before && formatNodeChange(observation, before);
+    if (text) this.#changes.push({ nodeId, timeUs, text, version: view.version });
+  }
+
+  #linkChange(view: ClusterView): string | null {
+    const added = cutCountOf(view) - this.#cutCount;
+    this.#cutCount += added;
+    return added === 0 ? null : `links were ${added > 0 ? "cut" : "healed"}`;
+  }
+
+  /** Lists the changes between a view and a step in their order, or returns an empty string. */
+  format(earlier: ClusterView, decisions: readonly TimedDecision[]): string {
+    const runs: { readonly text: string; readonly nodeIds: number[] }[] = [];
+    for (const { nodeId, timeUs, text, version } of this.#changes) {
+      if (version <= earlier.version || version > decisions.at(-1)!.view.version) continue;
+      if (decisions.some((each) => each.nodeId === nodeId && each.atUs === timeUs)) continue;
+      if (runs.at(-1)?.text !== text) runs.push({ text, nodeIds: [] });
+      const { nodeIds } = runs.at(-1)!;
+      if (nodeId !== 0 && !nodeIds.includes(nodeId)) nodeIds.push(nodeId);
+    }
+    if (runs.length === 0) return "";
+    const clauses = runs
+      .slice(-CLAUSES_MAX)
+      .map(({ text, nodeIds }) =>
+        nodeIds.length === 0 ? text : `${formatNodes(nodeIds)} ${text}`,
+      );
+    if (runs.length > CLAUSES_MAX) clauses.unshift("other faults occurred");
+    const reset = runs.some(({ text }) => text === "restarted")
+      ? " A restarted node does not lead, and may have to learn the commit index again."
+      : "";
+    return `Since the previous step, ${clauses.join(", then ")}.${reset}`;
+  }
 }

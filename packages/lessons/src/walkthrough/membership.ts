@@ -1,9 +1,9 @@
 /** Selects the decisions of a membership change, which takes one or more configuration entries. */
-import { formatMembers } from "@raftarium/narration";
+import { formatMembers, formatNodes } from "@raftarium/narration";
 import type { Configuration, LogIndex, NodeId } from "@raftarium/raft";
 import { repairOf } from "./catch-up.ts";
-import { countOf, decided, mark } from "./decision.ts";
-import type { Comparison, Decision, Moment, Selector, TimedDecision } from "./decision.ts";
+import { decided, mark } from "./decision.ts";
+import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
 import { FollowedEntry, takeForAll } from "./entry.ts";
 
 export class MembershipSelector implements Selector {
@@ -50,7 +50,6 @@ export class MembershipSelector implements Selector {
     return {
       ...describeChange(old, configuration, index),
       mark: mark(`appended entry ${index}`),
-      comparisons: compareMembers(old, configuration),
       entries: [{ nodeId, index }],
     };
   }
@@ -60,11 +59,12 @@ function describeChange(
   old: Configuration,
   next: Configuration,
   index: LogIndex,
-): Pick<Decision, "action" | "reason" | "rule"> {
+): Omit<Decision, "mark"> {
   if (next.votersOutgoing.length > 0) {
     return {
       action: `enters joint consensus with entry ${index}`,
-      reason: ", so it needs a majority of the old voters and one of the new voters",
+      reason: `, so it needs a majority of the old voters (${next.votersOutgoing.join(", ")}) and a majority of the new voters (${next.voters.join(", ")})`,
+      code: "change-members",
       rule: "joint-consensus",
     };
   }
@@ -72,22 +72,26 @@ function describeChange(
     return {
       action: `leaves joint consensus with entry ${index}`,
       reason: ", because the joint configuration is committed",
+      code: "leave-joint-consensus",
       rule: "joint-consensus",
     };
   }
-  return {
-    action: `appends a configuration as entry ${index}`,
-    reason: `, with ${formatMembers(next)}`,
-    rule: "configuration-entry",
-  };
-}
-
-function compareMembers(old: Configuration, next: Configuration): Comparison[] {
-  const voters = old.votersOutgoing.length > 0 ? old.votersOutgoing : old.voters;
-  return (["voters", "learners"] as const).flatMap((list) => {
-    const [from, to] = [{ ...old, voters }[list], next[list]];
-    const left = countOf(`old ${list}`, from);
-    const right = countOf(`new ${list}`, to);
-    return from.join() === to.join() ? [] : { left, right, result: "changed" };
-  });
+  const action = `appends a configuration as entry ${index}`;
+  const promotedId = next.voters.find((id) => old.learners.includes(id));
+  if (promotedId !== undefined) {
+    return {
+      action,
+      reason: `, which promotes node ${promotedId} to a voter: the learner has caught up far enough not to delay commits`,
+      rule: "configuration-entry",
+      code: "promote",
+      progressOf: promotedId,
+    };
+  }
+  const added = next.learners.filter((id) => !old.learners.includes(id));
+  if (added.length > 0) {
+    const reason = `, which adds ${formatNodes(added)} as ${added.length === 1 ? "a learner" : "learners"}: a voter with an empty log could delay commits`;
+    return { action, reason, rule: "learner", code: "change-members" };
+  }
+  const code = formatMembers(old) === formatMembers(next) ? "append" : "change-members";
+  return { action, reason: `, with ${formatMembers(next)}`, rule: "configuration-entry", code };
 }

@@ -1,18 +1,26 @@
 /** Follows one linearizable read through the ReadIndex protocol (thesis section 6.4). */
-import type { BodyOf } from "@raftarium/observer";
+import { termAt, type BodyOf, type ClusterNode } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
+import { applyDecision } from "./apply.ts";
 import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
-import type { Comparison, Decision, Moment } from "./decision.ts";
-import { applyDecision } from "./entry.ts";
+import type { Decision, Moment } from "./decision.ts";
+import { FollowedEntry } from "./entry.ts";
 import { compareTerms, replyDecision } from "./replies.ts";
 import { leadershipChange, lossOf } from "./roles.ts";
 
 /** A read that waits at a leader. Only the heartbeat rounds after `round` can confirm it. */
 interface Waiting {
   readonly leaderId: NodeId;
-  readonly round: number;
+  round: number;
+  /** True once the leader has started such a round, or if its start cannot be recognized. */
+  hasStarted: boolean;
   /** The followers whose part in the confirmation has been shown, with its result. */
   readonly shown: Set<string>;
+}
+
+/** Returns true if a leader has not committed an entry of its own term yet. */
+function awaitsNoOp(leader: ClusterNode): boolean {
+  return (termAt(leader, leader.commitIndex) ?? leader.term) < leader.term;
 }
 
 export class FollowedRead {
@@ -20,7 +28,11 @@ export class FollowedRead {
   index: LogIndex | null = null;
   readonly #nodeId: NodeId;
   #askedUs = Infinity;
+  #isRepeated = false;
+  #askedId: NodeId | undefined;
   #waiting: Waiting | null = null;
+  /** The no-op of a new leader, for whose commit the read waits. */
+  #noOp: FollowedEntry | null = null;
   #confirmedIndex: LogIndex | null = null;
 
   /** @param nodeId the node that serves the read. */
@@ -35,10 +47,33 @@ export class FollowedRead {
       if (hasResigned && moment.nodeId === this.#waiting?.leaderId) this.#waiting = null;
       return change;
     }
+    const noOp = this.index === null ? this.#followNoOp(moment) : null;
     const decision =
       (moment.nodeId === this.#nodeId ? this.#atServer(moment) : null) ??
-      (this.index === null ? this.#atLeader(moment) : null);
+      (this.index === null ? this.#atLeader(moment) : null) ??
+      noOp;
     return decision && { ...decision, isInferred: true };
+  }
+
+  #followNoOp(moment: Moment): Decision | null {
+    const { nodeId, body, before } = moment;
+    const entry = body.kind === "log-appended" ? body.entries[0] : undefined;
+    // A read that waits at a deposed leader does not depend on the new leader yet.
+    const isElsewhere = (this.#waiting?.leaderId ?? nodeId) !== nodeId;
+    if (before.role !== "leader" || entry?.kind !== "no-op" || isElsewhere) {
+      const decision = this.#noOp?.take(moment);
+      return decision?.code === "store" || decision?.code === "commit" ? decision : null;
+    }
+    const { index, term } = entry;
+    this.#noOp = new FollowedEntry(index, term);
+    return {
+      action: `appends a no-op as entry ${index}`,
+      reason: ", and allows no linearizable read until it has committed this entry of its own term",
+      rule: "no-op",
+      code: "append-no-op",
+      mark: mark(`appended entry ${index}`),
+      entries: [{ nodeId, index }],
+    };
   }
 
   #atServer(moment: Moment): Decision | null {
@@ -46,20 +81,25 @@ export class FollowedRead {
     if (this.index !== null) return applyDecision(moment, this.index);
     if (before.role === "leader")
       return this.#waiting?.leaderId === nodeId ? null : this.#hold(moment);
+    if (body.kind === "role-changed") [this.#askedUs, this.#confirmedIndex] = [Infinity, null];
     if (!("message" in body) || body.message.kind !== "read-index") return null;
     if (body.kind === "message-sent" && !body.message.reply) {
-      this.#askedUs = Math.min(this.#askedUs, timeUs);
+      this.#isRepeated = this.#askedId === body.target;
+      this.#askedId = body.target;
+      // The node ignores the responses to its earlier requests.
+      [this.#askedUs, this.#waiting, this.#confirmedIndex] = [timeUs, null, null];
       return {
-        action: `asks node ${body.target} for a read index`,
+        action: `asks node ${body.target} for a read index${this.#isRepeated ? " again" : ""}`,
         reason: ", because only the leader knows whether newer entries are committed",
         rule: "read-index",
         mark: mark("asks the leader"),
-        comparisons: [compareWithLeader(nodeId, body.target)],
+        code: "ask-read-index",
         series: "ask",
       };
     }
     if (body.kind !== "message-received" || body.message.matchIndex !== this.#confirmedIndex)
       return null;
+    if (body.sentAtUs < this.#askedUs || body.id.source !== before.leaderId) return null;
     this.index = this.#confirmedIndex;
     const isApplied = before.appliedIndex >= this.index;
     return {
@@ -68,20 +108,36 @@ export class FollowedRead {
       reason: isApplied
         ? ", which it has already applied"
         : ", and waits until it has applied that",
+      // The responses to a request and to its repetition look alike, and only one is accepted.
+      code: this.#isRepeated ? undefined : "receive-read-index",
       mark: mark(isApplied ? "ready" : "waits"),
       messages: moment.inbox.slice(-1),
     };
   }
 
-  #hold(moment: Moment): Decision {
-    const { nodeId, readRound } = moment;
-    this.#waiting = { leaderId: nodeId, round: readRound, shown: new Set() };
+  #hold({ nodeId, body, before, inbox, readRound }: Moment): Decision | null {
+    this.#waiting = {
+      leaderId: nodeId,
+      round: Math.max(0, readRound),
+      hasStarted: readRound < 0,
+      shown: new Set(),
+    };
+    const noOp = before.entries.find(({ term, kind }) => term === before.term && kind === "no-op");
+    const hasArrived = nodeId !== this.#nodeId || body.kind === "request-started";
+    if (!hasArrived || noOp === undefined || !awaitsNoOp(before)) return null;
+    const { index, term } = noOp;
+    if (this.#noOp?.term !== term) this.#noOp = new FollowedEntry(index, term);
+    const left = operand("commitIndex", before.commitIndex, nodeId);
+    const right = operand("index of the no-op", index, nodeId);
     return {
-      ...majorityOf(moment, "confirmations", [nodeId]),
-      action: "checks that it still leads",
-      reason: ", because a newer leader could have committed writes that it has not seen",
-      rule: "confirm-reads",
-      messages: nodeId === this.#nodeId ? [] : moment.inbox.slice(-1),
+      action: `holds the read until entry ${index} is committed`,
+      reason: ": before it commits this no-op of its own term, its commitIndex may be out of date",
+      rule: "no-op",
+      code: "await-no-op",
+      mark: mark("waits for its no-op"),
+      comparisons: [{ left, right, result: "not committed", tone: "no" }],
+      messages: nodeId === this.#nodeId ? [] : inbox.slice(-1),
+      entries: [{ nodeId, index }],
       series: "hold",
     };
   }
@@ -94,10 +150,12 @@ export class FollowedRead {
       body.id.source === this.#nodeId &&
       body.sentAtUs >= this.#askedUs;
     if (isOurRequest && body.kind === "message-dropped")
-      return { ...lossOf(moment, body, "the ReadIndex request"), rule: "read-index" };
+      return lossOf(moment, body, "the ReadIndex request");
     if (isOurRequest && body.kind === "message-received" && before.role === "leader")
-      return this.#hold(moment);
+      return body.message.term === before.term ? this.#hold(moment) : null;
     if (this.#waiting === null) return null;
+    if (body.kind === "message-sent" && nodeId === this.#waiting.leaderId)
+      return roundOf(moment, this.#waiting);
     if (body.kind !== "read-confirmed") return heartbeatOf(moment, this.#waiting);
     return nodeId === this.#waiting.leaderId ? this.#confirm(moment, body, this.#waiting) : null;
   }
@@ -106,7 +164,7 @@ export class FollowedRead {
     const { nodeId, readRound, inbox } = moment;
     const { index, acknowledgedBy } = body;
     // With few voters, the follower's request is itself the confirmation that the leader needs.
-    const isByRequest = inbox.at(-1)?.message.kind === "read-index";
+    const isByRequest = inbox.at(-1)?.message.kind === "read-index" && acknowledgedBy.length > 0;
     const isOurs = isByRequest ? inbox.at(-1)?.source === this.#nodeId : readRound > round;
     if (!isOurs && acknowledgedBy.length > 0) return null;
     this.#waiting = null;
@@ -115,18 +173,46 @@ export class FollowedRead {
     const count = majorityOf(moment, "confirmations", [nodeId, ...acknowledgedBy]);
     const isLease =
       moment.verdict?.effect !== "violated" && count.comparisons.some(({ tone }) => tone === "no");
-    const cause = isLease
-      ? "its lease from a majority shows"
-      : "a majority, including itself, has confirmed";
-    return {
-      ...(isLease ? { mark: mark("holds a lease", "yes") } : count),
+    const common = {
       action: `allows the read at index ${index}`,
-      reason: `, its commitIndex when the check began, because ${cause} that it still leads`,
       rule: "confirm-reads",
-      messages: receivedFrom(moment, acknowledgedBy, (each) => each.readRound > round),
       entries: [{ nodeId, index }],
+    } as const;
+    if (isLease) {
+      const reason =
+        ", its commitIndex, because its lease from a majority shows that it still leads";
+      return { ...common, reason, mark: mark("holds a lease", "yes") };
+    }
+    if (isByRequest) {
+      const reason = `, its commitIndex: the request shows that node ${this.#nodeId} still follows it, and together they are a majority`;
+      return { ...common, ...count, reason, code: "confirm-by-request", messages: inbox.slice(-1) };
+    }
+    return {
+      ...common,
+      ...count,
+      reason:
+        ", its commitIndex when the check began, because a majority has confirmed that it still leads",
+      code: "confirm-by-round",
+      messages: receivedFrom(moment, acknowledgedBy, (each) => each.readRound > round),
     };
   }
+}
+
+/** Returns the decision if the leader's message begins the round that can confirm the read. */
+function roundOf({ nodeId, before, readRound }: Moment, waiting: Waiting): Decision | null {
+  // A new leader's first messages repeat the last round of its previous term.
+  if (awaitsNoOp(before)) waiting.round = readRound;
+  if (waiting.hasStarted || readRound <= waiting.round) return null;
+  waiting.hasStarted = true;
+  return {
+    action: "checks that it still leads",
+    reason: `: it notes its commitIndex ${before.commitIndex} and sends heartbeats, because a newer leader could have committed writes that it has not seen`,
+    rule: "confirm-reads",
+    code: "start-read-round",
+    mark: mark("asks for confirmation"),
+    entries: [{ nodeId, index: before.commitIndex }],
+    series: "check",
+  };
 }
 
 /** Returns a follower's first answer to a round that can confirm the read, or its first loss. */
@@ -138,24 +224,19 @@ function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decis
   if (senderId !== leaderId || !message || message.readRound <= round || shown.has(key))
     return null;
   shown.add(key);
-  if (isLoss) return { ...lossOf(moment, body, "the heartbeat"), rule: "confirm-reads" };
+  if (isLoss) return lossOf(moment, body, "the heartbeat");
   const terms = compareTerms(request!);
   if (terms.tone === "no") return replyDecision(moment);
   return {
     action: `confirm{s|} node ${leaderId} as the leader`,
     reason: ` by answering its heartbeat, because {it has|they have} seen no term after ${message.term}`,
     rule: "confirm-reads",
+    code: "answer-read-round",
     mark: mark("confirmed", "yes"),
     comparisons: [terms],
     messages: [{ source: leaderId, target: nodeId, message }],
     series: "confirm",
   };
-}
-
-export function compareWithLeader(nodeId: NodeId, leaderId: NodeId | null): Comparison {
-  const left = operand("received by", `node ${nodeId}`);
-  const right = operand("known leader", leaderId === null ? "none" : `node ${leaderId}`, nodeId);
-  return check(left, right, nodeId === leaderId, ["the leader", "not the leader"]);
 }
 
 export function compareApplied(

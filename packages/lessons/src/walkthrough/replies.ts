@@ -1,12 +1,14 @@
 /** Describes how a node answered a vote request, AppendEntries or InstallSnapshot. */
 import {
   ENTRIES_IN_VIEW_MAX,
+  entryAt,
+  nodeById,
   termAt,
-  type ClusterNode,
   type MessageSummary,
 } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import { membersOf } from "@raftarium/raft";
 import { formatEntries, type ReceivedRequest } from "../rules/decision.ts";
+import { refusalOf } from "../rules/replies.ts";
 import type { RuleName } from "../rules/rules.ts";
 import { check, mark, operand, type Comparison, type Decision, type Moment } from "./decision.ts";
 
@@ -39,7 +41,7 @@ export function compareTerms({ senderId, message, receiver }: ReceivedRequest): 
     operand("request's term", message.term, senderId),
     operand("currentTerm", receiver.term, receiver.nodeId),
     message.term >= receiver.term,
-    ["no newer term", "stale"],
+    ["not stale", "stale"],
   );
 }
 
@@ -48,6 +50,7 @@ function staleRequest(request: ReceivedRequest): Decision {
     action: `reject{s|} node ${request.senderId}'s request`,
     reason: `, because it is from term ${request.message.term}, and term ${request.receiver.term} has begun`,
     rule: "stale-requests",
+    code: "reject-stale-term",
     mark: mark("rejected: stale term", "no"),
     comparisons: [compareTerms(request)],
   };
@@ -101,7 +104,9 @@ function grant(request: ReceivedRequest): Decision {
       ...logs,
       action: `would vote for node ${senderId}`,
       reason: `, because ${isCurrent}`,
+      note: "A PreVote changes neither currentTerm nor votedFor.",
       rule: "up-to-date",
+      code: "grant-pre-vote",
       mark: mark(`yes to node ${senderId}`, "yes"),
     };
   }
@@ -110,45 +115,104 @@ function grant(request: ReceivedRequest): Decision {
     action: `vote{s|} for node ${senderId} in term ${message.term}`,
     reason: `: {it has|they have} adopted that term and cast no other vote in it, and ${isCurrent}`,
     rule: "one-vote",
+    code: "grant-vote",
     mark: mark(`voted for node ${senderId}`, "yes"),
     comparisons: [compareVote(request), ...logs.comparisons],
   };
 }
 
-function refusal(request: ReceivedRequest, rule: RuleName): Decision {
+/** Describes a refused vote or PreVote. It has no reason while the voter's own is unknown. */
+export function refusal(request: ReceivedRequest, rule: RuleName | undefined): Decision {
   const { senderId, message, receiver } = request;
-  const action = `refuse{s|} node ${senderId} a ${message.kind === "vote" ? "vote" : "PreVote"}`;
-  if (rule === "up-to-date" || rule === "terms-first") {
-    const logs = compareLogs(request);
-    const flaw = logs.comparisons.length === 1 ? "ends in an older term" : "is shorter";
-    const reason = `, because node ${senderId}'s log ${flaw} than {its|their} own`;
-    return { ...logs, action, reason, rule, mark: mark("refused: own log is ahead", "no") };
+  const { nodeId, term, votedFor, leaderId } = receiver;
+  const vote = message.kind === "vote" ? "vote" : "PreVote";
+  const action = `refuse{s|} node ${senderId} a ${vote}`;
+  const toAll = `refuse{s|} the candidates a ${vote}`;
+  switch (refusalOf(request)) {
+    case "longer-log": {
+      const logs = compareLogs(request);
+      const flaw = ["is less up-to-date", "ends in an older term", "is shorter"][
+        logs.comparisons.length
+      ];
+      return {
+        ...logs,
+        action,
+        reason: `, because node ${senderId}'s log ${flaw} than {its|their} own`,
+        rule: message.prevLogIndex > receiver.lastIndex ? "terms-first" : "up-to-date",
+        code: "refuse-stale-log",
+        mark: mark("refused: has a newer log", "no"),
+      };
+    }
+    case "has-voted": {
+      const reason = `, because {it has|they have} already voted in term ${term}`;
+      const common = {
+        action,
+        code: "refuse-taken-vote",
+        mark: mark(
+          `refused: voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}`,
+          "no",
+        ),
+      } as const;
+      if (message.term > term)
+        return {
+          ...common,
+          reason: `${reason}, and that vote is not on disk yet`,
+          rule: "pre-vote",
+        };
+      return {
+        ...common,
+        reason,
+        summary: { action: `refuse{s|} the other candidates a ${vote}`, reason },
+        rule: rule === "persist-vote" ? rule : "one-vote",
+        comparisons: [compareVote(request)],
+      };
+    }
+    case "hears-leader": {
+      const reason = formatLiveLeader(leaderId);
+      return {
+        action,
+        reason,
+        summary: { action: toAll, reason },
+        rule: message.kind === "vote" ? "yield-to-leader" : "pre-vote",
+        code: message.term > term ? "refuse-in-lease" : "refuse-taken-vote",
+        mark: mark("refused: still has a leader", "no"),
+        comparisons: [],
+      };
+    }
+    default:
+      return { action, mark: mark("refused", "no") };
   }
-  const { nodeId, leaderId, term, votedFor } = receiver;
-  if (term === message.term && votedFor !== null && votedFor !== senderId) {
-    return {
-      action,
-      reason: `, because {it has|they have} already voted for ${votedFor === nodeId ? "{itself|themselves}" : "another candidate"} in term ${term}`,
-      rule: rule === "persist-vote" ? rule : "one-vote",
-      mark: mark(`refused: voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}`, "no"),
-      comparisons: [compareVote(request)],
-    };
-  }
-  if (leaderId === null) return { action, rule, mark: mark("refused", "no") };
-  return {
-    ...compareLiveLeader(senderId, receiver),
-    action,
-    rule,
-    mark: mark("refused: has a leader", "no"),
-  };
 }
 
-function compareLiveLeader(senderId: NodeId, { nodeId, leaderId }: ClusterNode): Partial<Decision> {
-  const left = operand("candidateId", `node ${senderId}`);
-  const right = operand("known leader", `node ${leaderId}`, nodeId);
+function formatLiveLeader(leaderId: number | null): string {
+  return leaderId === null
+    ? ", because {it has|they have} recently heard from a leader"
+    : `, because {it still regards|they still regard} node ${leaderId} as the leader`;
+}
+
+/** Returns the decision if a node answers the AppendEntries that has made it follow the sender. */
+export function recognition({ nodeId, request, view }: Moment): Decision | null {
+  if (request === undefined) return null;
+  const { senderId, message, receiver } = request;
+  const { kind, term, prevLogIndex, entryCount } = message;
+  const isLater = term > receiver.term;
+  const isNews = isLater || (term === receiver.term && receiver.leaderId === null);
+  if (!isNews || (kind !== "append" && kind !== "heartbeat")) return null;
+  const first = entryCount > 0 ? entryAt(nodeById(view, senderId)!, prevLogIndex + 1) : undefined;
+  const noOp = first?.kind === "no-op" ? first : undefined;
   return {
-    reason: `, because {it still regards|they still regard} node ${leaderId} as the leader`,
-    comparisons: [{ left, right, result: "has a leader", tone: "no" }],
+    action: `follow{s|} node ${senderId}`,
+    reason: `, because its AppendEntries shows that it leads ${isLater ? "the higher " : ""}term ${term}`,
+    note:
+      noOp &&
+      `The request carries entry ${noOp.index}, the no-op with which a leader begins its term. Committing it also commits all earlier entries (section 8).`,
+    rule: isLater ? "higher-term" : "yield-to-leader",
+    code: isLater ? "follow-later-leader" : "follow-leader",
+    mark: mark(`follows node ${senderId}`, "yes"),
+    comparisons: [compareTerms(request)],
+    messages: [{ source: senderId, target: nodeId, message }],
+    entries: noOp ? entriesAt(request, noOp.index) : [],
+    isInferred: true,
   };
 }
 
@@ -157,10 +221,13 @@ export function ignoredRequest({ body, before, inbox }: Moment): Decision | null
   if (body.kind !== "message-received" || before.leaderId === null) return null;
   const { kind, reply, term } = body.message;
   if (kind !== "vote" || reply || term <= before.term) return null;
+  // A removed node's request may be ignored for its log instead.
+  if (!membersOf(before.configuration).includes(body.id.source)) return null;
   return {
-    ...compareLiveLeader(body.id.source, before),
     action: `ignore{s|} node ${body.id.source}'s vote request`,
+    reason: formatLiveLeader(before.leaderId),
     rule: "live-leader",
+    code: "ignore-in-lease",
     mark: mark("ignored: has a leader", "no"),
     messages: inbox.slice(-1),
     isInferred: true,
@@ -204,6 +271,7 @@ function rejection(request: ReceivedRequest): Decision {
     action: `reject{s|} AppendEntries with prevLogIndex ${index}`,
     reason: `: the request continues from the leader's entry ${index}, ${flaw}`,
     rule: "consistency-check",
+    code: "reject-entries",
     mark: mark("rejected", "no"),
     comparisons: comparePrevious(request),
     entries: entriesAt(request, index),
@@ -228,6 +296,7 @@ function acceptance(request: ReceivedRequest): Decision | null {
       action: `delete{s|} {its|their} ${formatEntries(index, receiver.lastIndex)}`,
       reason: ` and store{s|} ${formatEntries(index, last)} once node ${senderId}, the leader of term ${message.term}, reaches {it|them}, because the terms at index ${index} conflict`,
       rule: "truncate-on-conflict",
+      code: "truncate",
       mark: mark(`replaced entry ${index}`),
       comparisons: [...comparePrevious(request), { ...conflict, isUnordered: true }],
       entries: [
@@ -246,6 +315,7 @@ function acceptance(request: ReceivedRequest): Decision | null {
         ? ", because the request starts at the beginning of the log"
         : `, because {its log matches|their logs match} that of node ${senderId} at the preceding entry ${prevLogIndex}`,
     rule: "consistency-check",
+    code: "store",
     mark: mark(`stored ${added}`, "yes"),
     comparisons: comparePrevious(request),
     entries: [prevLogIndex, ...indexesOf(receiver.lastIndex + 1, last)].flatMap((at) =>
@@ -262,8 +332,9 @@ function installation(request: ReceivedRequest): Decision | null {
   const right = operand("commitIndex", receiver.commitIndex, receiver.nodeId);
   return {
     action: "install{s|} the leader's snapshot",
-    reason: `, which replaces {its log|their logs} with the state after entry ${index}`,
-    rule: "snapshot",
+    reason: `: {it discards its log and resets its state machine|they discard their logs and reset their state machines} to the state after entry ${index}`,
+    rule: "install-snapshot",
+    code: "install-snapshot",
     mark: mark("installed the snapshot", "yes"),
     comparisons: [{ left, right, result: "snapshot is ahead", tone: "yes" }],
   };

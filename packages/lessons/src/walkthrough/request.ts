@@ -1,20 +1,37 @@
 /** Selects the decisions about one client request, from its arrival to its response. */
 import { nodeWithHighest } from "@raftarium/narration";
-import { proposalsOf, writeOutcomeOf, type BodyOf, type RequestView } from "@raftarium/observer";
+import {
+  hasProcess,
+  proposalsOf,
+  writeOutcomeOf,
+  type BodyOf,
+  type RequestView,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { check, decided, mark, operand } from "./decision.ts";
+import { applyDecision, followedCommit } from "./apply.ts";
+import { decided, mark, reachableFrom } from "./decision.ts";
 import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
-import { applyDecision, FollowedEntry, takeForAll } from "./entry.ts";
-import { compareApplied, compareWithLeader, FollowedRead } from "./read.ts";
+import { FollowedEntry, takeForAll } from "./entry.ts";
+import { compareApplied, FollowedRead } from "./read.ts";
 import { failureOf, leadershipChange } from "./roles.ts";
+
+const isLinearizable = ({ write, serializable }: RequestView): boolean =>
+  !write && serializable !== true;
 
 export class RequestSelector implements Selector {
   readonly #request: RequestView;
   readonly #entries: FollowedEntry[] = [];
   #read: FollowedRead | null = null;
+  /** The node's next batch of reads, once it has begun to respond to the followed one. */
+  #nextRead: FollowedRead | null = null;
+  /** The version of the view before which all confirmations were for the batches of other reads. */
+  #batchVersion = 0;
   /** The node that owes the client a response, or null between attempts. */
   #serverId: NodeId | null = null;
   #isApplied = false;
+  #startedUs = 0;
+  /** The followers that the leader could reach at its commit, and has not told of it yet. */
+  #followers: Set<NodeId> | null = null;
 
   constructor(request: RequestView) {
     this.#request = request;
@@ -27,16 +44,80 @@ export class RequestSelector implements Selector {
   take(moment: Moment): readonly TimedDecision[] {
     const { body } = moment;
     const isOurs = "requestId" in body && body.requestId === this.#request.requestId;
-    return decided(moment, isOurs ? this.#handling(moment) : this.#progress(moment));
+    // A read does not outlive the process that serves it.
+    if (moment.nodeId === this.#serverId && body.kind === "health-changed" && !hasProcess(body))
+      this.#read = null;
+    if (!isOurs) return decided(moment, this.#nextBatch(moment) ?? this.#progress(moment));
+    const decision = this.#handling(moment);
+    return decided(
+      moment,
+      decision && this.#isQueued(moment) ? { ...decision, code: undefined } : decision,
+    );
   }
 
-  /** Ends an overwritten write at its entry's fate, because the node's last attempts had no effect. */
-  prune(decisions: readonly TimedDecision[]): readonly TimedDecision[] {
-    const isOverwritten = writeOutcomeOf(this.#request) === "overwritten";
-    const last = decisions.findLastIndex(({ entries, rule }) => entries ?? rule === "snapshot");
-    return isOverwritten
-      ? decisions.slice(0, last + 1).filter(({ series }) => series !== "response")
-      : decisions;
+  /** Returns true if an arriving read may wait behind another, and so not reach the core yet. */
+  #isQueued({ nodeId, body, view }: Moment): boolean {
+    if (body.kind !== "request-started" || !isLinearizable(this.#request)) return false;
+    const open = [...view.requests.values()].filter(
+      (each) => each.nodeId === nodeId && each.outcome === null && !each.abandoned,
+    );
+    // Only a sample of the load's requests is reported.
+    return open.filter(isLinearizable).length > 1 || (view.load?.requestsPerSecond ?? 0) > 0;
+  }
+
+  /** A node confirms one batch of reads at a time, so a read that outlasts a batch is in the next. */
+  #nextBatch(moment: Moment): Decision | null {
+    const { nodeId, body, view } = moment;
+    if (nodeId !== this.#serverId || (this.#read?.index ?? null) === null) return null;
+    const other = body.kind === "request-finished" ? view.requests.get(body.requestId) : undefined;
+    if (other?.outcome === "ok" && isLinearizable(other))
+      this.#nextRead ??= new FollowedRead(nodeId);
+    const decision = this.#nextRead?.take(moment) ?? null;
+    if (decision === null) return null;
+    [this.#read, this.#nextRead, this.#batchVersion] = [this.#nextRead, null, view.version];
+    return {
+      ...decision,
+      note: `The read has waited until node ${nodeId} served an earlier batch of reads.`,
+    };
+  }
+
+  prune(all: readonly TimedDecision[]): readonly TimedDecision[] {
+    const decisions = all.filter(({ series, rule, view, messages }, at) => {
+      const isConfirmation =
+        rule === "read-index" || rule === "confirm-reads" || messages?.[0]?.isLost;
+      if (isConfirmation && view.version < this.#batchVersion) return false;
+      // A node that has not noticed the fault forwards the write in spite of it.
+      const next = all[at + 1];
+      return (
+        series !== "unreachable" || !next?.relayed || reachableFrom(next).has(next.relayed.target)
+      );
+    });
+    if (writeOutcomeOf(this.#request) !== "overwritten") return this.#withOneResponse(decisions);
+    // An overwritten write ends at its entry's fate, because the last attempts had no effect.
+    const last = decisions.findLastIndex(
+      ({ entries, rule }) => entries ?? rule === "install-snapshot",
+    );
+    return decisions.slice(0, last + 1).filter(({ series }) => series !== "response");
+  }
+
+  /** Joins the response with the application that caused it, unless a retry came between them. */
+  #withOneResponse(decisions: readonly TimedDecision[]): readonly TimedDecision[] {
+    const apply = decisions.find(({ code }) => code === "apply");
+    const response = decisions.findLast(({ rule }) => rule === "respond");
+    const isLastAttempt = proposalsOf(this.#request).at(-1)?.index === this.#committed?.index;
+    if (!apply || !response || !isLastAttempt) return decisions;
+    const { relayed, nodeId } = response;
+    if (apply.nodeId !== (relayed?.source ?? nodeId)) return decisions;
+    const joined: TimedDecision = {
+      ...apply,
+      ...(relayed && { relayed }),
+      action: `${apply.action} and responds to the client`,
+      reason: `${relayed ? ` through node ${nodeId}` : ""}, because the write is committed`,
+      rule: "respond",
+      code: "apply-and-respond",
+      mark: response.mark,
+    };
+    return decisions.flatMap((each) => (each === response ? [] : each === apply ? joined : each));
   }
 
   #handling(moment: Moment): Decision | null {
@@ -48,22 +129,32 @@ export class RequestSelector implements Selector {
         reason: ", which it knows as the leader",
         rule: "forward",
         mark: mark("forwarded it"),
-        comparisons: [compareWithLeader(nodeId, body.leaderId)],
+        // A lease renewal, which needs no entry, takes another path.
+        code:
+          proposalsOf(this.#request).length > 0 || this.#request.intent?.writes[0]
+            ? "forward"
+            : undefined,
+        fromUs: this.#startedUs,
+        note: reachableFrom(moment).has(body.leaderId)
+          ? undefined
+          : `Node ${nodeId} has not noticed that node ${body.leaderId} is down or cut off.`,
         relayed: { source: nodeId, target: body.leaderId },
         series: "forward",
       };
     }
     if (body.kind !== "request-started") return null;
     this.#serverId = nodeId;
+    this.#startedUs = moment.timeUs;
     if (body.serializable === true) return null;
-    if (!body.write) this.#read = new FollowedRead(nodeId);
-    if (before.leaderId !== null) return this.#read?.take(moment) ?? null;
+    if (!body.write) [this.#read, this.#nextRead] = [new FollowedRead(nodeId), null];
+    if (before.leaderId !== null)
+      return body.write ? heldWrite(moment, before.leaderId) : this.#read!.take(moment);
     return {
-      action: "cannot serve the request yet",
+      action: `holds the ${body.write ? "write" : "read"}`,
       reason: ", because it knows no leader",
       rule: "forward",
       mark: mark("waits for a leader"),
-      comparisons: [compareWithLeader(nodeId, null)],
+      code: body.write ? "hold-write" : "hold-read",
       series: "leaderless",
     };
   }
@@ -71,7 +162,9 @@ export class RequestSelector implements Selector {
   #progress(moment: Moment): Decision | null {
     const followed =
       this.#read?.take(moment) ?? (this.#committed ? null : takeForAll(this.#entries, moment));
-    const decision = this.#append(moment) ?? followed ?? this.#apply(moment);
+    if (this.#committed) this.#followers ??= reachableFrom(moment);
+    const decision =
+      this.#append(moment) ?? followed ?? this.#apply(moment) ?? this.#followCommit(moment);
     if (decision !== null || this.#serverId === null) return decision;
     if (this.#entries.at(-1)?.fate === "overwritten") return null;
     const failure = moment.nodeId === this.#serverId ? failureOf(moment) : null;
@@ -91,7 +184,7 @@ export class RequestSelector implements Selector {
       reason: `, because it is the leader of term ${term}`,
       rule: "leader-append",
       mark: mark(`appended entry ${index}`),
-      comparisons: [compareWithLeader(nodeId, nodeId)],
+      code: "append",
       entries: [{ nodeId, index }],
     };
   }
@@ -104,6 +197,12 @@ export class RequestSelector implements Selector {
     return decision;
   }
 
+  #followCommit(moment: Moment): Decision | null {
+    const entry = this.#committed;
+    const decision = entry ? followedCommit(moment, entry.index) : null;
+    return decision !== null && this.#followers!.delete(moment.nodeId) ? decision : null;
+  }
+
   #response(moment: Moment, { outcome }: BodyOf<"request-finished">): Decision {
     const index = this.#read?.index ?? null;
     if (moment.nodeId === this.#serverId) [this.#serverId, this.#read] = [null, null];
@@ -112,7 +211,8 @@ export class RequestSelector implements Selector {
       return { action, mark: mark("no result", "no"), series: "response" };
     }
     const common = { mark: mark("responded", "yes"), isOutcome: true };
-    if (this.#request.serializable === true) return { ...common, ...localRead(moment) };
+    if (this.#request.serializable === true)
+      return { ...common, ...localRead(moment), fromUs: this.#startedUs };
     const action = "responds to the client";
     if (proposalsOf(this.#request).length > 0) {
       const source = this.#request.forwardedTo ?? moment.nodeId;
@@ -136,23 +236,34 @@ export class RequestSelector implements Selector {
       action,
       reason: " from its own store, which has every write that was committed before the read",
       rule: "read-index",
+      code: "serve-read",
     };
   }
 }
 
+function heldWrite(moment: Moment, leaderId: NodeId): Decision | null {
+  if (leaderId === moment.nodeId || reachableFrom(moment).has(leaderId)) return null;
+  return {
+    action: "holds the write",
+    reason: `, because it cannot reach its leader, node ${leaderId}`,
+    rule: "forward",
+    mark: mark("waits for a leader"),
+    series: "unreachable",
+  };
+}
+
 function localRead({ nodeId, before, view }: Moment): Omit<Decision, "mark"> {
   const { nodeId: newestId, commitIndex } = nodeWithHighest(view, "commitIndex");
-  const comparison = check(
-    operand("lastApplied", before.appliedIndex, nodeId),
-    operand("highest commitIndex", commitIndex, newestId),
-    before.appliedIndex >= commitIndex,
-    ["current, but unchecked", "behind, and unchecked"],
-  );
+  const state =
+    before.appliedIndex < commitIndex
+      ? `but node ${newestId} has committed entry ${commitIndex}`
+      : "which is the latest committed entry, but it has not checked that";
   return {
     action: "responds from its own store",
-    reason: " at once, because a serializable read skips the leader's confirmation",
-    rule: "confirm-reads",
-    comparisons: [comparison],
+    reason: ", because a serializable read skips the leader's confirmation",
+    note: `Node ${nodeId} has applied the log up to entry ${before.appliedIndex}, ${state}.`,
+    rule: "serializable-read",
+    code: "serve-serializable-read",
     entries: [
       { nodeId, index: before.appliedIndex },
       { nodeId: newestId, index: commitIndex },

@@ -1,8 +1,9 @@
 /** Describes how a node campaigns, wins, steps down or fails, which can matter to any line. */
 import { formatNodes } from "@raftarium/narration";
-import { hasProcess, isCampaigning, type BodyOf } from "@raftarium/observer";
-import { majorityOf, mark, operand, receivedFrom } from "./decision.ts";
-import type { Decision, Moment } from "./decision.ts";
+import { formatList, hasProcess, isCampaigning, type BodyOf } from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
+import { decided, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
+import type { Decision, Moment, Selector } from "./decision.ts";
 
 type RoleChange = BodyOf<"role-changed">;
 
@@ -16,7 +17,7 @@ function votesOf(moment: Moment, kind: "vote" | "pre-vote") {
 }
 
 export function campaignDecision(moment: Moment, { role, term, why }: RoleChange): Decision {
-  const { nodeId, leaderId } = moment.before;
+  const { leaderId } = moment.before;
   const isPreVote = role === "pre-candidate";
   const begins = isPreVote ? "ask{s|} for PreVotes" : `start{s|} term ${term}`;
   const plan = isPreVote
@@ -25,21 +26,28 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
   const common = {
     rule: isPreVote ? "pre-vote" : "start-election",
     mark: mark("campaigns"),
+    code: isPreVote ? "start-pre-vote" : "start-term",
   } as const;
+  const timeout = isPreVote ? "time-out-with-pre-vote" : "time-out";
   switch (why?.kind) {
     case "would-win": {
       const reason = ` and ${plan}, because a majority would vote for {it|each}`;
-      return { ...common, ...votesOf(moment, "pre-vote"), action: begins, reason };
+      return {
+        ...common,
+        ...votesOf(moment, "pre-vote"),
+        action: begins,
+        reason,
+        code: "win-pre-vote",
+      };
     }
     case "heard-no-leader": {
       const silence = leaderId === null ? "a leader" : `{its|their} leader, node ${leaderId}`;
-      const left = operand("ticks waited", why.ticks, nodeId);
-      const right = operand("random timeout", why.ticks, nodeId);
       return {
         ...common,
         action: `time{s|} out and ${begins}`,
         reason: `: {it has|they have} not heard from ${silence}, so {it|they} ${plan}`,
-        comparisons: [{ left, right, result: "expired" }],
+        code: timeout,
+        note: formatTimeouts(moment, why.ticks),
       };
     }
     case "undecided":
@@ -48,7 +56,7 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
         action: `time{s|} out again and ${begins}`,
         reason:
           ": {its|their} last attempt reached no majority before {its random timer|their random timers} ran out",
-        comparisons: votesOf(moment, kindOfCampaign(moment)).comparisons,
+        code: timeout,
       };
     case "leader-handed-over":
       return {
@@ -70,6 +78,18 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
     default:
       return { ...common, action: begins };
   }
+}
+
+/** Lists the expired timeout beside those of the followers that are still waiting. */
+function formatTimeouts({ nodeId, before, view }: Moment, ticks: number): string | undefined {
+  // A tick has no duration while the cluster is frozen.
+  const tickMs = ((before.timer?.tickUs ?? 0) * view.speed) / 1000;
+  const lengthOf = (count: number): number => Math.round(count * (tickMs || 1));
+  const others = view.nodes.flatMap(({ nodeId: id, role, timer }) =>
+    role === "follower" && timer !== null ? `${lengthOf(timer.timeoutTicks)} at node ${id}` : [],
+  );
+  if (others.length === 0) return undefined;
+  return `The random election timeout was ${lengthOf(ticks)} ${tickMs > 0 ? "ms of cluster time" : "ticks"} at node ${nodeId}, against ${formatList(others)}.`;
 }
 
 function kindOfCampaign({ before }: Moment): "vote" | "pre-vote" {
@@ -95,7 +115,7 @@ export function roleDecision(moment: Moment): Decision | null {
     ? `; node ${stale.nodeId} has not seen that term, and acts as a leader too`
     : "";
   const reason = ` as soon as the votes of a majority have arrived${unaware}`;
-  return { ...victory, ...votesOf(moment, "vote"), reason };
+  return { ...victory, ...votesOf(moment, "vote"), reason, code: "win" };
 }
 
 export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): Decision | null {
@@ -105,6 +125,7 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       action: "steps down",
       reason: `, because it has not heard from a majority for an election timeout of ${why.ticks} ticks`,
       rule: "check-quorum",
+      code: "check-quorum",
       mark: mark("resigned"),
     };
   }
@@ -114,11 +135,12 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
     const left = voters.filter((voter) => !votesRejected.includes(voter));
     const kind = kindOfCampaign(moment);
     return {
-      ...majorityOf(moment, "voters that have not refused", left),
+      ...majorityOf(moment, "votes that are still possible", left),
       mark: mark(`refused by ${formatNodes(votesRejected.toSorted((a, b) => a - b))}`, "no"),
       action: "give{s|} up",
-      reason:
-        ", because the nodes that have not refused are too few for a majority; in the paper, a candidate waits for its timeout instead",
+      reason: `, because ${votesRejected.length === 1 ? "1 refusal has" : `${votesRejected.length} refusals have`} arrived, and the other voters are too few for a majority`,
+      note: "In the paper, a candidate waits for its timeout instead.",
+      code: "give-up",
       rule: "win-election",
       messages: receivedFrom(moment, votesRejected, (each) => each.kind === kind && each.reply),
     };
@@ -128,8 +150,12 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
   const isHigher = term > before.term;
   const left = operand("message's term", term, senderId);
   const right = operand("currentTerm", before.term, nodeId);
+  const action =
+    leaderId === null ? "become{s a follower| followers}" : `follow{s|} node ${leaderId}`;
+  const adoption = leaderId === null ? "adopt-term" : "follow-later-leader";
   return {
-    action: leaderId === null ? "become{s a follower| followers}" : `follow{s|} node ${leaderId}`,
+    action: before.role === "leader" ? `step{s|} down and ${action}` : action,
+    code: isHigher ? adoption : "follow-leader",
     reason: isHigher
       ? `, because a message from node ${senderId} has the higher term ${term}`
       : `, because that node leads term ${term}`,
@@ -140,6 +166,19 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       .slice(-1)
       .filter(({ source, message }) => source === senderId && message.term === term),
     series: "demoted",
+  };
+}
+
+/** Selects the one decision with which a leader steps down at a given time. */
+export function stepDownSelector(leaderId: NodeId, atUs: number): Selector {
+  return {
+    take(moment) {
+      const isOurs = moment.nodeId === leaderId && moment.timeUs === atUs;
+      return decided(
+        moment,
+        isOurs && moment.before.role === "leader" ? roleDecision(moment) : null,
+      );
+    },
   };
 }
 
@@ -168,11 +207,14 @@ export function lossOf(
   { id: { source }, target, message, reason }: BodyOf<"message-dropped">,
   content: string,
 ): Decision {
-  const cause =
+  const fault =
     reason === "cut" ? "the {link is|links are} cut" : "the {message is|messages are} lost";
+  const cause = `, because ${hasProcess(before) ? fault : "{it is|they are} down"}`;
+  const action = `{does|do} not receive the ${message.reply ? "voters' replies" : "candidates' requests"}`;
   return {
     action: `{does|do} not receive ${content}`,
-    reason: ` from node ${source}, because ${hasProcess(before) ? cause : "{it is|they are} down"}`,
+    reason: ` from node ${source}${cause}`,
+    ...(message.kind.endsWith("vote") && { summary: { action, reason: cause } }),
     mark: mark("unreached", "no"),
     messages: [{ source, target, message, isLost: true }],
     series: `lost ${source}`,

@@ -1,7 +1,7 @@
 /** Tests the walkthroughs of simulated runs. */
 import { expect, test } from "vitest";
 import { runsCodeOf } from "../rules/index.ts";
-import { problemsOfSeed, WalkthroughRun } from "../testing/walkthrough-run.ts";
+import { playSeed, runOfSeed, WalkthroughRun } from "../testing/walkthrough-run.ts";
 import type { Walkthrough } from "./index.ts";
 
 const rulesOf = ({ steps }: Walkthrough) => steps.map(({ rule }) => rule);
@@ -20,7 +20,7 @@ function start(...options: ConstructorParameters<typeof WalkthroughRun>) {
 
 test.each([9, 20, 21, 116])(
   "every step is true, in order, and leads to its line's outcome for seed %i",
-  (seed) => expect(problemsOfSeed(seed).slice(0, 3)).toEqual([]),
+  (seed) => expect(playSeed(runOfSeed(seed), seed).slice(0, 3)).toEqual([]),
 );
 
 test("a write at a follower takes seven steps, and an open one has the steps so far", () => {
@@ -35,6 +35,7 @@ test("a write at a follower takes seven steps, and an open one has the steps so 
   ).toEqual(["forward", "leader-append"]);
   const walkthrough = run.wait(0.4).replay(/Committed/);
   expect(walkthrough.steps).toHaveLength(7);
+  expect(walkthrough.steps.at(-1)!.title).toMatch(/^Nodes \d, \d, \d and \d learn that entry 3 is/);
   expect(valuesOf(walkthrough, "cannot commit")).toEqual(["2, 3: too few"]);
   expect(valuesOf(walkthrough, "commits")).toEqual(["3, 3: a majority", "1, 1: its own term"]);
 });
@@ -49,7 +50,12 @@ test("a linearizable read at a follower shows the leader's confirmation", () => 
 test("an uncontested election joins the voters in one step", () => {
   const { run, leader, a } = start({ basicElections: true });
   run.act({ kind: "crash", nodeId: leader }, { kind: "campaign", nodeId: a }).wait(0.3);
-  expect(rulesOf(run.replay(/won/))).toEqual(["start-election", "one-vote", "win-election"]);
+  expect(rulesOf(run.replay(/won/))).toEqual([
+    "start-election",
+    "one-vote",
+    "win-election",
+    "yield-to-leader",
+  ]);
 });
 
 test("a node with a stale log is refused votes, and its log is repaired after a rejection", () => {
@@ -93,7 +99,9 @@ test("an overwritten write ends with its deletion, and a minority's attempts bec
   expect(steps.map(({ title }) => title).join()).toMatch(/stores? the new leader's entry 3/);
   const { rule, meanwhile } = steps.at(-1)!;
   expect(rule).toBe("truncate-on-conflict");
-  expect(meanwhile).toMatch(/^Since the previous step, links were healed/);
+  expect(meanwhile).toBe(
+    `Since the previous step, node ${leader} stepped down for lack of a majority, then links were healed.`,
+  );
 });
 
 test("a step names a restart since the previous step, even if no step showed the node down", () => {
@@ -148,7 +156,7 @@ test("a catch-up by snapshot shows that the leader has compacted the entries", (
     .wait(0.2)
     .act({ kind: "restart", nodeId: a })
     .wait(1);
-  expect(rulesOf(run.replay(/caught up/)).slice(-3)).toEqual(["snapshot", "snapshot", "apply"]);
+  expect(rulesOf(run.replay(/caught up/)).slice(-2)).toEqual(["snapshot", "install-snapshot"]);
   // The next request continues from the snapshot's last entry, so its term is compared.
   run.ask("put", leader).wait(0.3);
   expect(run.problems()).toEqual([]);
@@ -161,7 +169,7 @@ test("a walkthrough names omitted messages, and infers no step from the others",
   expect(walkthrough.missing.join()).toMatch(
     /^From the start, the recording lacks some messages of/,
   );
-  expect(rulesOf(walkthrough)).toEqual(["leader-append", "commit-majority", "apply", "respond"]);
+  expect(rulesOf(walkthrough)).toEqual(["leader-append", "commit-majority", "respond"]);
 });
 
 test("a run without a rule shows the violation, and has no code for that rule", () => {
@@ -177,4 +185,104 @@ test("a run without a rule shows the violation, and has no code for that rule", 
   ]);
   const foreign = view.nodes.map((node) => ({ ...node, diskBytes: 0 }));
   expect(runsCodeOf({ ...view, nodes: foreign }, "one-vote")).toBe(false);
+});
+
+test("every step of an ordinary write, read, election and repair has code", () => {
+  const { run, leader, a, b } = start();
+  run
+    .act({ kind: "crash", nodeId: b })
+    .wait(0.1)
+    .ask("put", a)
+    .wait(0.3)
+    .act({ kind: "crash", nodeId: leader })
+    .wait(1);
+  run.act({ kind: "restart", nodeId: b }).wait(0.5).ask("get", b).wait(0.3);
+  for (const { title, rule, code } of [/Committed/, /Read/, /won/, /caught up/].flatMap(
+    (line) => run.replay(line).steps,
+  )) {
+    // No node decides that a message is lost, or that a vote is split.
+    expect(code === undefined, title).toBe(/not receive|split the vote/.test(title));
+    expect(rule === undefined, title).toBe(title.includes("not receive"));
+  }
+});
+
+test("a read at a new leader waits for the commit of the no-op before the leader checks", () => {
+  const { run, leader, a } = start({ basicElections: true });
+  run
+    .act({ kind: "crash", nodeId: leader }, { kind: "campaign", nodeId: a })
+    .wait(0.01)
+    .ask("get", a)
+    .wait(0.5);
+  const codes = run.replay(/Read/).steps.map(({ code }) => code);
+  expect(codes.slice(0, 6)).toEqual([
+    "hold-read",
+    "win",
+    "append-no-op",
+    "store",
+    "commit",
+    "start-read-round",
+  ]);
+});
+
+test("a write says why it waits while its endpoint still follows a crashed leader", () => {
+  const { run, leader, a } = start();
+  run.act({ kind: "crash", nodeId: leader }).wait(0.05).ask("put", a).wait(0.02);
+  const sentence = `Node ${a} holds the write, because it cannot reach its leader, node ${leader}.`;
+  expect(run.replay(/Waiting/).steps[0]?.sentence).toBe(sentence);
+  expect(run.wait(1).replay(/Committed/).steps[0]?.sentence).toBe(sentence);
+});
+
+test("a voter that has a leader refuses for that reason, even if the candidate's log is shorter", () => {
+  const { run, leader, a } = start();
+  const cut = {
+    cut: true,
+    delayMs: 0,
+    jitterMs: 0,
+    dropRate: 0,
+    duplicateRate: 0,
+    messageKinds: [],
+  };
+  run
+    .act({ kind: "links", links: [{ ...cut, source: leader, target: a }] })
+    .ask("put", leader)
+    .wait(0.6);
+  const text = run
+    .replay(/campaign/)
+    .steps.map(({ sentence }) => sentence)
+    .join();
+  expect(text).toMatch(
+    /a PreVote, because they still regard node \d as the leader.*3 refusals have arrived/,
+  );
+  expect(text).not.toContain("shorter");
+});
+
+test("the refusals of a round share one step, and so do its losses", () => {
+  const { run, leader, a, b, c } = start({ basicElections: true });
+  run.act({ kind: "crash", nodeId: leader }, { kind: "crash", nodeId: c });
+  run.act({ kind: "campaign", nodeId: a }, { kind: "campaign", nodeId: b }).wait(0.1);
+  const titles = run
+    .walkthroughOf(run.lines().find(({ topic }) => topic === "campaign")!)
+    .steps.map(({ title }) => title)
+    .join();
+  expect(titles.match(/refuse|not receive/g)?.toSorted()).toEqual(["not receive", "refuse"]);
+});
+
+test("a deposed leader's line shows the message with the higher term", () => {
+  const { run, leader, a } = start({ basicElections: true });
+  const { steps } = run
+    .act({ kind: "campaign", nodeId: a })
+    .wait(0.3)
+    .replay(/stepped down/);
+  expect(steps.map(({ sentence }) => sentence)).toEqual([
+    `Node ${leader} steps down and becomes a follower, because a message from node ${a} has the higher term 2.`,
+  ]);
+});
+
+test("a read that queues behind another shows its own confirmation", () => {
+  const { run, leader, a } = start({ basicElections: true });
+  run.act({ kind: "crash", nodeId: leader }, { kind: "campaign", nodeId: a }).wait(0.06);
+  const { steps } = run.ask("get", a).wait(0.01).ask("get", a).wait(0.5).replay(/Read/);
+  const [allowed, responded] = steps.slice(-2).map(({ view }) => view.timeUs);
+  expect(steps.filter(({ code }) => code === "confirm-by-round")).toHaveLength(1);
+  expect(allowed).toBe(responded);
 });

@@ -86,6 +86,7 @@ function deposedLine(
         : isCandidate && `Node ${senderId} had raised its term to ${term} by campaigning`,
       `Node ${nodeId} led term ${node.term}, and a leader that sees a higher term becomes a follower`,
     ),
+    replay: { kind: "step-down", nodeId, fromUs: atUs, toUs: atUs },
   };
 }
 

@@ -8,6 +8,7 @@ export type ReplaySubject = { readonly fromUs: number; readonly toUs?: number } 
   | { kind: "request"; request: RequestView }
   /** `nodeId` ended the election, by winning it or by following a leader. */
   | { kind: "election"; nodeId?: NodeId }
+  | { kind: "step-down"; nodeId: NodeId }
   | { kind: "catch-up"; nodeId: NodeId; index: LogIndex }
   | { kind: "membership"; index: LogIndex }
 >;

@@ -1,0 +1,86 @@
+/** Extracts a function with its doc comment from the source, marks lines and folds the others. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { CodeRow, RuleCode } from "@raftarium/lessons/rules";
+import type { CodeLocation } from "@raftarium/lessons/walkthrough/code";
+import { parseSync, Visitor } from "vite";
+
+export const ROOT = join(import.meta.dirname, "../../..");
+const UNFOLDED_LINES_MAX = 8;
+
+type Range = Readonly<{ start: number; end: number }>;
+
+/** Returns the first and the last line of a function or a method. */
+function linesOf({ path, name }: CodeLocation, source: string): readonly number[] {
+  const found: Range[] = [];
+  const visit = (id: Range | null, whole: Range): void => {
+    if (id !== null && source.slice(id.start, id.end) === name) found.push(whole);
+  };
+  new Visitor({
+    FunctionDeclaration: (each) => visit(each.id, each),
+    MethodDefinition: (each) => visit(each.key, each),
+  }).visit(parseSync(path, source).program);
+  const offsets = found[0] === undefined ? [] : [found[0].start, found[0].end];
+  return offsets.map((offset) => source.slice(0, offset).split("\n").length);
+}
+
+/** Joins the lines of each comment, so that the browser can wrap it at any width. */
+function withWholeComments(rows: readonly CodeRow[]): CodeRow[] {
+  const joined: CodeRow[] = [];
+  for (const row of rows) {
+    const previous = joined.at(-1);
+    const [, rest] = /^\s*(?:\/\/|\*(?!\/)|(?=\*\/))(.*)/u.exec(row.text) ?? [];
+    if (rest !== undefined && previous?.text.trimStart().startsWith("/") === true)
+      joined[joined.length - 1] = { ...previous, text: `${previous.text} ${rest.trim()}` };
+    else joined.push(row);
+  }
+  return joined;
+}
+
+/** Folds the body of a function, except for the marked lines and the blocks that they are in. */
+function folded(rows: readonly CodeRow[]): readonly CodeRow[] {
+  const depths = rows.map(({ text }) => text.search(/\S|$/u));
+  const isNeeded = rows.map(({ text }, at) => text !== "" && depths[at] === 0);
+  for (const [marked, { text, markLength }] of rows.entries()) {
+    if (markLength === undefined) continue;
+    if (text.trimStart().startsWith("else ")) isNeeded[marked - 1] = true;
+    if (text.endsWith("||")) isNeeded[marked + 1] = true;
+    for (let at = marked, depth = Infinity; depth > 0; at -= 1) {
+      if (depths[at]! >= depth) continue;
+      depth = depths[at]!;
+      isNeeded[at] = true;
+    }
+  }
+  // A fold takes a row itself, so it never replaces a single one.
+  return rows.map((row, at) =>
+    isNeeded[at] || (isNeeded[at - 1] && isNeeded[at + 1]) ? row : { ...row, isFolded: true },
+  );
+}
+
+/** Returns undefined unless the file has the function, and each mark begins exactly one line. */
+export function extractFunction(location: CodeLocation): RuleCode | undefined {
+  const { path, marks } = location;
+  const source = readFileSync(join(ROOT, path), "utf8");
+  const [line, lastLine] = linesOf(location, source);
+  if (line === undefined) return undefined;
+  const lines = source.split(/\r?\n/u);
+  const indent = lines[line - 1]!.search(/\S/u);
+  const start = lines.slice(0, line - 1).findLastIndex((text) => !/^\s*\/?\*/u.test(text)) + 1;
+  const rows = withWholeComments(
+    lines
+      .slice(start, lastLine)
+      .map((text, at) => ({ text: text.slice(indent), line: start + at + 1 })),
+  );
+  for (const mark of marks) {
+    const [row, another] = rows.filter(({ text }) => text.trimStart().startsWith(mark));
+    if (row === undefined || another !== undefined) return undefined;
+    const isCondition = /^if \(.*\)$/u.test(mark);
+    const markLength = isCondition ? row.text.indexOf(mark) + mark.length : row.text.length;
+    rows[rows.indexOf(row)] = { ...row, markLength };
+  }
+  return {
+    path,
+    line,
+    rows: marks.length === 0 || lastLine! - line < UNFOLDED_LINES_MAX ? rows : folded(rows),
+  };
+}
