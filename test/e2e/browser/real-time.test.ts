@@ -35,7 +35,7 @@ test("a lease granted through a follower is observed with its id and switches th
   await button("Undo").waitFor({ state: "detached" });
 });
 
-test("the walkthrough of a real failover ends at the victory, and Heal all restarts the crashed node", async () => {
+test("the walkthrough of a real failover shows the victory, and Heal all restarts the crashed node", async () => {
   await speed().selectOption("0.5");
   const leaderId = await displayedLeaderId();
   await playground.call("CrashNode", { nodeId: leaderId });

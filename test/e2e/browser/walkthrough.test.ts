@@ -27,6 +27,14 @@ async function isInViewport(locator: Locator): Promise<boolean> {
   return x >= 0 && y >= 0 && x + width <= viewport.width && y + height <= viewport.height;
 }
 
+async function expectMarksInView(): Promise<void> {
+  await page.locator("pre mark").first().waitFor();
+  const hidden = await page.evaluate(`[...document.querySelectorAll("pre mark")].filter((mark) =>
+    [...mark.getClientRects()].some(({ x, y, height }) => document.elementFromPoint(x + 2, y + height / 2) !== mark),
+  ).map((mark) => mark.textContent)`);
+  expect(hidden).toEqual([]);
+}
+
 beforeAll(async () => {
   [site, browser] = await Promise.all([buildSite(), launchBrowser()]);
   const viewport = { width: 1280, height: 720 };
@@ -75,7 +83,12 @@ test("a step shows its rule, values and challenge, and its code loads on demand 
   const hasLoadedCode = () => requested.some((url) => url.includes("code-listing"));
   expect(hasLoadedCode()).toBe(false);
   await button("Code").click();
-  expect(await page.locator("pre").innerText()).toContain("function maybeCommit(");
+  expect(await page.locator("pre").first().innerText()).toMatch(
+    /Advances commitIndex.*function maybeCommit\(/s,
+  );
+  expect((await page.locator("pre mark").allInnerTexts()).join()).toMatch(
+    /matchIndex.*voters.length \/ 2/,
+  );
   expect(hasLoadedCode()).toBe(true);
   await walkthrough()
     .getByText(/^packages\/raft\/src\/replication.ts:\d+$/)
@@ -83,16 +96,64 @@ test("a step shows its rule, values and challenge, and its code loads on demand 
   expect(await isInViewport(page.getByRole("row", { name: /known copies.*3 = 3/ }))).toBe(true);
   expect(await findAxeViolationsInThemes(page)).toEqual([]);
   await button("Play").click();
-  await expect.poll(currentStep).toContain("responds to the client");
-  expect(await page.locator("pre").innerText()).toContain("#complete(");
+  await expect.poll(currentStep).toContain("learn that entry 3 is committed");
+  expect(await page.locator("pre mark").first().innerText()).toContain("leaderCommit");
+  await button("Whole function").click();
+  expect(await page.locator("pre").innerText()).toContain("isWellFormed");
   await button("Back to live").click();
 });
 
-test("a phone shows the stage, the sentence and the controls together", async () => {
+test("every step of a write has marked lines, and all of them are in view", async () => {
+  await result().getByRole("button", { name: "Replay" }).click();
+  await currentStep();
+  for (const step of await walkthrough().getByRole("listitem").all()) {
+    await step.click();
+    await expectMarksInView();
+  }
+  await button("Back to live").click();
+});
+
+test("a node shows its state at each step, and Escape closes a definition and the state first", async () => {
+  await result().getByRole("button", { name: "Replay" }).click();
+  await button(/cannot commit/).click();
+  await button(/^Node \d, leader/).click();
+  const state = page.getByRole("region", { name: /^State of node/ });
+  const copies = () => state.getByRole("row", { name: /^\d 3 4$/ }).count();
+  expect([await state.innerText(), await copies()]).toEqual([
+    expect.stringContaining("commitIndex 2"),
+    1,
+  ]);
+  await button("Next").click();
+  expect([await state.innerText(), await copies()]).toEqual([
+    expect.stringContaining("commitIndex 3"),
+    2,
+  ]);
+  expect(await walkthrough().locator('[data-index="3"]').getByText("matchIndex").count()).toBe(2);
+  expect(await findAxeViolationsInThemes(page)).toEqual([]);
+  await walkthrough().locator("dfn", { hasText: "matchIndex" }).first().focus();
+  for (const part of [page.getByRole("tooltip"), state, walkthrough()]) {
+    await part.waitFor();
+    await page.keyboard.press("Escape");
+    await part.waitFor({ state: "detached" });
+  }
+});
+
+test("the browser's Back button closes the walkthrough without a reload, and no entries pile up", async () => {
+  const originMs = await page.evaluate("performance.timeOrigin");
+  await result().getByRole("button", { name: "Replay" }).click();
+  await page.waitForFunction("history.state?.isWalkthrough");
+  await page.goBack();
+  expect(await result().locator(":focus").innerText()).toBe("Replay");
+  expect(await page.evaluate("[performance.timeOrigin, history.state]")).toEqual([originMs, null]);
+});
+
+test("a phone shows the stage, the sentence, the terms, the marked code and the controls together", async () => {
   await page.setViewportSize({ width: 390, height: 664 });
   await result().getByRole("button", { name: "Replay" }).click();
   const stage = page.getByRole("img", { name: /^The cluster/ });
   for (const part of [stage, walkthrough().getByRole("status"), button("Back to live")])
     expect(await isInViewport(part)).toBe(true);
+  await expectMarksInView();
+  expect(await stage.getByText("term 1").first().isVisible()).toBe(true);
   expect(consoleErrors).toEqual([]);
 });

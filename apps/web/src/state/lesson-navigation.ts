@@ -3,6 +3,7 @@
  */
 import { isSlide } from "./framed.ts";
 import { createStore } from "../base/store.ts";
+import { followHistory } from "./walkthrough-history.ts";
 
 export interface LessonNavigation {
   readonly shown: "nothing" | "list" | "lesson";
@@ -49,8 +50,10 @@ export function openLesson(lesson: string): void {
   lessonNavigation.change({ shown: "lesson", name: lesson });
 }
 
-// Each browser history entry refers to a different cluster, so reload on back and forward.
-addEventListener("popstate", () => location.reload());
+// Except for a walkthrough's, each history entry refers to a different cluster and needs a reload.
+addEventListener("popstate", (event) => {
+  if (!followHistory(event)) location.reload();
+});
 
 // Expose the state as attributes of the root element, which CSS uses to change the grid.
 const updateRootAttributes = (): void => {
