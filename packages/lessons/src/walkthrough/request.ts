@@ -56,10 +56,14 @@ export class RequestSelector implements Selector {
   }
 
   /** Returns true if an arriving read may wait behind another, and so not reach the core yet. */
-  #isQueued({ nodeId, body, view }: Moment): boolean {
+  #isQueued({ nodeId, body, before, view }: Moment): boolean {
     if (body.kind !== "request-started" || !isLinearizable(this.#request)) return false;
+    // A read that has timed out may still wait in the core.
     const open = [...view.requests.values()].filter(
-      (each) => each.nodeId === nodeId && each.outcome === null && !each.abandoned,
+      (each) =>
+        each.nodeId === nodeId &&
+        each.outcome !== "ok" &&
+        (each.finishedAtUs ?? Infinity) > before.commitAtUs,
     );
     // Only a sample of the load's requests is reported.
     return open.filter(isLinearizable).length > 1 || (view.load?.requestsPerSecond ?? 0) > 0;
