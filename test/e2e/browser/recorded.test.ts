@@ -222,7 +222,7 @@ test("on a desktop, the status line wraps to two lines next to the toolbar butto
 
 test("a glossary term shows its definition and source on hover, on focus and on tap", async () => {
   await withScenario(healthy, { ...DESKTOP, hasTouch: true }, async (page) => {
-    const term = (name: string) => page.locator("dfn").getByText(name, { exact: true }).first();
+    const term = (name: string) => page.locator("dfn", { hasText: name }).first();
     const tooltip = (text: RegExp) => page.getByRole("tooltip").filter({ hasText: text });
     await page.getByRole("button", { name: "Symbols" }).click();
     await term("InstallSnapshot").hover();
