@@ -29,7 +29,7 @@ const mentionedCommands = [
   .map((command) => command.replace(/^raftarium /, "pnpm raftarium "))
   // Drop comments, quoted arguments and the command line of another program.
   .map((command) => command.replaceAll(/ +#.*| '[^']*'| -- .*/g, ""))
-  .filter((command) => command.startsWith("pnpm ") && !command.startsWith("pnpm exec "));
+  .filter((command) => command.startsWith("pnpm ") && !/^pnpm (exec|update) /.test(command));
 
 /** The options that the docs pass to each script or subcommand. */
 const optionsByCommand = new Map<string, Set<string>>();
