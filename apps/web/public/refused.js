@@ -5,17 +5,24 @@ function showMessage(message) {
   reason.style.cssText =
     "font: 1rem/1.6 system-ui; max-width: 40rem; margin: 4rem auto; padding: 0 1rem";
   reason.textContent = message;
-  document.getElementById("root")?.replaceChildren(reason);
+  document.body.replaceChildren(reason);
+}
+
+const DIRECTORY = new URL("./", location.href);
+const PREFIX_MESSAGE =
+  `Raftarium can't run below the path prefix ${DIRECTORY.pathname}. Forward its port to a host ` +
+  "name or a port of its own, and open that address without a path.";
+
+// The browser's cache can supply the scripts although the proxy does not forward their paths.
+async function checkPathPrefix() {
+  const { src } = document.querySelector("script[type=module][src]");
+  if (src.startsWith(DIRECTORY.href) || !src.startsWith(`${origin}/`)) return;
+  const response = await fetch(src, { method: "HEAD", cache: "no-store" });
+  if (!response.ok) showMessage(PREFIX_MESSAGE);
 }
 
 async function explainLoadFailure(script) {
-  const directory = new URL("./", location.href);
-  if (!script.src.startsWith(directory.href)) {
-    return (
-      `Raftarium can't run below the path prefix ${directory.pathname}. Forward its port to a host ` +
-      "name or a port of its own, and open that address without a path."
-    );
-  }
+  if (!script.src.startsWith(DIRECTORY.href)) return PREFIX_MESSAGE;
   // Behind a proxy, the playground may reject requests from an unknown origin. The body of its 403
   // response explains the fix.
   const response = await fetch("./", { method: "POST" }).catch(() => null);
@@ -61,6 +68,7 @@ if (location.protocol === "file:") {
     ),
   );
 } else {
+  addEventListener("DOMContentLoaded", () => void checkPathPrefix());
   // Script load errors do not bubble, so listen in the capture phase.
   addEventListener(
     "error",
