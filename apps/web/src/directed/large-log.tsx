@@ -15,6 +15,7 @@ import { formatIndexRange, formatShortIndex } from "../ui/format.ts";
 import { hueOf } from "../ui/rich-text.tsx";
 import { logColumnsOf, type LogColumn } from "./log-columns.ts";
 import { MarkLabel } from "./mark-label.tsx";
+import { markLiterals } from "../ui/literals.tsx";
 
 export interface LargeLogProps extends Pick<StageView, "cells" | "fromIndex"> {
   readonly nodes: readonly ClusterNode[];
@@ -99,7 +100,7 @@ function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
           {mark.formerTerm}
         </span>
       )}
-      {mark?.text ? <span className="tag">{mark.text}</span> : null}
+      {mark?.text ? <span className="tag">{markLiterals(mark.text)}</span> : null}
       {renderCell?.(node.nodeId, from)}
     </div>
   );

@@ -11,6 +11,7 @@ import { Button, TextButton } from "../ui/button.tsx";
 import { Board } from "./board.tsx";
 import { Demonstration } from "./demonstration.tsx";
 import { autoFocus, autoScrollTo } from "../ui/attention.ts";
+import { markLiterals } from "../ui/literals.tsx";
 
 interface ExplanationProps {
   readonly part: Part;
@@ -31,8 +32,8 @@ export function Explanation({
   return (
     <li ref={item}>
       <p>
-        {isWrong ? <span className="mistake">Your answer differs</span> : null} <b>{verdict}</b>{" "}
-        {reason}{" "}
+        {isWrong ? <span className="mistake">Your answer differs</span> : null}{" "}
+        <b>{markLiterals(verdict)}</b> {markLiterals(reason)}{" "}
         {plan && (
           <TextButton aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? "Hide the run" : "Show the run"}
@@ -51,7 +52,7 @@ export function Statement({
     <>
       <h2>{QUESTION_KINDS[kind]}</h2>
       {text ? <p className="premise">{text}</p> : null}
-      <p className="premise">{premise}</p>
+      <p className="premise">{markLiterals(premise)}</p>
       {message && (
         <dl className="request-fields" translate="no">
           {Object.entries(message).map(([name, value]) => (

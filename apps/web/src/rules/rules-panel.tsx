@@ -99,10 +99,10 @@ function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProp
       <h4>
         {isMissing ? (
           <>
-            <s>{title}</s> ({name === missingRule ? "missing" : "off"})
+            <s>{markLiterals(title)}</s> ({name === missingRule ? "missing" : "off"})
           </>
         ) : (
-          title
+          markLiterals(title)
         )}
       </h4>
       {change === null || !isRemovableRule(name) ? null : (
@@ -164,7 +164,7 @@ export default function RulesPanel() {
       <div ref={list} className="scrolls" role="group" aria-label="Rules" tabIndex={0}>
         {GROUPS.map((group) => (
           <div key={group}>
-            <h3>{group}</h3>
+            <h3>{markLiterals(group)}</h3>
             <ul>
               {NAMES.filter((name) => RAFT_RULES[name].group === group).map((name) => (
                 <RuleItem
