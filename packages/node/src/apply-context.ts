@@ -58,6 +58,10 @@ export class EntryContext implements ApplyContext {
     this.#clusterVersion = clusterVersion;
   }
 
+  get seed(): number {
+    return this.#seed;
+  }
+
   get clusterVersion(): number {
     return this.#clusterVersion;
   }

@@ -6,7 +6,7 @@ import {
   isStateMachineName,
   type StateMachineDefinition,
 } from "./define.ts";
-import { createReplica } from "./defined-replica.ts";
+import { createReplica, type DefinedReplica } from "./defined-replica.ts";
 import { formatValue } from "./display.ts";
 import { encodeValue, toUtf8 } from "./encoding.ts";
 
@@ -25,6 +25,14 @@ export interface StateMachineModule {
   readonly create: () => StateMachine;
   /** Returns an encoded random command. Null if the module has no `generateCommand`. */
   readonly generateCommand: Generate | null;
+  /**
+   * Returns an encoded command that suits a replica's state, or null if the module's
+   * `generateCommandFromState` is missing or returns undefined.
+   */
+  readonly generateCommandFromState: (
+    machine: StateMachine,
+    random: SeededRandom,
+  ) => Uint8Array | null;
   /** Returns an encoded random query. Null if the module does not export `generateQuery`. */
   readonly generateQuery: Generate | null;
   /** The module's `invariant` export, which receives the state, or else the byte-level machine. */
@@ -53,8 +61,24 @@ export function readStateMachineModule(
   const encode = definition === null ? encodeBytes : encodeValue;
   const encoding = (generate: unknown): Generate | null =>
     typeof generate === "function" ? (random) => encode(generate(random)) : null;
+  const fromState: unknown =
+    functionOf("generateCommandFromState") ??
+    Reflect.get(definition ?? {}, "generateCommandFromState");
   return {
     ...machine,
+    generateCommandFromState(replica, random) {
+      if (typeof fromState !== "function") return null;
+      // The command may contain parts of the draft, so it is encoded while the draft is valid.
+      const generate = (state: object): Uint8Array | null => {
+        const command: unknown = fromState(state, random);
+        return command === undefined ? null : encode(command);
+      };
+      if (definition !== null) return (replica as DefinedReplica).readState(generate);
+      return generate({
+        query: (query: Uint8Array) => new Uint8Array(replica.query(query)),
+        rows: (rowsMax: number) => replica.rows(rowsMax).map(({ key, value }) => ({ key, value })),
+      });
+    },
     generateCommand: encoding(functionOf("generateCommand") ?? definition?.generateCommand),
     generateQuery: encoding(functionOf("generateQuery")),
     invariant: (functionOf("invariant") ?? null) as Invariant | null,
