@@ -9,7 +9,7 @@ interface VaryingMethods extends Pick<SimulatedStateMachine, "rejectionOf" | "ve
 
 export interface StateMachineOption
   extends
-    Omit<SimulatedStateMachine, keyof VaryingMethods | "upgradeFrom">,
+    Omit<SimulatedStateMachine, keyof VaryingMethods | "upgradeFrom" | "generateCommandFromState">,
     Omittable<VaryingMethods> {
   /** An earlier release of the state machine, from which every run performs a rolling upgrade. */
   readonly upgradeFrom?: StateMachineOption;

@@ -22,6 +22,8 @@ export interface SimulatedStateMachine {
   /** Creates a replica in the initial state. */
   create(): StateMachine;
   generateCommand(rng: Rng): Uint8Array;
+  /** Returns a command that suits the state, or null for none. Only sequences use it. */
+  generateCommandFromState?(machine: StateMachine, rng: Rng): Uint8Array | null;
   /** Returns a query whose answer is compared between the replicas. */
   generateQuery(rng: Rng): Uint8Array;
   /** Returns a description of the violation, or null if the machine's own invariant holds. */

@@ -1,10 +1,12 @@
 /**
  * Checks the replicas of a user's state machine. A reference replica applies every command once and
  * never restores a snapshot. Each node's replica is compared with it after every command and every
- * restore, so a report names the first command at which replicas differ.
+ * restore, so a report names the first command at which replicas differ. A sequence, which is much
+ * longer than a cluster's run, compares the states only at intervals.
  */
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
 import type { Applied, ApplyContext, StateRow } from "@raftarium/node";
+import { capitalized } from "@raftarium/narration";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
@@ -34,7 +36,10 @@ interface Step extends ObservedState {
   readonly result: Uint8Array | null;
 }
 
-interface ReferenceStep extends Step {
+interface ReferenceStep {
+  readonly result: Uint8Array | null;
+  /** Null if the state after this step was not observed. */
+  state: ObservedState | null;
   /** The name of the command, the migration or the initial state. */
   readonly name: string;
   readonly release: SimulatedStateMachine;
@@ -43,11 +48,23 @@ interface ReferenceStep extends Step {
   readonly run: (replica: ObservedMachine) => Uint8Array | null;
 }
 
+/** Is called before the reference replica applies a command, changes its release or migrates. */
+export type StepListener = (
+  step:
+    | { readonly kind: "command"; readonly command: Uint8Array; readonly context: ApplyContext }
+    | { readonly kind: "upgrade"; readonly context: ApplyContext | null },
+) => void;
+
 export interface ReplicaCheckerPorts {
   readonly seed: number;
-  readonly checker: InvariantChecker;
+  readonly checker: Pick<InvariantChecker, "report" | "violations">;
   readonly counts: FaultCounts;
   readonly nowUs: () => number;
+  readonly onStep?: StepListener | undefined;
+  /** The name of the compared replica in explanations. By default, it is named after its node. */
+  readonly replicaName?: string;
+  /** If true, the invariant is checked only once an upgrade is complete. */
+  readonly skipsEarlierInvariant?: boolean;
 }
 
 export class ReplicaChecker {
@@ -58,6 +75,8 @@ export class ReplicaChecker {
   /** The reference replica's steps by log index, in log order. */
   readonly #steps = new Map<number, ReferenceStep>();
   commandCount = 0;
+  /** The size of the reference replica's snapshot when its state was last observed. */
+  stateBytes = 0;
   readonly #errors = new Set<string>();
 
   constructor(custom: SimulatedStateMachine, ports: ReplicaCheckerPorts) {
@@ -86,13 +105,24 @@ export class ReplicaChecker {
     return this.#reference.release;
   }
 
+  /** The replica that applies every command first, and on which the invariant is checked. */
+  get reference(): ObservedMachine {
+    return this.#reference;
+  }
+
+  /** Returns the reference replica's result of a command, or null if it has none. */
+  resultAt(index: number): Uint8Array | null {
+    return this.#steps.get(index)?.result ?? null;
+  }
+
   createReplica(release: SimulatedStateMachine): ObservedMachine {
     return new ObservedMachine(release, this.#ports.seed, this.#rng.fork(0), this.#ports.nowUs);
   }
 
   /** Gives the reference replica the new release, because the cluster has completed the upgrade. */
-  completeUpgrade(): void {
+  completeUpgrade(context: ApplyContext | null = null): void {
     if (this.release === this.custom) return;
+    this.#ports.onStep?.({ kind: "upgrade", context });
     const place = "when the new release restores the earlier one's state";
     this.guard(
       null,
@@ -114,7 +144,7 @@ export class ReplicaChecker {
       () => `at ${name}`,
       () => {
         if (!this.#steps.has(context.index)) {
-          this.completeUpgrade();
+          this.completeUpgrade(context);
           this.#recordReference(name, run(this.#reference), run);
         }
         this.#compare(nodeId, replica, { result: run(replica), ...replica.observe() });
@@ -129,7 +159,9 @@ export class ReplicaChecker {
   checkHostCalls(): void {
     const calls = [...this.#reference.hostCalls];
     if (calls.length === 0 || this.#ports.checker.violations.length > 0) return;
-    const [index] = [...this.#steps].find(([, step]) => step.hasCalledHost)!;
+    const [index] = [...this.#steps].find(([, step]) => step.hasCalledHost) ?? [];
+    // Only the change of release has made the calls, in `restore`, whose outcome was compared.
+    if (index === undefined) return;
     const explanation =
       `the state machine calls ${calls.join(" and ")}, first at ${this.#nameOf(index)}. The ` +
       `replicas agreed in this run, but would not on real hosts. ${HOST_CALL_ADVICE}`;
@@ -155,6 +187,44 @@ export class ReplicaChecker {
       },
     );
     return applied ?? { result: new Uint8Array(), changes: [] };
+  }
+
+  /**
+   * Applies a new command like `apply`, but reads the whole state only if the results differ or the
+   * machine has called a host-dependent function.
+   */
+  applyUnobserved(
+    nodeId: number,
+    replica: ObservedMachine,
+    command: Uint8Array,
+    context: ApplyContext,
+  ): void {
+    const reference = this.#reference;
+    const name = this.#nameOf(context.index, command);
+    const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
+    this.guard(
+      nodeId,
+      () => `at ${name}`,
+      () => {
+        const expected = run(reference);
+        this.#recordReference(name, expected, run, false);
+        this.commandCount += 1;
+        const result = run(replica);
+        const differs = replica.release === reference.release && !isSame(result, expected);
+        if (differs || reference.hasJustCalledHost) {
+          this.#compare(nodeId, replica, { ...replica.observe(), result });
+        }
+      },
+    );
+  }
+
+  /** Compares the state of a replica that has applied every command. */
+  compareState(nodeId: number, replica: ObservedMachine): void {
+    this.guard(
+      nodeId,
+      () => `when its state is read after ${this.#nameOf(replica.index)}`,
+      () => this.#compare(nodeId, replica, { ...replica.observe(), result: null }),
+    );
   }
 
   /** Restores the snapshot of the state at `index` on a node's replica, and checks the outcome. */
@@ -189,6 +259,7 @@ export class ReplicaChecker {
   #applyToReference(command: Uint8Array, context: ApplyContext): void {
     const { index } = context;
     const reference = this.#reference;
+    this.#ports.onStep?.({ kind: "command", command, context });
     const before = reference.read(() => reference.beginSnapshot()());
     const finishSnapshot = reference.read(() => reference.beginSnapshot());
     const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
@@ -203,15 +274,28 @@ export class ReplicaChecker {
     this.commandCount += 1;
   }
 
-  #recordReference(name: string, result: Uint8Array | null, run: ReferenceStep["run"]): void {
+  #recordReference(
+    name: string,
+    result: Uint8Array | null,
+    run: ReferenceStep["run"],
+    isObserved = true,
+  ): void {
     const reference = this.#reference;
     const { index, release, hasJustCalledHost: hasCalledHost } = reference;
-    this.#steps.set(index, { ...reference.observe(), result, name, release, hasCalledHost, run });
+    const state = isObserved ? this.#observeReference() : null;
+    this.#steps.set(index, { state, result, name, release, hasCalledHost, run });
     if (result !== null) this.#countOutcome(index, result);
+    if (release !== this.custom && this.#ports.skipsEarlierInvariant === true) return;
     const violation = reference.read(() => reference.release.checkInvariant(reference.machine));
     if (violation === null) return;
     const place = index === 0 ? `in ${name}` : `after ${name}`;
     this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`);
+  }
+
+  #observeReference(): ObservedState {
+    const state = this.#reference.observe();
+    this.stateBytes = state.snapshot!.bytes;
+    return state;
   }
 
   #countOutcome(index: number, result: Uint8Array): void {
@@ -236,7 +320,10 @@ export class ReplicaChecker {
 
   #compare(nodeId: number, replica: ObservedMachine, found: Step): void {
     const { index, restoredIndex } = replica;
-    const expected = this.#steps.get(index)!;
+    const step = this.#steps.get(index)!;
+    // Only a sequence has unobserved steps, and its replicas never lag behind the reference.
+    step.state ??= this.#observeReference();
+    const expected = { ...step, ...step.state };
     // Two releases may return different command results and query answers, as long as their states
     // are the same.
     const isMixed = replica.release !== expected.release;
@@ -247,18 +334,20 @@ export class ReplicaChecker {
     const compared = isMixed ? { ...found, result: found.result && result, query, answer } : found;
     const difference = this.#differenceOf(compared, expected);
     if (difference === null || this.#ports.checker.violations.length > 0) return;
-    const start = `replicas first differ at ${this.#nameOf(index)}: ${difference(`node ${nodeId}`)}`;
+    const { replicaName = `node ${nodeId}` } = this.#ports;
+    const isFirst = [...this.#steps.values()].every(({ state }) => state !== null);
+    const start = `replicas ${isFirst ? "first " : ""}differ at ${this.#nameOf(index)}: ${difference(replicaName)}`;
     if (isMixed && replica.hostCalls.size === 0) {
       const cause =
-        `Node ${nodeId} already runs the new release, which changes what the version in force does. ` +
+        `${capitalized(replicaName)} already runs the new release, which changes what the version in force does. ` +
         "Raise the version, and keep the earlier definition unchanged as `previous`";
       return this.#report("determinism", nodeId, `${start}. ${cause}`);
     }
     const isChance = found.result !== null && (replica.hasJustCalledHost || expected.hasCalledHost);
-    if (restoredIndex !== null && !isChance && this.#isRepeatable(index)) {
+    if (restoredIndex !== null && !isChance && this.#isRepeatable(index, expected)) {
       const taken = restoredIndex === index ? "this command" : this.#nameOf(restoredIndex);
       const cause =
-        `Node ${nodeId} restored the snapshot taken after ${taken}, so state is missing from snapshots, ` +
+        `${capitalized(replicaName)} restored the snapshot taken after ${taken}, so state is missing from snapshots, ` +
         "or `restore` does not replace all of it";
       return this.#report("snapshot completeness", nodeId, `${start}. ${cause}`);
     }
@@ -272,7 +361,7 @@ export class ReplicaChecker {
   }
 
   /** Returns true if a new replica reaches the reference's state at `index` without a snapshot. */
-  #isRepeatable(index: number): boolean {
+  #isRepeatable(index: number, expected: Step): boolean {
     const replica = this.createReplica(this.#steps.get(0)!.release);
     let result: Uint8Array | null = null;
     for (const [at, { release, run }] of this.#steps) {
@@ -280,7 +369,7 @@ export class ReplicaChecker {
       replica.changeRelease(release);
       result = run(replica);
     }
-    return this.#differenceOf({ ...replica.observe(), result }, this.#steps.get(index)!) === null;
+    return this.#differenceOf({ ...replica.observe(), result }, expected) === null;
   }
 
   /**

@@ -1,0 +1,48 @@
+/** Converts a cluster's failing run to a sequence, which may reproduce the failure without a cluster. */
+import type { ApplyContext, EntryContext } from "@raftarium/node";
+import { EPOCH_MS } from "../custom/machine.ts";
+import { simulateWithSteps, type SimulationOptions } from "../fuzz/simulation.ts";
+import type { SequenceFailure, SequenceStep, StepContext } from "./steps.ts";
+
+/** Runs a seed, and returns the commands that it applied, or null if it has no violation. */
+export function clusterSequenceOf(options: SimulationOptions): SequenceFailure | null {
+  const isUpgrade = options.stateMachine?.upgradeFrom !== undefined;
+  const steps: SequenceStep[] = isUpgrade ? [{ kind: "deploy" }] : [];
+  let context: StepContext = { index: 0, term: 1, timeMs: EPOCH_MS, randomSeed: 0 };
+  const { violation } = simulateWithSteps(options, (step) => {
+    if (step.context !== null) context = toStepContext(step.context);
+    if (step.kind === "upgrade") steps.push({ kind: "upgrade", context });
+    else
+      steps.push({
+        kind: "command",
+        command: new Uint8Array(step.command),
+        context,
+        isObserved: true,
+      });
+  });
+  if (violation === null) return null;
+  // A migration that fails in its trial never reaches the log.
+  if (isUpgrade && !steps.some(({ kind }) => kind === "upgrade")) {
+    steps.push({ kind: "upgrade", context: { ...context, index: context.index + 1 } });
+  }
+  // The nodes may have restored a snapshot after any command. The reduction keeps those that matter.
+  const withSnapshots = steps.flatMap((step): SequenceStep[] => [
+    step,
+    { kind: "catch-up" },
+    { kind: "restart" },
+  ]);
+  const mayNeedSnapshots = ["snapshot completeness", "no crash of its own"].includes(
+    violation.invariant,
+  );
+  return {
+    seed: options.seed,
+    isFromCluster: true,
+    steps: mayNeedSnapshots ? withSnapshots : steps,
+    violation,
+  };
+}
+
+function toStepContext(context: ApplyContext): StepContext {
+  const { index, term, timeMs, seed } = context as EntryContext;
+  return { index, term, timeMs, randomSeed: seed };
+}
