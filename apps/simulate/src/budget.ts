@@ -9,6 +9,9 @@ export interface OverBudgetSeed {
   readonly explanation: string;
 }
 
+/** The default of `--watchdog` for a sequence, which usually takes less than 0.1 s. */
+export const SEQUENCE_WATCHDOG_SECONDS = 10;
+
 /** Returns the number of events after which a run is stopped. */
 export function eventsMaxOf(seconds: number): number {
   return Math.round(500_000 + 50_000 * seconds);

@@ -17,6 +17,7 @@ export interface InspectionRequest {
 /** The part of a shrinking result that is reported, which can be sent between threads. */
 export type ShrinkSummary = Omit<ShrinkResult, "options" | "result"> & {
   readonly options: Pick<ShrinkResult["options"], "seed" | "schedule">;
+  readonly result: Pick<ShrinkResult["result"], "violation" | "simulatedUs">;
 };
 
 export interface Inspection {
@@ -49,7 +50,12 @@ export async function inspect(
   }
 }
 
-function toShrunk({ options, result: _result, ...rest }: ShrinkResult): ShrinkSummary {
+function toShrunk({ options, result, ...rest }: ShrinkResult): ShrinkSummary {
   const { seed, schedule } = options;
-  return { ...rest, options: { seed, ...(schedule && { schedule }) } };
+  const { violation, simulatedUs } = result;
+  return {
+    ...rest,
+    result: { violation, simulatedUs },
+    options: { seed, ...(schedule && { schedule }) },
+  };
 }

@@ -6,10 +6,14 @@ import type { ApplyContext, StateMachineDefinition } from "@raftarium/node/machi
 type State = Record<string, unknown>;
 type Migrate = (state: State, context: ApplyContext) => State;
 
-/** @param checkMigration the module's export of that name, which replaces the default check */
+/**
+ * @param checkMigration the module's export of that name, which replaces the default check
+ * @param onLoss receives the findings of the default check, which then do not fail the migration
+ */
 export function withMigrationCheck(
   definition: StateMachineDefinition,
   checkMigration: unknown,
+  onLoss?: (explanation: string) => void,
 ): StateMachineDefinition {
   const { migrate, previous } = definition as {
     migrate?: Migrate;
@@ -27,7 +31,9 @@ export function withMigrationCheck(
             definition.initial() as State,
           ]);
     if (verdict === false) throw new Error("checkMigration returned false");
-    if (typeof verdict === "string") throw new Error(verdict);
+    if (typeof verdict !== "string") return after;
+    if (onLoss === undefined || typeof checkMigration === "function") throw new Error(verdict);
+    onLoss(verdict);
     return after;
   };
   // The trial needs the length to notice a second parameter with a default value.

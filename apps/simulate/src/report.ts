@@ -7,13 +7,19 @@ import { labelOfCount } from "./count-labels.ts";
 import type { Inspection, ShrinkSummary } from "./inspect.ts";
 import type { SimulateCommandOptions } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
+import { formatSequenceTotals, toJsonSequence } from "./sequence/report.ts";
+import type { FailingSequence } from "./sequence/runner.ts";
+import { addSequences, bySeed, emptySequenceTotals } from "./sequence/totals.ts";
 import type { ShardSpec } from "./shard.ts";
 
 const FAILURES_REPORTED_MAX = 5;
 const ERRORS_REPORTED_MAX = 10;
 
 /** The fields of a failing seed's result that are reported. */
-export type SeedFailure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "traceHash"> & {
+export type SeedFailure = Pick<
+  SeedResult,
+  "seed" | "nodeCount" | "simulatedUs" | "traceHash" | "isInSequence"
+> & {
   readonly violation: Pick<
     NonNullable<SeedResult["violation"]>,
     "invariant" | "explanation"
@@ -45,6 +51,8 @@ export function emptySummary() {
     probes: {} as Record<string, number>,
     /** The seeds that exceeded a budget. They count in `seeds` and `failed`, and nowhere else. */
     overBudget: [] as OverBudgetSeed[],
+    /** The sequences of a user's state machine. The other counters cover only the clusters' runs. */
+    sequences: emptySequenceTotals(),
   };
 }
 
@@ -66,6 +74,7 @@ export function addToSummary(summary: CampaignSummary, result: SeedResult | Over
     summary.linearizabilityUnknown += 1;
     summary.linearizabilityUnknownSeeds.push(result.seed);
   }
+  if (result.sequences !== undefined) addSequences(summary.sequences, result.sequences);
   addCounts(summary.faults, result.faults);
   addCounts(summary.probes, result.probes);
 }
@@ -138,29 +147,47 @@ export function formatFailure(
   result: SeedFailure,
   reportedCount: number,
 ): string | null {
-  const { violation, seed, simulatedUs } = result;
+  const { violation, seed } = result;
   if (violation === null || reportedCount > FAILURES_REPORTED_MAX) return null;
   const url = failureUrl(options, result);
   return (
-    `seed ${seed} violates ${invariantName(violation.invariant)} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
-    `${violation.explanation}\n  replay: ${replayCommand(options, result)}` +
+    `seed ${seed} ${formatViolation(result)}\n  replay: ${replayCommand(options, result)}` +
     (url === null ? "" : `\n  web UI: ${url}`)
   );
+}
+
+/** Says which invariant a failing run violates, as the predicate of a sentence. */
+export function formatViolation({
+  violation,
+  simulatedUs,
+  isInSequence,
+}: Pick<SeedFailure, "violation" | "simulatedUs" | "isInSequence">): string {
+  const { invariant, explanation } = violation!;
+  const place =
+    isInSequence === true ? "in its sequence" : `at ${(simulatedUs / 1_000_000).toFixed(6)} s`;
+  return `violates ${invariantName(invariant)} ${place}: ${explanation}`;
 }
 
 /** Returns the command that reproduces the failure on any host. */
 export function replayCommand(
   options: SimulateCommandOptions,
   { seed, nodeCount }: SeedFailure | OverBudgetSeed,
+  outputFlags: string = "--explain",
 ): string {
   const watchdog = options.watchdog === null ? "" : ` --watchdog ${options.watchdog}`;
-  return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds}${watchdog} --explain`;
+  return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds}${watchdog} ${outputFlags}`;
 }
 
-function commandOf({ commandName, stateMachine, upgradeFrom }: SimulateCommandOptions): string {
+function commandOf({
+  commandName,
+  stateMachine,
+  upgradeFrom,
+  run,
+}: SimulateCommandOptions): string {
   if (stateMachine === null) return commandName;
   const upgrade = upgradeFrom === null ? "" : ` --upgrade-from ${shellQuote(upgradeFrom)}`;
-  return `${commandName} --state-machine ${shellQuote(stateMachine)}${upgrade}`;
+  const commands = run.commands === undefined ? "" : ` --commands ${run.commands}`;
+  return `${commandName} --state-machine ${shellQuote(stateMachine)}${upgrade}${commands}`;
 }
 
 /** Returns true if `--upgrade-from` was given, but every run ended before the version switch. */
@@ -176,15 +203,15 @@ export function formatCoverageWarning(
   options: SimulateCommandOptions,
   summary: CampaignSummary,
 ): string | null {
-  const { failed, faults } = summary;
+  const { failed, faults, sequences } = summary;
   if (options.stateMachine === null || failed > 0) return null;
   if (isUpgradeUnchecked(options, summary)) {
-    return "incomplete: no run completed the upgrade, so the migration was not checked; raise --seconds or --seeds";
+    return "incomplete: no run completed the upgrade, so it was not checked in a cluster; raise --seconds or --seeds";
   }
   if (faults[COMMAND_COUNTER_NAMES.accepted] === undefined) {
     return "warning: the state machine accepted no command; check that generateCommand returns commands on which apply does not throw";
   }
-  if (faults[COMMAND_COUNTER_NAMES.restored] !== undefined) return null;
+  if (faults[COMMAND_COUNTER_NAMES.restored] !== undefined || sequences.snapshots > 0) return null;
   return "warning: no node restored a snapshot, so snapshots were not checked; run more seeds";
 }
 
@@ -239,7 +266,9 @@ export function formatSummary(
       : [`  ${overBudget.length} over budget${listSeeds(overBudget)}`]),
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
       `(${rate.toFixed(0)} per second; ${ratePerCpu.toFixed(0)} per CPU second)`,
-    ...(options.stateMachine === null ? clusterLines : [...formatMachineCounts(summary), ...trace]),
+    ...(options.stateMachine === null
+      ? clusterLines
+      : [...formatMachineCounts(summary), ...formatSequenceTotals(summary.sequences), ...trace]),
     "",
   ].join("\n");
 }
@@ -290,8 +319,8 @@ export function formatMissingShards(
   );
 }
 
-/** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
-export function formatShrinkResult(shrunk: ShrinkSummary, hasTrace: boolean): string {
+/** Summarizes the shrinking result, and lists the remaining faults. */
+export function formatShrinkResult(shrunk: ShrinkSummary): string {
   const { options, faultsBefore, needless, isSmallest, isOverBudget, runCount } = shrunk;
   const { seed, schedule } = options;
   if (schedule === undefined) {
@@ -310,7 +339,7 @@ export function formatShrinkResult(shrunk: ShrinkSummary, hasTrace: boolean): st
     `seed ${seed} shrunk in ${runCount} runs: ${needed}`,
     ...(isOverBudget ? ["  shrinking stopped because it had used up its budget"] : []),
     ...(needless.length === 0 ? [] : [`  it also fails without: ${needless.join(", ")}`]),
-    ...(hasTrace ? [] : ["", listFaults(schedule)]),
+    ...(left === 0 ? [] : ["", listFaults(schedule)]),
     "",
   ].join("\n");
 }
@@ -320,11 +349,28 @@ export function toJsonReport(
   summary: CampaignSummary,
   failures: readonly SeedFailure[],
   { shrunk, story }: Inspection,
+  sequence: FailingSequence | null = null,
 ): unknown {
+  const { unfinished, warnings } = summary.sequences;
+  const smallestRun = shrunk && {
+    seed: shrunk.options.seed,
+    runs: shrunk.runCount,
+    isSmallest: shrunk.isSmallest,
+    isOverBudget: shrunk.isOverBudget,
+    needless: shrunk.needless,
+    faults: shrunk.options.schedule,
+    invariant: shrunk.result.violation?.invariant,
+    explanation: shrunk.result.violation?.explanation,
+  };
   return {
     run: options.run,
     ...summary,
-    overBudget: summary.overBudget.toSorted((left, right) => left.seed - right.seed),
+    overBudget: summary.overBudget.toSorted(bySeed),
+    sequences: {
+      ...summary.sequences,
+      unfinished: unfinished.toSorted(bySeed),
+      warnings: warnings.toSorted(bySeed),
+    },
     linearizabilityUnknownSeeds: summary.linearizabilityUnknownSeeds.toSorted((a, b) => a - b),
     probesNeverReached: probesNeverReached(summary),
     failures: failures.map((failure) => ({
@@ -334,20 +380,11 @@ export function toJsonReport(
       explanation: failure.violation?.explanation,
       simulatedUs: failure.simulatedUs,
       traceHash: failure.traceHash,
+      ...(failure.isInSequence === true && { isInSequence: true }),
       replay: replayCommand(options, failure),
       page: failureUrl(options, failure),
     })),
-    smallest:
-      shrunk === null
-        ? null
-        : {
-            seed: shrunk.options.seed,
-            runs: shrunk.runCount,
-            isSmallest: shrunk.isSmallest,
-            isOverBudget: shrunk.isOverBudget,
-            needless: shrunk.needless,
-            faults: shrunk.options.schedule,
-          },
+    smallest: sequence !== null && options.shrinks ? toJsonSequence(sequence) : smallestRun,
     ...(story === null ? {} : { story: story.split("\n") }),
   };
 }

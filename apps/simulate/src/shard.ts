@@ -11,6 +11,8 @@ export interface ShardSpec {
   readonly stateMachine?: string;
   /** The path of the module given with `--upgrade-from`, if any. */
   readonly upgradeFrom?: string;
+  /** The value of `--commands`, if it was given. */
+  readonly commands?: number;
   readonly part: number;
   readonly partCount: number;
 }

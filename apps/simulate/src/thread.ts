@@ -1,31 +1,41 @@
-/** Worker thread that runs the tasks that it receives from `runner.ts`. */
+/** Worker thread that runs the tasks that it receives from a `SimulationThread`. */
 import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { enableCodeCache } from "@raftarium/system";
 import type { SeedSettings } from "./run-seed.ts";
-import type { WorkerReply, WorkerTask } from "./runner.ts";
+import type { WorkerReply, WorkerTask } from "./simulation-thread.ts";
 
 enableCodeCache();
-const { createSeedRunner } = await import("./run-seed.ts");
 
 const work = workerData as SeedSettings;
-const runSeed = createSeedRunner(work);
+let runSeed: ((seed: number) => Promise<unknown>) | undefined;
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no browser's window
 const reply = (message: WorkerReply): void => parentPort!.postMessage(message);
+const onProgress = (progress: string | null): void => reply({ kind: "progress", progress });
+
+/** Imports only the code that the task needs, because a sequence's thread is replaced often. */
+async function perform(task: Exclude<WorkerTask, { kind: "exit" }>): Promise<unknown> {
+  if (task.kind === "run") {
+    runSeed ??= (await import("./run-seed.ts")).createSeedRunner(work);
+    return runSeed(task.seed);
+  }
+  if (task.kind === "check") {
+    const { findModuleProblem } = await import("./state-machine.ts");
+    return { problem: await findModuleProblem(task.path) };
+  }
+  if (task.kind === "inspect") {
+    const { inspect } = await import("./inspect.ts");
+    return inspect(work, task.request, (progress) =>
+      onProgress(progress && `run ${progress.runCount}, ${progress.faults} faults`),
+    );
+  }
+  const { performSequenceTask } = await import("./sequence/tasks.ts");
+  return performSequenceTask(work, task, onProgress);
+}
 
 for await (const [task] of on(parentPort!, "message") as AsyncIterable<[WorkerTask]>) {
   if (task.kind === "exit") break;
-  if (task.kind === "run") reply({ kind: "result", result: await runSeed(task.seed) });
-  else if (task.kind === "check") {
-    const { findModuleProblem } = await import("./state-machine.ts");
-    reply({ kind: "result", result: { problem: await findModuleProblem(task.path) } });
-  } else {
-    const { inspect } = await import("./inspect.ts");
-    const result = await inspect(work, task.request, (progress) =>
-      reply({ kind: "progress", progress }),
-    );
-    reply({ kind: "result", result });
-  }
+  reply({ kind: "result", result: await perform(task) });
 }
 // End this thread even if a user's module has left a timer running.
 process.exit();

@@ -87,6 +87,12 @@ test("the watchdog stops a user's module that loops while it is loaded", () => {
   expect(status).toBe(64);
 });
 
+test("a sequence that the watchdog stops is unfinished, and its seed passes", () => {
+  const { status, stderr } = runModule("export function generateCommandFromState() { for (;;); }");
+  expect(stderr).toContain("the sequence of seed 1 is unfinished: the run did not end within 10 s");
+  expect(status).toBe(0);
+});
+
 test("the results are printed even if the recording cannot be saved", () => {
   const args = ["--seed", "1", "--seconds", "1", "--json", "--recording", createDirectory()];
   const { status, stdout, stderr } = simulateWithOverlay(new Map(), args);

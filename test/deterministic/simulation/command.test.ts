@@ -107,12 +107,21 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(Number(left)).toBeLessThan(Number(before));
     const story = result.output.slice(
       result.output.indexOf(`\nSeed ${seed}, 5 s, with a fixed fault schedule`),
+      result.output.indexOf(`\nseed ${seed} shrunk in `),
     );
     const [invariant = "", explanation = ""] = capture(story, /SIM {5}(.+?): (.+)\n\nnode 1: /);
     expectViolation(story, invariant, explanation);
     const [list = ""] = capture(story, /\nInjected faults:\n([^]+?)\n\n/);
     const faults = list.split("\n").map((line) => capture(line, FAULT));
     expect(faults).toHaveLength(Number(left));
+    const [atSeconds] = capture(story, /^VIOLATION at (\S+) s/m);
+    expect(result.output.slice(result.output.lastIndexOf("Injected faults:"))).toBe(
+      `Injected faults:\n${list}\n\n` +
+        `The shrunk run violates ${invariant} at ${atSeconds} s: ${explanation}\n` +
+        `  replay: pnpm simulate ${replay}\n` +
+        `  record: pnpm simulate ${replay.replace("--explain", `--recording seed-${seed}.jsonl.gz`)}\n` +
+        `  To watch this run, open seed-${seed}.jsonl.gz with Share in the web UI.\n`,
+    );
     const [begins = ""] = capture(story, /^ +(\d+\.\d{6}) {2}(?:SIM|node \d) /m);
     const later = faults.filter(([moment]) => Number(moment) >= Number(begins));
     expect(later.length).toBeGreaterThan(0);

@@ -1,0 +1,236 @@
+/** Tests that sequences find and reduce bugs that need many commands, and pass correct machines. */
+import { describe, expect, test } from "vitest";
+import type { StateMachine } from "@raftarium/node";
+import { defineStateMachine, type ApplyContext, type SeededRandom } from "@raftarium/node/machine";
+import { clusterSequenceOf, type SimulatedStateMachine } from "@raftarium/simulator";
+import {
+  commandCountOf,
+  generateSequence,
+  reduceSequence,
+  replaySequence,
+  type SequenceFailure,
+  type SequenceOutcome,
+} from "@raftarium/simulator/sequence";
+import { adaptModule } from "../state-machine.ts";
+import { installVirtualHost } from "../virtual-host.ts";
+
+installVirtualHost();
+
+const adapt = (definition: object, onLoss?: (text: string) => void): SimulatedStateMachine =>
+  adaptModule({ default: defineStateMachine(definition as never) }, "machine.ts", onLoss);
+const run = (machine: SimulatedStateMachine, seed = 1) =>
+  generateSequence(machine, seed, 1000, false);
+
+function firstFailure(
+  runSeed: (seed: number) => SequenceOutcome | SequenceFailure | null,
+): SequenceFailure {
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const outcome = runSeed(seed);
+    if (outcome?.violation) return { ...outcome, violation: outcome.violation };
+  }
+  throw new Error("expected a seed to fail, but 20 seeds passed");
+}
+
+function reduce(
+  machine: SimulatedStateMachine,
+  failure = firstFailure((seed) => run(machine, seed)),
+  runsMax = 5000,
+) {
+  const search = reduceSequence(failure, runsMax);
+  let next = search.next();
+  while (next.done !== true)
+    next = search.next(replaySequence(machine, { ...failure, steps: next.value.steps }, false));
+  const { violation, transcript } = replaySequence(machine, next.value.failure, true);
+  return { ...next.value, ...violation!, ...transcript! };
+}
+
+interface List {
+  items: number[];
+}
+
+const list = defineStateMachine({
+  name: "list",
+  initial: (): List => ({ items: [] }),
+  apply: (state, item: number) => void state.items.push(item),
+  generateCommand: (random) => random.integer(1, 100),
+});
+
+test("a sequence depends only on its seed, restores snapshots, and has small and large steps of time", () => {
+  const { violation, steps, counts } = run(adapt(list));
+  expect(violation).toBeNull();
+  expect(counts.commands).toBe(1000);
+  expect(new Set(steps.map(({ kind }) => kind))).toEqual(
+    new Set(["command", "restart", "catch-up"]),
+  );
+  const times = steps.flatMap((step) => ("context" in step ? [step.context.timeMs] : []));
+  const gaps = times.slice(1).map((timeMs, at) => timeMs - times[at]!);
+  expect(Math.min(...gaps)).toBe(0);
+  expect(gaps).toEqual(expect.arrayContaining([1, 1000, 86_400_000]));
+  expect(run(adapt(list)).steps).toEqual(steps);
+});
+
+test("a reduction keeps the index, the time and the random numbers of each command", () => {
+  const machine = adapt({
+    ...list,
+    apply(state: List, _: number, { index, timeMs, random }: ApplyContext) {
+      const roll = random.fraction();
+      if (roll < 0.02) state.items.push(index);
+      return [index, timeMs, roll];
+    },
+    invariant: ({ items }: List) => items.length < 3,
+  });
+  const { steps, before, after, exhaustedBudget } = reduce(machine);
+  expect([steps.length, before?.length, after.length, exhaustedBudget]).toEqual([3, 2, 3, null]);
+  expect(generateSequence(machine, 1, 1000, true).transcript!.steps).toEqual(
+    expect.arrayContaining([...steps]),
+  );
+  expect(reduce(machine, undefined, 2)).toMatchObject({ runCount: 2, exhaustedBudget: "2 runs" });
+});
+
+test.each([
+  ["a programming error", () => (null as unknown as List).items, "no crash of its own"],
+  ["a call of the host's clock", () => Date.now() > 0, "determinism"],
+])("%s in a rare command is reduced to that command", (_name, bug, invariant) => {
+  const machine = adapt({ ...list, apply: (_: List, item: number) => item === 77 && bug() });
+  expect(reduce(machine)).toMatchObject({ invariant, steps: [{ description: "77" }] });
+});
+
+test("a cluster's failure is reduced with the random numbers that its commands had", () => {
+  const stateMachine = adapt({
+    ...list,
+    apply: (state: List, _: number, { random }: ApplyContext) =>
+      (state.items = [random.fraction()]),
+    invariant: ({ items: [roll = 1] }: List) => roll > 0.3 || `rolled ${roll}`,
+  });
+  const failure = firstFailure((seed) =>
+    clusterSequenceOf({ seed, nodeCount: 3, seconds: 10, stateMachine }),
+  );
+  const { steps } = replaySequence(stateMachine, failure, false);
+  expect(replaySequence(stateMachine, failure, false).violation).toEqual(failure.violation);
+  expect(reduce(stateMachine, failure).failure.steps).toEqual(steps.slice(-1));
+});
+
+describe("generateCommandFromState", () => {
+  test("a command can use an id that apply chose, and the reduction keeps the same error", () => {
+    const tickets = defineStateMachine({
+      name: "tickets",
+      initial: () => ({ uses: new Map<number, { count: number }>() }),
+      apply({ uses }, id: number | null, { random }) {
+        if (id === null) uses.set(random.integer(1, 1e9), { count: 0 });
+        else if ((uses.get(id)!.count += 1) === 2) BigInt(0.5);
+      },
+      generateCommand: () => null,
+      generateCommandFromState: ({ uses }, random) =>
+        uses.size > 5 ? random.pick([...uses.keys()]) : undefined,
+    });
+    const { steps, explanation } = reduce(adapt(tickets));
+    expect(explanation).toContain("BigInt");
+    expect(steps).toHaveLength(3);
+  });
+
+  test("changes to the state are discarded", () => {
+    const definition = defineStateMachine({
+      name: "constant",
+      initial: () => ({ items: [1], bytes: Uint8Array.of(1), date: new Date(1) }),
+      apply: (_, items: number[]) => items,
+      generateCommand: () => [],
+      generateCommandFromState({ items, bytes, date }) {
+        items.push(bytes.fill(2).length, date.setTime(2));
+        return items;
+      },
+      invariant: ({ items, bytes, date }) => items.length + bytes[0]! + date.getTime() === 3,
+    });
+    const { violation, transcript } = generateSequence(adapt(definition), 1, 5, true);
+    expect(violation).toBeNull();
+    expect(transcript!.steps[4]!.result).toBe("[1, 1, 2]");
+  });
+});
+
+describe("a byte-level machine", () => {
+  /** Sums bytes. Its snapshots keep only `bits` bits of the sum. */
+  const sum = (bits: number, exports: object = {}): SimulatedStateMachine => {
+    const create = (): StateMachine => {
+      let total = 0;
+      return {
+        apply(command) {
+          total += command[0]!;
+          return { result: new Uint8Array(), changes: [] };
+        },
+        query: () => Buffer.from(String(total)),
+        snapshot: () => [Buffer.from(String(total % 2 ** bits))].values(),
+        restore() {
+          const chunks: Uint8Array[] = [];
+          return {
+            write: (chunk) => void chunks.push(chunk),
+            end: () => void (total = Number(Buffer.concat(chunks).toString())),
+          };
+        },
+        describe: (command) => `add ${command[0]}`,
+        rows: () => [],
+      };
+    };
+    const generateCommand = (random: SeededRandom) => Uint8Array.of(random.pick([0, 128]));
+    return adaptModule({ default: create, generateCommand, ...exports }, "sum.ts");
+  };
+
+  test("an incomplete snapshot is reduced to the commands and the restore that it needs", () => {
+    expect(run(sum(32)).violation).toBeNull();
+    const { invariant, steps } = reduce(sum(13));
+    expect([invariant, commandCountOf(steps), steps.length]).toEqual([
+      "snapshot completeness",
+      64,
+      65,
+    ]);
+  });
+
+  test("generateCommandFromState can only read the machine", () => {
+    const seen: unknown[] = [];
+    const generateCommandFromState = (view: Pick<StateMachine, "query">) => {
+      seen.push([...Object.keys(view), Buffer.from(view.query(new Uint8Array())).toString()]);
+      return Uint8Array.of(7);
+    };
+    run(sum(32, { generateCommandFromState }));
+    expect(seen[2]).toEqual(["query", "rows", "14"]);
+  });
+});
+
+describe("an upgrade", () => {
+  const next = { ...list, version: 2, previous: list };
+  const hasNo77 = ({ items }: List): boolean => !items.includes(77);
+
+  test("a migration that fails on a rare state is reduced to one command and the switch", () => {
+    const migrate = (state: List): object => (hasNo77(state) ? state : {});
+    const { steps, explanation } = reduce({
+      ...adapt({ ...next, migrate }),
+      upgradeFrom: adapt(list),
+    });
+    expect(steps).toMatchObject([{ description: "77" }, { kind: "upgrade" }]);
+    expect(explanation).toContain("found no items");
+  });
+
+  test("a release that repairs the effect of the earlier one's bug passes, with a warning about the removed items", () => {
+    const warnings: string[] = [];
+    const repaired = {
+      ...next,
+      migrate: ({ items }: List) => ({ items: items.filter((item) => item !== 77) }),
+      apply: (state: List, item: number) => item !== 77 && state.items.push(item),
+      invariant: hasNo77,
+    };
+    const upgradeFrom = adapt({ ...list, invariant: hasNo77 });
+    for (const seed of [1, 2, 3]) {
+      const outcome = run({ ...adapt(repaired, (text) => warnings.push(text)), upgradeFrom }, seed);
+      expect(outcome).toMatchObject({ violation: null, counts: { commands: 1000, upgrades: 1 } });
+    }
+    expect(warnings[0]).toContain("to keep the data in items");
+  });
+
+  test("a sequence whose state grows large ends early, but still migrates", () => {
+    const generateCommand = (): string => "x".repeat(20_000);
+    const { violation, counts } = run({
+      ...adapt({ ...next, generateCommand }),
+      upgradeFrom: adapt({ ...list, generateCommand }),
+    });
+    expect([violation, counts.upgrades]).toEqual([null, 1]);
+    expect(counts.commands).toBeLessThan(150);
+  });
+});
