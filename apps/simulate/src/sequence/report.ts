@@ -54,12 +54,7 @@ export function formatSequence(sequence: FailingSequence, listsAll: boolean): st
     [formatReduction(sequence)],
     formatSteps(sequence, listsAll),
     formatStates(sequence.transcript),
-    [
-      `This sequence violates ${invariantName(invariant)}: ${explanation
-        .split("\n")
-        .map((line) => escapeControlCharacters(line))
-        .join("\n")}`,
-    ],
+    [`This sequence violates ${invariantName(invariant)}: ${escapeControlCharacters(explanation)}`],
   ];
   return paragraphs
     .filter((lines) => lines.length > 0)

@@ -40,8 +40,8 @@ interface ReferenceStep {
   readonly result: Uint8Array | null;
   /** Null if the state after this step was not observed. */
   state: ObservedState | null;
-  /** The name of the command, the migration or the initial state. */
-  readonly name: string;
+  /** Returns the name of the command, the migration or the initial state. */
+  readonly name: () => string;
   readonly release: SimulatedStateMachine;
   readonly hasCalledHost: boolean;
   /** Repeats the step on another replica, and returns its result. */
@@ -87,7 +87,12 @@ export class ReplicaChecker {
     this.guard(
       null,
       () => "in its initial state",
-      () => this.#recordReference("the initial state", null, () => null),
+      () =>
+        this.#recordReference(
+          () => "the initial state",
+          null,
+          () => null,
+        ),
     );
   }
 
@@ -145,7 +150,7 @@ export class ReplicaChecker {
       () => {
         if (!this.#steps.has(context.index)) {
           this.completeUpgrade(context);
-          this.#recordReference(name, run(this.#reference), run);
+          this.#recordReference(() => name, run(this.#reference), run);
         }
         this.#compare(nodeId, replica, { result: run(replica), ...replica.observe() });
       },
@@ -200,11 +205,12 @@ export class ReplicaChecker {
     context: ApplyContext,
   ): void {
     const reference = this.#reference;
-    const name = this.#nameOf(context.index, command);
+    const number = this.commandCount + 1;
+    const name = (): string => this.#formatName(number, context.index, command);
     const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
     this.guard(
       nodeId,
-      () => `at ${name}`,
+      () => `at ${name()}`,
       () => {
         const expected = run(reference);
         this.#recordReference(name, expected, run, false);
@@ -270,12 +276,13 @@ export class ReplicaChecker {
         "command is applied. A node reads the chunks later, so copy the state when the snapshot begins";
       this.#report("snapshot completeness", null, explanation);
     }
-    this.#recordReference(this.#nameOf(index, command), result, run);
+    const name = this.#nameOf(index, command);
+    this.#recordReference(() => name, result, run);
     this.commandCount += 1;
   }
 
   #recordReference(
-    name: string,
+    name: () => string,
     result: Uint8Array | null,
     run: ReferenceStep["run"],
     isObserved = true,
@@ -288,7 +295,7 @@ export class ReplicaChecker {
     if (release !== this.custom && this.#ports.skipsEarlierInvariant === true) return;
     const violation = reference.read(() => reference.release.checkInvariant(reference.machine));
     if (violation === null) return;
-    const place = index === 0 ? `in ${name}` : `after ${name}`;
+    const place = index === 0 ? `in ${name()}` : `after ${name()}`;
     this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`);
   }
 
@@ -397,11 +404,13 @@ export class ReplicaChecker {
 
   /** Names a command by its number, its log index and its description. */
   #nameOf(index: number, command?: Uint8Array): string {
-    const known = this.#steps.get(index)?.name;
     return (
-      known ??
-      `command ${this.commandCount + 1} (log index ${index}), \`${this.describe(command!)}\``
+      this.#steps.get(index)?.name() ?? this.#formatName(this.commandCount + 1, index, command!)
     );
+  }
+
+  #formatName(number: number, index: number, command: Uint8Array): string {
+    return `command ${number} (log index ${index}), \`${this.describe(command)}\``;
   }
 
   #report(invariant: Invariant, nodeId: number | null, explanation: string): void {
