@@ -194,7 +194,11 @@ function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, cur
   );
 }
 
-/** Passes a moment to every entry, and returns the newest one's description of that event. */
+/** Passes a moment to every entry, and returns the newest description, preferring a committed one. */
 export function takeForAll(entries: readonly FollowedEntry[], moment: Moment): Decision | null {
-  return entries.map((entry) => entry.take(moment)).findLast((each) => each !== null) ?? null;
+  const decisions = entries.map((entry) => entry.take(moment));
+  const commit = decisions.findLast(
+    (each, at) => each !== null && entries[at]!.fate === "committed",
+  );
+  return commit ?? decisions.findLast((each) => each !== null) ?? null;
 }

@@ -150,7 +150,7 @@ export class FollowedRead {
       body.id.source === this.#nodeId &&
       body.sentAtUs >= this.#askedUs;
     if (isOurRequest && body.kind === "message-dropped")
-      return lossOf(moment, body, "the ReadIndex request");
+      return this.#isRepeated ? null : lossOf(moment, body, "the ReadIndex request");
     if (isOurRequest && body.kind === "message-received" && before.role === "leader")
       return body.message.term === before.term ? this.#hold(moment) : null;
     if (this.#waiting === null) return null;

@@ -86,12 +86,14 @@ export class RequestSelector implements Selector {
   }
 
   prune(all: readonly TimedDecision[]): readonly TimedDecision[] {
-    const decisions = all.filter(({ series, rule, view, messages }, at) => {
+    const decisions = all.filter(({ series, rule, view, messages, atUs }, at) => {
       const isConfirmation =
         rule === "read-index" || rule === "confirm-reads" || messages?.[0]?.isLost;
       if (isConfirmation && view.version < this.#batchVersion) return false;
-      // A node that has not noticed the fault forwards the write in spite of it.
       const next = all[at + 1];
+      // A resumed node may find a leader among its queued messages before it turns to the read.
+      if (series === "leaderless" && next?.series === "ask" && next.atUs === atUs) return false;
+      // A node that has not noticed the fault forwards the write in spite of it.
       return (
         series !== "unreachable" || !next?.relayed || reachableFrom(next).has(next.relayed.target)
       );
