@@ -30,11 +30,12 @@ test.each(Object.keys(RAFT_RULES))(
 );
 
 test.each(Object.keys(DECISION_CODE))(
-  "each function of the decision %s shows a marked line",
+  "each function of the decision %s shows its doc comment and a marked line",
   (name) => {
     expect(decisions[name], "update packages/lessons/src/walkthrough/code.ts").toBeDefined();
     for (const code of decisions[name]!) {
       expectWholeFunction(code);
+      expect(code.rows[0]!.text).toMatch(/^\/\*\*/u);
       expect(code.rows.some(({ markLength, isFolded }) => markLength && !isFolded)).toBe(true);
     }
   },

@@ -72,10 +72,11 @@ export function extractFunction(location: CodeLocation): RuleCode | undefined {
       .map((text, at) => ({ text: text.slice(indent), line: start + at + 1 })),
   );
   for (const mark of marks) {
-    const [row, another] = rows.filter(({ text }) => text.trimStart().startsWith(mark));
+    const prefix = mark.replace(/…$/u, "");
+    const [row, another] = rows.filter(({ text }) => text.trimStart().startsWith(prefix));
     if (row === undefined || another !== undefined) return undefined;
-    const isCondition = /^if \(.*\)$/u.test(mark);
-    const markLength = isCondition ? row.text.indexOf(mark) + mark.length : row.text.length;
+    const isPartial = prefix !== mark || /^if \(.*\)$/u.test(mark);
+    const markLength = isPartial ? row.text.indexOf(prefix) + prefix.length : row.text.length;
     rows[rows.indexOf(row)] = { ...row, markLength };
   }
   return {

@@ -132,14 +132,14 @@ export const RAFT_RULES = {
   backtrack: rule(
     LEADERS,
     "Go back after a rejection",
-    "When a follower rejects AppendEntries, the leader lowers that follower's nextIndex and tries again.",
+    "When AppendEntries fails a follower's consistency check, the leader lowers that follower's nextIndex and tries again.",
     "section 5.3",
   ),
   "commit-majority": rule(
     LEADERS,
     "Commit on a majority",
     "A leader commits an entry only once a majority has stored it, and counts copies only for entries of its own term.",
-    "section 5.3",
+    "section 5.3 and section 5.4.2",
   ),
   "commit-current-term": rule(
     LEADERS,
@@ -162,7 +162,7 @@ export const RAFT_RULES = {
   "configuration-entry": rule(
     BEYOND,
     "Change members through the log",
-    "A membership change is a log entry, which a node obeys as soon as it has it. One voter may be added or removed directly, because every old majority then overlaps every new one.",
+    "A membership change is a log entry, which a node obeys as soon as it has it. One voter may be added or removed directly, because every old majority then overlaps every new one. The previous change must be committed first.",
     "thesis section 4.1",
   ),
   learner: rule(

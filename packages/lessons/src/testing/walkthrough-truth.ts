@@ -99,7 +99,7 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => bool
     /^lowers/,
     (s, next, id) => s.input?.from === id && (progressOf(s.before, id)?.nextIndex ?? 0) > next,
   ],
-  [/^turns to/, ({ after }, id) => progressOf(after, id)?.state === "snapshot"],
+  [/^starts sending its snapshot/, ({ after }, id) => progressOf(after, id)?.state === "snapshot"],
   [
     /^asks node/,
     ({ sent }, id) => sent.some(({ to, message }) => to === id && message.kind === "read-index"),

@@ -53,10 +53,11 @@ function backtracking(moment: Moment, { progress }: BodyOf<"progress-changed">):
     const right = operand("first index in the log", before.firstIndex, nodeId);
     return {
       ...common,
-      action: `turns to its snapshot for node ${peerId}`,
+      action: `starts sending its snapshot to node ${peerId}`,
       reason: `, because it has compacted the entries before ${before.firstIndex}`,
       rule: "snapshot",
       code: "send-snapshot",
+      note: explainSnapshotTrigger(messages[0]?.message, nextIndex),
       mark: mark("sends its snapshot"),
       comparisons: [{ left, right, result: "compacted", tone: "no" }],
     };
@@ -76,4 +77,14 @@ function backtracking(moment: Moment, { progress }: BodyOf<"progress-changed">):
     note: `Before the rejection, nextIndex was ${earlier.nextIndex} and matchIndex was ${earlier.matchIndex}. ${origin}`,
     entries: [{ nodeId, index: nextIndex }],
   };
+}
+
+/** Says why this reply leads to a snapshot, which its fields alone do not show. */
+function explainSnapshotTrigger(
+  reply: { readonly success: boolean; readonly matchIndex: LogIndex } | undefined,
+  nextIndex: LogIndex,
+): string | undefined {
+  if (reply?.success === false) return `After this rejection, nextIndex is ${nextIndex}.`;
+  if (reply?.matchIndex !== 0) return undefined;
+  return "The leader has compacted the entry before nextIndex, so its heartbeat had prevLogIndex 0, which matches every log. The reply shows only that the follower is reachable.";
 }

@@ -10,7 +10,8 @@ export interface CodeLocation {
   readonly name: string;
   /**
    * The beginnings of the deciding lines. A complete `if (…)` marks only that condition, for a
-   * branch that the node need not take.
+   * branch that the node need not take. A final `…` ends the mark there, before code that may be
+   * short-circuited.
    */
   readonly marks: readonly string[];
 }
@@ -70,7 +71,7 @@ export const DECISION_CODE = {
   "win-pre-vote": [onVote('if (core.role === "pre-candidate") become'), CAMPAIGN],
   "grant-pre-vote": [onVoteRequest(IF_STALE_LOG, "core.sendWhenDurable("), UP_TO_DATE],
   "grant-vote": [
-    onVoteRequest("core.mayVoteAgain(", "if (!mayVote)", IF_STALE_LOG, "core.votedFor = from"),
+    onVoteRequest("(core.votedFor === null", "if (!mayVote)", IF_STALE_LOG, "core.votedFor = from"),
     UP_TO_DATE,
   ],
   "refuse-stale-log": [onVoteRequest(`${IF_STALE_LOG} return`), UP_TO_DATE],
@@ -98,8 +99,13 @@ export const DECISION_CODE = {
   ],
 
   forward: [
-    node("requests/dispatcher", "forwardToLeader", "const { id,", "const isLeaderRemote ="),
-    node("requests/dispatcher", "#forward", "else this.#ports.forward("),
+    node(
+      "requests/dispatcher",
+      "forwardToLeader",
+      "const isLeaderRemote =",
+      "if (isLeaderRemote",
+      "this.#forward(",
+    ),
   ],
   "hold-write": [RETRY],
   append: [core("replication", "appendOwn", "const entry:", "core.log.append(")],
@@ -127,7 +133,7 @@ export const DECISION_CODE = {
       "progress.becomeProbe(",
     ),
   ],
-  "await-majority": countCopies("if (index > core.commitIndex && core.mayCommitByCounting(index))"),
+  "await-majority": countCopies("if (index > core.commitIndex…"),
   commit: countCopies("if (index >"),
   "follow-commit": [FOLLOW_COMMIT],
   apply: [APPLY],

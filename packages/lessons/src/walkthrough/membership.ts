@@ -85,6 +85,7 @@ function describeChange(
       rule: "configuration-entry",
       code: "promote",
       progressOf: promotedId,
+      note: `The entry takes effect when it is appended, so its commit needs a majority of all ${next.voters.length} voters.`,
     };
   }
   const added = next.learners.filter((id) => !old.learners.includes(id));

@@ -94,7 +94,7 @@ export class FollowedRead {
         rule: "read-index",
         mark: mark("asks the leader"),
         code: "ask-read-index",
-        series: "ask",
+        series: `ask ${body.target}`,
       };
     }
     if (body.kind !== "message-received" || body.message.matchIndex !== this.#confirmedIndex)
@@ -235,6 +235,7 @@ function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decis
     mark: mark("confirmed", "yes"),
     comparisons: [terms],
     messages: [{ source: leaderId, target: nodeId, message }],
+    note: "Unlike in Figure 2, leaderCommit can be below the leader's commitIndex, because this leader limits it to the last entry that the request checks or carries.",
     series: "confirm",
   };
 }

@@ -332,7 +332,7 @@ function installation(request: ReceivedRequest): Decision | null {
   const right = operand("commitIndex", receiver.commitIndex, receiver.nodeId);
   return {
     action: "install{s|} the leader's snapshot",
-    reason: `: {it discards its log and resets its state machine|they discard their logs and reset their state machines} to the state after entry ${index}`,
+    reason: `: {it lacks|they lack} entry ${index} of term ${prevLogTerm}, so {it discards its log and resets its state machine|they discard their logs and reset their state machines} to the state after that entry`,
     rule: "install-snapshot",
     code: "install-snapshot",
     mark: mark("installed the snapshot", "yes"),

@@ -38,6 +38,7 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
         action: begins,
         reason,
         code: "win-pre-vote",
+        note: "With PreVote, a node starts the election only after this majority, and not as soon as its timer expires.",
       };
     }
     case "heard-no-leader": {

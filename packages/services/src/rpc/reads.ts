@@ -35,6 +35,7 @@ export class ReadPath {
     this.#writes = writes;
   }
 
+  /** Serves a read from the local state. Only a linearizable read first obtains a read index. */
   read<O>(read: ReadOperation<O>, call: Call, done: Respond<O>): void {
     const request = new Rpc(this.#requests, read.method, call, done);
     request.start(() => {
