@@ -76,7 +76,12 @@ export const DECISION_CODE = {
   ],
   "refuse-stale-log": [onVoteRequest(`${IF_STALE_LOG} return`), UP_TO_DATE],
   "refuse-taken-vote": [
-    onVoteRequest("core.mayVoteAgain(", "if (!mayVote)", "const hasVoted =", "return rejectVote("),
+    onVoteRequest(
+      "core.mayVoteAgain(",
+      "(core.votedFor === null",
+      "if (!mayVote)",
+      "return rejectVote(",
+    ),
   ],
   "refuse-in-lease": [onLaterTerm(IF_IN_LEASE, "if (message.preVote) election."), LEASE],
   "ignore-in-lease": [onLaterTerm(IF_IN_LEASE, "return false"), LEASE],

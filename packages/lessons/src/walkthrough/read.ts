@@ -14,6 +14,8 @@ interface Waiting {
   round: number;
   /** True once the leader has started such a round, or if its start cannot be recognized. */
   hasStarted: boolean;
+  /** The leader's commitIndex when it started that round. */
+  roundIndex?: LogIndex;
   /** The followers whose part in the confirmation has been shown, with its result. */
   readonly shown: Set<string>;
 }
@@ -90,7 +92,9 @@ export class FollowedRead {
       [this.#askedUs, this.#waiting, this.#confirmedIndex] = [timeUs, null, null];
       return {
         action: `asks node ${body.target} for a read index${this.#isRepeated ? " again" : ""}`,
-        reason: ", because only the leader knows whether newer entries are committed",
+        reason: this.#isRepeated
+          ? ", because its earlier request has not given it one"
+          : ", because only the leader knows whether newer entries are committed",
         rule: "read-index",
         mark: mark("asks the leader"),
         code: "ask-read-index",
@@ -204,6 +208,7 @@ function roundOf({ nodeId, before, readRound }: Moment, waiting: Waiting): Decis
   if (awaitsNoOp(before)) waiting.round = readRound;
   if (waiting.hasStarted || readRound <= waiting.round) return null;
   waiting.hasStarted = true;
+  waiting.roundIndex = before.commitIndex;
   return {
     action: "checks that it still leads",
     reason: `: it notes its commitIndex ${before.commitIndex} and sends heartbeats, because a newer leader could have committed writes that it has not seen`,
@@ -216,7 +221,10 @@ function roundOf({ nodeId, before, readRound }: Moment, waiting: Waiting): Decis
 }
 
 /** Returns a follower's first answer to a round that can confirm the read, or its first loss. */
-function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decision | null {
+function heartbeatOf(
+  moment: Moment,
+  { leaderId, round, roundIndex, shown }: Waiting,
+): Decision | null {
   const { nodeId, body, request } = moment;
   const isLoss = body.kind === "message-dropped";
   const { senderId, message } = isLoss ? { ...body, senderId: body.id.source } : (request ?? {});
@@ -224,7 +232,10 @@ function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decis
   if (senderId !== leaderId || !message || message.readRound <= round || shown.has(key))
     return null;
   shown.add(key);
-  if (isLoss) return lossOf(moment, body, "the heartbeat");
+  const capped = message.leaderCommit < (roundIndex ?? 0) && {
+    note: `The heartbeat to node ${nodeId} has leaderCommit ${message.leaderCommit}, which is below the leader's commitIndex. Unlike in Figure 2, this leader limits leaderCommit to the last entry that a request checks or carries.`,
+  };
+  if (isLoss) return { ...lossOf(moment, body, "the heartbeat"), ...capped };
   const terms = compareTerms(request!);
   if (terms.tone === "no") return replyDecision(moment);
   return {
@@ -235,7 +246,7 @@ function heartbeatOf(moment: Moment, { leaderId, round, shown }: Waiting): Decis
     mark: mark("confirmed", "yes"),
     comparisons: [terms],
     messages: [{ source: leaderId, target: nodeId, message }],
-    note: "Unlike in Figure 2, leaderCommit can be below the leader's commitIndex, because this leader limits it to the last entry that the request checks or carries.",
+    ...capped,
     series: "confirm",
   };
 }
