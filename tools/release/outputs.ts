@@ -1,6 +1,8 @@
 /** Runs the commands of a checkout, and lists the JSON fields and the metrics that they print. */
+import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import type * as Observer from "@raftarium/observer/testing";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
 import type { runCli } from "../../apps/cli/src/testing/run.ts";
@@ -191,7 +193,32 @@ export async function listOutputs(
   return [
     ...lines,
     ...Object.keys(JSON.parse(report) as object).map((key) => `json simulate => .${key}`),
+    ...(checkout.isAfter("0.6.0") ? listSequenceFields(checkout, folder) : []),
   ];
+}
+
+/** Lists the fields of a reduced sequence, for a machine that only `generateCommandFromState` breaks. */
+function listSequenceFields(checkout: Checkout, folder: string): string[] {
+  const file = join(folder, "failing.mjs");
+  const library = pathToFileURL(checkout.path("apps/raftarium/libraries/server.ts")).href;
+  writeFileSync(
+    file,
+    `import { defineStateMachine } from "${library}";
+    export default defineStateMachine({
+      name: "failing",
+      initial: () => ({ total: 0 }),
+      apply: (state, amount) => (state.total += amount),
+      generateCommand: () => 0,
+      generateCommandFromState: (state) => state.total + 1,
+      invariant: (state) => state.total < 2,
+    });`,
+  );
+  const flags = "--seeds 1 --nodes 3 --seconds 1 --commands 50 --json --state-machine".split(" ");
+  const args = [...argumentsOfScript(checkout, "simulate"), ...flags, file];
+  // The command exits with 1, because it finds the violation.
+  const { stdout } = spawnSync(process.execPath, args, { cwd: checkout.root, encoding: "utf8" });
+  const { smallest } = JSON.parse(stdout) as { smallest: object };
+  return fieldsOf({ smallest }, "json simulate --state-machine => ");
 }
 
 /** Opens a recording with the checkout's code, and returns what the web UI would show at its end. */
