@@ -22,7 +22,7 @@ test("indexes of 14 digits fit the headings and the snapshot labels", async () =
     .waitFor();
   await page.locator(".compacted").first().waitFor();
   const overflowing = await page
-    .locator("[role=columnheader][title], .compacted")
+    .locator("[role=columnheader][title], .compacted, .slot.snapshot")
     .evaluateAll((labels) =>
       labels
         .filter((label) => label.scrollWidth > label.clientWidth + 2)

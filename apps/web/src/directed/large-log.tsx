@@ -134,7 +134,7 @@ function Row({ node, columns, marks, renderControls, renderRemark, ...cell }: Ro
           aria-colspan={compacted}
           style={{ gridColumn: `span ${compacted}` }}
         >
-          <span>snapshot up to {snapshotIndex}</span>
+          <span>snapshot up to {formatShortIndex(snapshotIndex)}</span>
         </div>
       )}
       {columns.slice(compacted).map((column) => (

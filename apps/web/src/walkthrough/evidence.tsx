@@ -9,6 +9,9 @@ import { walkthroughStore } from "../state/walkthrough.ts";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { markLiterals } from "../ui/literals.tsx";
 
+/** Longer values, such as the indexes of a restored cluster, do not fit beside each other. */
+const INLINE_CHARACTERS_MAX = 16;
+
 function relationOf({ left: { value: a }, right: { value: b }, isUnordered }: Comparison): string {
   if (a === b) return "=";
   if (isUnordered || typeof a === "string" || typeof b === "string") return "≠";
@@ -29,10 +32,11 @@ function Operands(comparison: Comparison) {
   const { left, right } = comparison;
   // A missing vote decides by itself, whatever it is compared with.
   const isMissing = right.value === "none";
+  const isLong = `${left.value}${right.value}`.length > INLINE_CHARACTERS_MAX;
   return (
     <>
       <OperandName {...(isMissing ? right : left)} />
-      <td className="relation" translate="no">
+      <td className={isLong ? "relation long" : "relation"} translate="no">
         {isMissing ? "" : `${left.value} ${relationOf(comparison)} `}
         {right.value}
       </td>
