@@ -103,14 +103,10 @@ export const DECISION_CODE = {
     ),
   ],
 
+  // Some writes reach `#forward` only after the core has refused them, so the call is not marked.
   forward: [
-    node(
-      "requests/dispatcher",
-      "forwardToLeader",
-      "const isLeaderRemote =",
-      "if (isLeaderRemote",
-      "this.#forward(",
-    ),
+    node("requests/dispatcher", "forwardToLeader", "const isLeaderRemote =", "if (isLeaderRemote…"),
+    node("requests/dispatcher", "#forward", "else this.#ports.forward("),
   ],
   "hold-write": [RETRY],
   append: [core("replication", "appendOwn", "const entry:", "core.log.append(")],

@@ -112,6 +112,7 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
     this.retry(request, failure, () => write.attempt());
   }
 
+  /** Sends the write to the leader, and retries a failure only if the write had no effect. */
   #forward(write: Sent, leaderId: NodeId): void {
     const { request } = write;
     const onFailure = ({ outcome, failure, isRetryable }: ForwardFailure<Failure>): void => {
