@@ -3,10 +3,9 @@ import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { chromium } from "playwright-core";
 import sirv from "sirv";
 import { afterAll, expect, test } from "vitest";
-import { findBrowser } from "../e2e/browser/find-browser.ts";
+import { launchBrowser } from "../e2e/browser/recorded-page.ts";
 import { ExternalProject, packTarball, root } from "../e2e/package/external-project.ts";
 import { playgroundOf } from "../e2e/processes/playground.ts";
 
@@ -107,10 +106,7 @@ test("the core, the simulator and the checker run in a browser when bundled by V
     0,
     "127.0.0.1",
   );
-  const executablePath = findBrowser();
-  if (executablePath === null)
-    throw new Error("expected a Chromium executable, found none: install one or set CHROMIUM");
-  const browser = await chromium.launch({ executablePath });
+  const browser = await launchBrowser();
   try {
     const page = await browser.newPage();
     await page.goto(`http://127.0.0.1:${(server.address() as { port: number }).port}`);

@@ -31,7 +31,8 @@ export const CONTENT_TYPES: Record<string, string> = {
 };
 
 const CHROMIUM_ARGS = [
-  "--no-sandbox",
+  // The browser sends no DNS query, and reaches only loopback.
+  "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE *.localhost, EXCLUDE 127.*, EXCLUDE ::1",
   "--disable-gpu",
   "--disable-quic",
   "--no-first-run",

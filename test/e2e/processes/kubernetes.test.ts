@@ -28,7 +28,7 @@ const POD_SCRIPT = `
   mount --bind "$0/hosts" /etc/hosts
   mount -t tmpfs none /run
   mkdir -p ${SERVICE_ACCOUNT_PATH}
-  cp "$0/account/"* ${SERVICE_ACCOUNT_PATH}
+  cp -R "$0/account/." ${SERVICE_ACCOUNT_PATH}
   exec "$@"`;
 
 /** The failures of a call while pods start, exit or elect a leader. */
@@ -166,14 +166,17 @@ mountTest("a container exits on SIGTERM while its node is waiting to join", asyn
   const directory = mkdtempSync(join(tmpdir(), "raftarium-container-"));
   const config = join(directory, "pod.yaml");
   const [port = 0] = await freePorts(1);
-  const peers = [{ id: 1, address: `pod-0.localhost:${port}` }];
+  writeFileSync(join(directory, "hosts"), "127.0.0.1 localhost pod-0.pod pod-3.pod\n");
+  mkdirSync(join(directory, "account"));
+  const peers = [{ id: 1, address: `pod-0.pod:${port}` }];
   const listen = `127.0.0.1:${port}`;
   writeFileSync(
     config,
     stringify({ cluster: "pods", listen, dataDir: join(directory, "d"), peers }),
   );
   const node = [await nodeProgram(), "--kubernetes", "--config", config];
-  const unshareArgs = ["--pid", "--fork", "--kill-child", process.execPath, ...node];
+  const pod = ["sh", "-ec", POD_SCRIPT, directory, process.execPath, ...node];
+  const unshareArgs = ["--mount", "--pid", "--fork", "--kill-child", ...pod];
   const running = startChildProcess("unshare", unshareArgs, directory, {
     ...process.env,
     HOSTNAME: "pod-3",
