@@ -92,6 +92,8 @@ export class Replica implements SnapshotGate {
   repairedIndex: LogIndex = 0;
   /** True if the operator has named another node as the source, whose state this node must copy. */
   needsRepair = false;
+  /** True if the node counts as diverged with a state on disk that is ahead of its log, until a repair. */
+  divergedAheadOfLog = false;
   /** True until a command or a snapshot arrives. An empty cluster may begin at any version. */
   isEmpty = true;
   /** True while a repair keeps the node from applying entries. */
@@ -121,7 +123,7 @@ export class Replica implements SnapshotGate {
     this.startIndex = startIndexOf(machine);
     this.verifier = new Verifier(machine, this.state, this.listeners, monotonicMs);
     this.verifier.storedIndex = this.startIndex;
-    this.listeners.add({ onRepaired: () => (this.needsRepair = false) });
+    this.listeners.add({ onRepaired: () => (this.needsRepair = this.divergedAheadOfLog = false) });
     const isOnDisk = machine.storedIndex !== undefined;
     const sessions = isOnDisk
       ? withSessions(this.#adapter(), ON_DISK_CODEC, ON_DISK_LIMITS)
@@ -191,17 +193,22 @@ export class Replica implements SnapshotGate {
     const storedIndex = Math.max(this.startIndex, snapshotIndex);
     this.appliedIndex = snapshotIndex;
     if (divergedIndex !== null && divergedIndex <= storedIndex) {
+      this.divergedAheadOfLog =
+        this.startIndex > Math.max(snapshotIndex, entries.at(-1)?.index ?? 0);
       this.verifier.markDiverged(divergedIndex, storedIndex);
     }
   }
 
   /**
-   * Checks a state on disk against the cluster's log. If it is ahead, it belongs to another cluster.
+   * Checks a state on disk against the cluster's log. If it is ahead, it belongs to another cluster,
+   * or the log has lost entries.
    *
    * @param readIndex the applied index after a linearizable read
    */
   checkStartIndex(readIndex: LogIndex): void {
-    if (readIndex < this.startIndex) this.verifier.markDiverged(Math.max(1, readIndex), readIndex);
+    if (readIndex >= this.startIndex) return;
+    this.divergedAheadOfLog = true;
+    this.verifier.markDiverged(Math.max(1, readIndex), readIndex);
   }
 
   isRejection(result: Result): boolean {

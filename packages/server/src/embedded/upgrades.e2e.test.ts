@@ -485,4 +485,21 @@ describe("a state machine on disk", () => {
     expect(error).toMatchObject({ outcome: "unknown" });
     expect(await expectRaftError(node.query(ANY))).toMatchObject({ code: "diverged" });
   });
+
+  test("the advice for a database that is ahead of its log keeps both, also after a restart", async () => {
+    const options = singleNodeOptions();
+    const startOn = (sum: number, index: number) =>
+      startNode({ ...options, stateMachine: sumOn({ sum, index }) });
+    await using first = await startOn(0, 0);
+    const sum = await first.propose(ANY);
+    await first.stop();
+    for (const serializable of [false, true]) {
+      await using node = await startOn(9, 100);
+      const { message } = await expectRaftError(node.query(ANY, { serializable }));
+      expect(message).toMatch(/index 100.*ahead of the log.*copy both.*move it aside/);
+      expect(message).not.toMatch(/deterministic|repair|delete/);
+    }
+    await using rebuilt = await startOn(0, 0);
+    expect(await rebuilt.query(ANY)).toEqual(sum);
+  });
 });
