@@ -93,6 +93,7 @@ const FIREFOX_PREFERENCES = {
   "media.gmp-manager.updateEnabled": false,
   "network.captive-portal-service.enabled": false,
   "network.connectivity-service.enabled": false,
+  "network.dns.forceResolve": "127.0.0.1",
   "services.settings.server": "data:,#remote-settings-dummy/v1",
   "toolkit.telemetry.unified": false,
 };
