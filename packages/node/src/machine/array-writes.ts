@@ -1,0 +1,100 @@
+/**
+ * The uncommitted writes to an array, by position. Like a Map, it keeps the order in which positions
+ * were first written, which decides the error of a command that stores several unsupported values.
+ *
+ * One `splice` can write to every position, so a write is stored as an integer, its source. That is
+ * either the position of a moved item in the committed array, or `~index` of a value in `#values`.
+ */
+
+const NO_SLOTS = /* @__PURE__ */ new Int32Array(0);
+const DELETED = Symbol("deleted");
+
+export class ArrayWrites {
+  /** Each write has a slot, which is its index in the next two arrays. Slot 0 means no write. */
+  #lastSlot = 0;
+  #positions: Int32Array = new Int32Array(8);
+  #sources: Int32Array = new Int32Array(8);
+  readonly #values: unknown[] = [];
+  /** The slots of the reserved positions. Those of the later positions are in `#sparse`. */
+  #dense = NO_SLOTS;
+  readonly #sparse = new Map<number, number>();
+
+  /** Prepares for many writes to the positions before `end`. Only the first call has an effect. */
+  reserve(end: number): void {
+    if (this.#dense !== NO_SLOTS) return;
+    this.#dense = new Int32Array(end);
+    for (const [position, slot] of this.#sparse) if (position < end) this.#dense[position] = slot;
+    this.#addSlots(end);
+  }
+
+  /** Returns the source of a position, or undefined if it was not written. */
+  sourceOf(position: number): number | undefined {
+    const slot = this.#slotOf(position);
+    return slot === 0 ? undefined : this.#sources[slot];
+  }
+
+  /** Returns the value of a negative source. */
+  valueFrom(source: number): unknown {
+    return this.#values[~source];
+  }
+
+  set(position: number, value: unknown): void {
+    const slot = this.#slotOf(position) || this.#takeSlot(position);
+    if (this.#sources[slot]! >= 0) this.#sources[slot] = ~this.#values.length;
+    this.#values[~this.#sources[slot]!] = value;
+  }
+
+  setSource(position: number, source: number): void {
+    // Two positions must not share an index of `#values`, because `set` overwrites it.
+    if (source < 0) return this.set(position, this.valueFrom(source));
+    const slot = this.#slotOf(position) || this.#takeSlot(position);
+    this.#sources[slot] = source;
+  }
+
+  delete(position: number): void {
+    if (position < this.#dense.length) this.#dense[position] = 0;
+    else this.#sparse.delete(position);
+  }
+
+  /** Adopts the new values in order, and returns a function that makes the writes. */
+  prepare(base: unknown[], adopt: (value: unknown) => unknown): () => void {
+    // oxlint-disable-next-line unicorn/no-new-array -- Growing a long array is several times slower.
+    const items = new Array<unknown>(this.#lastSlot + 1);
+    for (let slot = 1; slot <= this.#lastSlot; slot += 1) {
+      const source = this.#sources[slot]!;
+      if (this.#slotOf(this.#positions[slot]!) !== slot) items[slot] = DELETED;
+      else items[slot] = source < 0 ? adopt(this.valueFrom(source)) : base[source];
+    }
+    return () => {
+      for (let slot = 1; slot < items.length; slot += 1) {
+        if (items[slot] !== DELETED) base[this.#positions[slot]!] = items[slot];
+      }
+    };
+  }
+
+  #slotOf(position: number): number {
+    return position < this.#dense.length
+      ? this.#dense[position]!
+      : (this.#sparse.get(position) ?? 0);
+  }
+
+  #takeSlot(position: number): number {
+    const slot = (this.#lastSlot += 1);
+    if (slot === this.#positions.length) this.#addSlots(slot);
+    this.#positions[slot] = position;
+    if (position < this.#dense.length) this.#dense[position] = slot;
+    else this.#sparse.set(position, slot);
+    return slot;
+  }
+
+  #addSlots(count: number): void {
+    this.#positions = extended(this.#positions, count);
+    this.#sources = extended(this.#sources, count);
+  }
+}
+
+function extended(array: Int32Array, count: number): Int32Array {
+  const longer = new Int32Array(array.length + count);
+  longer.set(array);
+  return longer;
+}
