@@ -3,14 +3,14 @@
  * were first written, which decides the error of a command that stores several unsupported values.
  *
  * One `splice` can write to every position, so a write is stored as an integer, its source. That is
- * either the position of a moved item in the committed array, or `~index` of a value in `#values`.
+ * either the position of a moved item in the committed array, or the negated slot of a new value.
  */
 
 const NO_SLOTS = /* @__PURE__ */ new Int32Array(0);
 const DELETED = Symbol("deleted");
 
 export class ArrayWrites {
-  /** Each write has a slot, which is its index in the next two arrays. Slot 0 means no write. */
+  /** Each write has a slot, which is its index in the next three arrays. Slot 0 means no write. */
   #lastSlot = 0;
   #positions: Int32Array = new Int32Array(8);
   #sources: Int32Array = new Int32Array(8);
@@ -35,17 +35,17 @@ export class ArrayWrites {
 
   /** Returns the value of a negative source. */
   valueFrom(source: number): unknown {
-    return this.#values[~source];
+    return this.#values[-source];
   }
 
   set(position: number, value: unknown): void {
     const slot = this.#slotOf(position) || this.#takeSlot(position);
-    if (this.#sources[slot]! >= 0) this.#sources[slot] = ~this.#values.length;
-    this.#values[~this.#sources[slot]!] = value;
+    this.#sources[slot] = -slot;
+    this.#values[slot] = value;
   }
 
+  /** Writes the item that `source` refers to now. */
   setSource(position: number, source: number): void {
-    // Two positions must not share an index of `#values`, because `set` overwrites it.
     if (source < 0) return this.set(position, this.valueFrom(source));
     const slot = this.#slotOf(position) || this.#takeSlot(position);
     this.#sources[slot] = source;
