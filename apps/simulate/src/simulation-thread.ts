@@ -10,6 +10,7 @@ import type { InspectionRequest } from "./inspect.ts";
 import type { SimulateCommandOptions } from "./options.ts";
 import type { SeedSettings } from "./run-seed.ts";
 import type { SequenceTask } from "./sequence/tasks.ts";
+import { StoredStateError, type StoredStateReply } from "./stored-state.ts";
 
 /** A message to a worker thread. */
 export type WorkerTask =
@@ -21,6 +22,7 @@ export type WorkerTask =
 
 /** A message from a worker thread. A task gets any number of progress messages and one result. */
 export type WorkerReply =
+  | StoredStateReply
   | { readonly kind: "progress"; readonly progress: string | null }
   | { readonly kind: "result"; readonly result: unknown };
 
@@ -79,6 +81,7 @@ export class SimulationThread {
   /**
    * Runs a task. Returns null if the signal was aborted first.
    *
+   * @throws StoredStateError if a new replica is not empty.
    * @throws Error if the thread throws or exits.
    */
   async run<Result>(
@@ -117,6 +120,8 @@ export class SimulationThread {
     }, WATCHDOG_INTERVAL_MS);
     const onMessage = (reply: WorkerReply): void => {
       if (reply.kind === "result") return resolve(reply.result as Result);
+      if (reply.kind === "stored state")
+        return reject(new StoredStateError(reply, task.kind !== "check"));
       spentSeconds = 0;
       if (reply.progress !== null) onProgress?.(reply.progress);
     };

@@ -8,6 +8,7 @@ import { SEQUENCE_WATCHDOG_SECONDS } from "../budget.ts";
 import type { SimulateCommandOptions } from "../options.ts";
 import type { SeedResult } from "../run-seed.ts";
 import { SimulationThread } from "../simulation-thread.ts";
+import { StoredStateError } from "../stored-state.ts";
 import type { SequenceResults, SequenceTask, TranscribedFailure } from "./tasks.ts";
 import { emptySequenceTotals } from "./totals.ts";
 
@@ -30,6 +31,8 @@ async function attempt<Task extends SequenceTask>(
     if (result === null || !("budget" in result)) return result;
     return { explanation: result.explanation, isOutOfTime: result.budget === "time" };
   } catch (error) {
+    // A module that numbers its files finds those of its earlier instance, although no run shares any.
+    if (error instanceof StoredStateError && !error.isFirstReplica) throw error;
     return {
       explanation: error instanceof Error ? error.message : String(error),
       isOutOfTime: false,

@@ -18,6 +18,7 @@ import type {
 } from "@raftarium/simulator/sequence";
 import type { SeedSettings } from "../run-seed.ts";
 import { loadReleases } from "../state-machine.ts";
+import { probeSharedState } from "../stored-state.ts";
 import { emptySequenceTotals, type SequenceTotals } from "./totals.ts";
 
 const REDUCTION_RUNS_MAX = 5000;
@@ -85,7 +86,7 @@ async function generate(
   onProgress(null);
   const { violation, counts } = await withReplicas(custom, (tracked) =>
     generateSequence(tracked, seed, work.commands, false),
-  );
+  ).finally(() => probeSharedState(custom));
   const [exhaustion] = EXHAUSTION.exec(violation?.explanation ?? "") ?? [];
   if (exhaustion !== undefined) {
     throw new Error(
@@ -208,7 +209,7 @@ function replay(
 /**
  * Runs a sequence, and closes its replicas, of which a reduction creates thousands.
  *
- * @throws Error if an empty replica cannot be created, as when two instances of a module share files
+ * @throws Error if a replica cannot be created, as when another instance of the module has locked its files
  */
 async function withReplicas(
   custom: SimulatedStateMachine,
@@ -223,11 +224,7 @@ async function withReplicas(
       try {
         const machine = release.create();
         machines.push(machine);
-        const index = machine.storedIndex?.() ?? 0;
-        if (!(index > 0)) return machine;
-        throw new Error(
-          `expected a new replica to be empty, found the stored index ${index}; give each replica a directory from mkdtempSync`,
-        );
+        return machine;
       } catch (error) {
         errors.push(error);
         throw error;
