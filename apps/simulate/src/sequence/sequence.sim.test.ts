@@ -234,3 +234,66 @@ describe("an upgrade", () => {
     expect(counts.commands).toBeLessThan(150);
   });
 });
+
+describe("a machine whose restore reorders its rows", () => {
+  /** Lists at most `listedMax` of its keys, and keeps the `savedMax` lowest in a snapshot. */
+  const keySet = (initialCount: number, listedMax: number, savedMax: number) => {
+    const create = (): StateMachine => {
+      let keys = Array.from({ length: initialCount }, (_, at) => -at);
+      return {
+        apply(_command, index) {
+          keys.push(index);
+          return { result: new Uint8Array(), changes: [] };
+        },
+        query: () => new Uint8Array(),
+        snapshot: () =>
+          [
+            Buffer.from(
+              keys
+                .toSorted((a, b) => a - b)
+                .slice(0, savedMax)
+                .join(),
+            ),
+          ].values(),
+        restore() {
+          const chunks: Uint8Array[] = [];
+          return {
+            write: (chunk) => void chunks.push(chunk),
+            end: () => void (keys = Buffer.concat(chunks).toString().split(",").map(Number)),
+          };
+        },
+        describe: () => "add",
+        rows: (rowsMax) =>
+          keys.slice(0, Math.min(rowsMax, listedMax)).map((key) => ({ key: `${key}`, value: "" })),
+      };
+    };
+    return adaptModule({ default: create, generateCommand: () => "add" }, "keys.ts");
+  };
+
+  test("it passes with more rows than the simulator requests", () => {
+    expect(generateSequence(keySet(10_001, Infinity, Infinity), 1, 2, false).violation).toBeNull();
+  });
+
+  test("it passes with a limit of its own, in a sequence and in a cluster", () => {
+    const stateMachine = keySet(60, 50, Infinity);
+    expect(run(stateMachine).violation).toBeNull();
+    expect(clusterSequenceOf({ seed: 1, nodeCount: 3, seconds: 10, stateMachine })).toBeNull();
+  });
+
+  test("a snapshot that drops rows is found, although the snapshots are equal", () => {
+    expect(run(keySet(1, Infinity, 500)).violation?.invariant).toBe("snapshot completeness");
+  });
+
+  test("a cluster's incomplete snapshot is reduced to a restore without the cluster", () => {
+    const stateMachine = keySet(1, Infinity, 2);
+    const failure = firstFailure((seed) =>
+      clusterSequenceOf({ seed, nodeCount: 3, seconds: 10, stateMachine }),
+    );
+    const { invariant, steps } = reduce(stateMachine, failure);
+    expect([invariant, commandCountOf(steps), steps.length]).toEqual([
+      "snapshot completeness",
+      2,
+      3,
+    ]);
+  });
+});

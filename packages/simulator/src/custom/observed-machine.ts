@@ -7,7 +7,10 @@ import { fingerprintOf } from "../base/trace-hash.ts";
 import { createVirtualHost, formatThrownValue } from "./machine.ts";
 import type { SimulatedStateMachine, VirtualHost } from "./machine.ts";
 
-const ROWS_MAX = 200;
+/** A definition's hash covers its whole state, so its rows only describe a difference. */
+const DEFINED_ROWS_MAX = 200;
+/** A byte-level machine's rows may be the only evidence of what its snapshots omit. */
+export const ROWS_MAX = 10_000;
 const RESTORE_CHUNK_COUNT = 3;
 /** The clocks of replicas are wrong by up to 10^10 ms (four months), so coarse times differ too. */
 const SKEW_EXPONENT_MAX = 10;
@@ -15,6 +18,8 @@ const SKEW_EXPONENT_MAX = 10;
 /** The observable state of a replica after a command. It must be the same on all replicas. */
 export interface ObservedState {
   readonly rows: readonly StateRow[];
+  /** True if the state may have more rows than were requested. */
+  readonly isTruncated: boolean;
   readonly query: Uint8Array;
   /** The answer to `query`, or the error that it threw. */
   readonly answer: Uint8Array | string;
@@ -159,8 +164,11 @@ export class ObservedMachine {
   observe(): ObservedState {
     return this.read((rng) => {
       const query = this.release.generateQuery(rng);
+      const rowsMax = this.release.versionsOf(this.machine) === null ? ROWS_MAX : DEFINED_ROWS_MAX;
+      const rows = this.machine.rows(rowsMax).map(({ key, value }) => ({ key, value }));
       return {
-        rows: this.machine.rows(ROWS_MAX).map(({ key, value }) => ({ key, value })),
+        rows,
+        isTruncated: rows.length >= rowsMax,
         query,
         answer: this.#answer(query),
         stateHash: this.stateHash(),

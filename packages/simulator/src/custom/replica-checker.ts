@@ -388,18 +388,17 @@ export class ReplicaChecker {
     if (found.result !== null && !isSame(found.result, expected.result!)) {
       return contrast("the result", format(found.result), format(expected.result!));
     }
-    const row = firstDifferentRow(found.rows, expected.rows);
+    const digests = digestDifferenceOf(found, expected);
+    // Equal states may list different rows if our limit, or one of the machine, cuts off the list.
+    const isAbsenceEvidence =
+      found.rows.length !== expected.rows.length || (digests !== null && !found.isTruncated);
+    const row = firstDifferentRow(found.rows, expected.rows, isAbsenceEvidence);
     if (row !== null) return contrast(`the row ${row[0]}`, row[1], row[2]);
     if (!isSame(found.answer, expected.answer)) {
       const query = found.query.length === 0 ? "the empty query" : format(found.query);
       return contrast(`the answer to ${query}`, format(found.answer), format(expected.answer));
     }
-    if (found.stateHash !== null && expected.stateHash !== null) {
-      const isEqual = found.stateHash === expected.stateHash;
-      return isEqual ? null : contrast("the state's hash", found.stateHash, expected.stateHash);
-    }
-    if (found.snapshot === null || found.snapshot.hash === expected.snapshot!.hash) return null;
-    return contrast("the snapshot", formatDigest(found), formatDigest(expected));
+    return digests;
   }
 
   /** Names a command by its number, its log index and its description. */
@@ -426,6 +425,16 @@ function contrast(subject: string, own: string, other: string): (node: string) =
   return (node) => `${subject} is ${own} on ${node}, but ${other} on another replica`;
 }
 
+/** Compares the machine's own hashes, or else the snapshots. */
+function digestDifferenceOf(found: Step, expected: Step): ((node: string) => string) | null {
+  if (found.stateHash !== null && expected.stateHash !== null) {
+    const isEqual = found.stateHash === expected.stateHash;
+    return isEqual ? null : contrast("the state's hash", found.stateHash, expected.stateHash);
+  }
+  if (found.snapshot === null || found.snapshot.hash === expected.snapshot!.hash) return null;
+  return contrast("the snapshot", formatDigest(found), formatDigest(expected));
+}
+
 function isSame(left: Uint8Array | string, right: Uint8Array | string): boolean {
   if (typeof left === "string" || typeof right === "string") return left === right;
   return fingerprintOf(left) === fingerprintOf(right);
@@ -434,11 +443,14 @@ function isSame(left: Uint8Array | string, right: Uint8Array | string): boolean 
 function firstDifferentRow(
   found: readonly StateRow[],
   expected: readonly StateRow[],
+  includesAbsent: boolean,
 ): readonly [key: string, found: string, expected: string] | null {
   const [own, other] = [found, expected].map(
     (rows) => new Map(rows.map(({ key, value }) => [key, value])),
   ) as [Map<string, string>, Map<string, string>];
-  const key = [...other.keys(), ...own.keys()].find((each) => own.get(each) !== other.get(each));
+  const key = [...other.keys(), ...own.keys()]
+    .filter((each) => includesAbsent || (own.has(each) && other.has(each)))
+    .find((each) => own.get(each) !== other.get(each));
   return key === undefined ? null : [key, own.get(key) ?? "absent", other.get(key) ?? "absent"];
 }
 

@@ -2,10 +2,8 @@
 import { concatenateBytes, textOf } from "@raftarium/bytes";
 import type { StateRow } from "@raftarium/node";
 import { formatThrownValue } from "../custom/machine.ts";
-import type { ObservedMachine } from "../custom/observed-machine.ts";
+import { ROWS_MAX, type ObservedMachine } from "../custom/observed-machine.ts";
 import type { SequenceStep } from "./steps.ts";
-
-const ROWS_MAX = 10_000;
 
 export type TranscribedStep = SequenceStep & {
   readonly description: string;
