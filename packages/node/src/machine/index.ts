@@ -5,6 +5,7 @@
  */
 export { defineStateMachine, isStateMachineDefinition, isStateMachineName } from "./define.ts";
 export type { StateMachineDefinition } from "./define.ts";
+export type { DefinedReplica } from "./defined-replica.ts";
 export type { DefinedStateMachine, StateMachineSpec } from "./spec.ts";
 export type { ApplyContext, SeededRandom } from "../apply-context.ts";
 export { readStateMachineModule } from "./module.ts";
