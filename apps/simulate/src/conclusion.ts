@@ -1,4 +1,7 @@
 /** Formats the end of the text output, which gives the answer without the need to scroll. */
+import { escapeControlCharacters } from "@raftarium/bytes";
+import { COMMAND_COUNTER_NAMES, countsWithPrefix } from "@raftarium/simulator";
+import { addCounts } from "./counts.ts";
 import type { Inspection } from "./inspect.ts";
 import type { SimulateCommandOptions } from "./options.ts";
 import {
@@ -13,6 +16,8 @@ import { formatSequence, pluralize } from "./sequence/report.ts";
 import type { FailingSequence } from "./sequence/runner.ts";
 import { bySeed } from "./sequence/totals.ts";
 
+const MESSAGES_MAX = 5;
+
 /** Returns null if the output already ends with the answer, in an event trace or a warning. */
 export function formatConclusion(
   options: SimulateCommandOptions,
@@ -21,6 +26,9 @@ export function formatConclusion(
   { shrunk, story, recordingError }: Inspection,
   sequence: FailingSequence | null,
 ): string | null {
+  // The trace's last line says nothing about the sequences of a user's state machine.
+  if (options.stateMachine !== null && summary.failed === 0)
+    return formatWithoutViolation(options, summary);
   if (story !== null && shrunk === null && sequence === null) return null;
   if (failure === undefined) return formatWithoutViolation(options, summary);
   const replay = `  replay: ${replayCommand(options, failure)}${options.shrinks ? "" : " --no-shrink"}`;
@@ -59,7 +67,51 @@ function formatWithoutViolation(
     );
   }
   if (isUpgradeUnchecked(options, summary)) return null;
-  const { length } = summary.sequences.unfinished;
-  const caveat = length === 0 ? "" : `, but ${pluralize(length, "sequence")} did not finish`;
-  return `No invariant was violated in ${pluralize(summary.seeds, "seed")}${caveat}.`;
+  const {
+    unfinished: { length },
+    skipped,
+  } = summary.sequences;
+  const unfinished = length === 0 ? "" : `, but ${pluralize(length, "sequence")} did not finish`;
+  const rest = skipped === 0 ? "" : `, and the timeouts caused ${skipped} more to be skipped`;
+  return [
+    ...formatRejections(summary),
+    ...formatUnchecked(summary),
+    `No invariant was violated in ${pluralize(summary.seeds, "seed")}${unfinished}${rest}.`,
+  ].join("\n");
+}
+
+/** Lists the most frequent errors of `apply`, because a failed assertion only rejects its command. */
+function formatRejections({ faults, sequences }: CampaignSummary): string[] {
+  const { accepted, rejected, error } = COMMAND_COUNTER_NAMES;
+  const errors = mostFrequent(faults, error, sequences.errors);
+  if (errors.length === 0) return [];
+  const rejectedCount = (faults[rejected] ?? 0) + sequences.rejected;
+  const commandCount = (faults[accepted] ?? 0) + (faults[rejected] ?? 0) + sequences.commands;
+  return [
+    `The state machine rejected ${rejectedCount} of ${pluralize(commandCount, "command")}, most often with:`,
+    ...errors.map(
+      ([text, count]) => `  ${String(count).padStart(String(rejectedCount).length)}  ${text}`,
+    ),
+  ];
+}
+
+/** Returns a line for each check of a user's state machine that was not possible. */
+function formatUnchecked({ faults, sequences }: CampaignSummary): string[] {
+  return mostFrequent(faults, COMMAND_COUNTER_NAMES.unchecked, sequences.unchecked).map(
+    ([text]) => `Not checked: ${text}.`,
+  );
+}
+
+/** Adds the clusters' counts with a prefix to those of the sequences, and returns the highest. */
+function mostFrequent(
+  faults: Record<string, number>,
+  prefix: string,
+  ofSequences: Record<string, number>,
+): [text: string, count: number][] {
+  const totals = { ...ofSequences };
+  addCounts(totals, countsWithPrefix(Object.entries(faults), prefix));
+  return Object.entries(totals)
+    .toSorted(([, left], [, right]) => right - left)
+    .slice(0, MESSAGES_MAX)
+    .map(([text, count]) => [escapeControlCharacters(text), count]);
 }

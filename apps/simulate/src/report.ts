@@ -1,13 +1,14 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
 import { escapeControlCharacters } from "@raftarium/bytes";
-import { invariantName, COMMAND_COUNTER_NAMES, PROBES, listFaults } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES, PROBES, countsWithPrefix, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudgetSeed } from "./budget.ts";
 import { labelOfCount } from "./count-labels.ts";
+import { addCounts } from "./counts.ts";
 import type { Inspection, ShrinkSummary } from "./inspect.ts";
 import type { SimulateCommandOptions } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
-import { formatSequenceTotals, toJsonSequence } from "./sequence/report.ts";
+import { formatInvariant, formatSequenceTotals, toJsonSequence } from "./sequence/report.ts";
 import type { FailingSequence } from "./sequence/runner.ts";
 import { addSequences, bySeed, emptySequenceTotals } from "./sequence/totals.ts";
 import type { ShardSpec } from "./shard.ts";
@@ -77,13 +78,6 @@ export function addToSummary(summary: CampaignSummary, result: SeedResult | Over
   if (result.sequences !== undefined) addSequences(summary.sequences, result.sequences);
   addCounts(summary.faults, result.faults);
   addCounts(summary.probes, result.probes);
-}
-
-export function addCounts(
-  totals: Record<string, number>,
-  counts: readonly (readonly [name: string, count: number])[],
-): void {
-  for (const [name, count] of counts) totals[name] = (totals[name] ?? 0) + count;
 }
 
 function probesNeverReached({ probes }: CampaignSummary): readonly string[] {
@@ -165,7 +159,7 @@ export function formatViolation({
   const { invariant, explanation } = violation!;
   const place =
     isInSequence === true ? "in its sequence" : `at ${(simulatedUs / 1_000_000).toFixed(6)} s`;
-  return `violates ${invariantName(invariant)} ${place}: ${explanation}`;
+  return `violates ${formatInvariant(invariant)} ${place}: ${explanation}`;
 }
 
 /** Returns the command that reproduces the failure on any host. */
@@ -276,9 +270,7 @@ export function formatSummary(
 /** Formats the counters of a user's state machine. Raft's counters appear only in `--json`. */
 function formatMachineCounts({ faults }: CampaignSummary): readonly string[] {
   const { accepted, rejected, restored, upgraded, error } = COMMAND_COUNTER_NAMES;
-  const errors = Object.entries(faults)
-    .filter(([name]) => name.startsWith(error))
-    .toSorted(([, left], [, right]) => right - left);
+  const errors = countsWithPrefix(Object.entries(faults), error);
   const moreCount = errors.length - ERRORS_REPORTED_MAX;
   return [
     `  commands accepted ${faults[accepted] ?? 0}, rejected ${faults[rejected] ?? 0}; ` +
@@ -286,10 +278,7 @@ function formatMachineCounts({ faults }: CampaignSummary): readonly string[] {
       (faults[upgraded] === undefined ? "" : `; upgrades completed ${faults[upgraded]}`),
     ...errors
       .slice(0, ERRORS_REPORTED_MAX)
-      .map(
-        ([name, count]) =>
-          `    ${count} threw ${escapeControlCharacters(name.slice(error.length))}`,
-      ),
+      .map(([name, count]) => `    ${count} threw ${escapeControlCharacters(name)}`),
     ...(moreCount > 0 ? [`    and ${moreCount} more kinds of error, which --json lists`] : []),
   ];
 }

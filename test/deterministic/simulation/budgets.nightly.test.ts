@@ -88,8 +88,12 @@ test("the watchdog stops a user's module that loops while it is loaded", () => {
 });
 
 test("a sequence that the watchdog stops is unfinished, and its seed passes", () => {
-  const { status, stderr } = runModule("export function generateCommandFromState() { for (;;); }");
-  expect(stderr).toContain("the sequence of seed 1 is unfinished: the run did not end within 10 s");
+  const { status, stderr } =
+    runModule(`export const generateCommandFromState = ({ total }) => (total === 41 ? -100 : 1);
+    export function invariant({ total }) { while (total < 0); }`);
+  expect(stderr).toContain(
+    "the sequence of seed 1 is unfinished: the run did not end within 10 s, and reached command 42, `-100`;",
+  );
   expect(status).toBe(0);
 });
 

@@ -110,3 +110,41 @@ test("a sequence that runs out of memory is unfinished, and its seed passes", ()
   expect(stdout).toMatch(/No invariant was violated in 1 seed, but 1 sequence did not finish\.\n$/);
   expect(status).toBe(0);
 });
+
+test("a passing replay ends with the rejections of its sequence and the missing invariant", () => {
+  writeMachine(`apply(state) { if (++state.count > 300) throw new Error("overflow"); },`);
+  const { status, stdout } = run(`${SHORT_RUNS} --seed 1 --explain`);
+  expect(stdout.split("\n").slice(-5, -1)).toEqual([
+    expect.stringMatching(/^The state machine rejected 700 of 1\d{3} commands, most often with:$/),
+    "  700  Error: overflow",
+    'Not checked: the invariant, because the module has none; export a function named "invariant".',
+    "No invariant was violated in 1 seed.",
+  ]);
+  expect(status).toBe(0);
+});
+
+test("--commands 0 runs no sequence, and a shard without the newer totals is merged", () => {
+  writeMachine("");
+  const report = JSON.parse(run(`${SHORT_RUNS} --seed 1 --commands 0 --json`).stdout) as {
+    sequences: object;
+  };
+  expect(report.sequences).toMatchObject({ finished: 0, commands: 0, unfinished: [] });
+  Object.assign(report.sequences, { skipped: undefined, errors: undefined, unchecked: undefined });
+  writeFileSync(join(directory, "part.json"), JSON.stringify(report));
+  expect(run("--merge part.json").stdout).toMatch(
+    /\nNot checked: .*\nNo invariant was violated in 1 seed\.\n$/,
+  );
+});
+
+test("a reduced exception shows its line, the times that matter, and where to find long commands", () => {
+  writeMachine(
+    `apply, generateCommandFromState: () => "long".repeat(40),`,
+    "const apply = (state, text, { timeMs }) => text && timeMs > (state.count ||= timeMs) && state.no.id;",
+  );
+  const { stdout } = run(`${SHORT_RUNS} --seed 1`);
+  expect(stdout).toMatch(/# +index +time +command/);
+  expect(stdout).toContain("With --json, smallest.commands has them in full.");
+  expect(stdout).toMatch(
+    /This sequence violates the invariant "no unexpected exception": .*\(at machine\.mjs:2\)/,
+  );
+});

@@ -17,6 +17,12 @@ export function pluralize(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
+/** Names an invariant after "violates", where a name that begins with "no" would negate the sentence. */
+export function formatInvariant(invariant: FailingSequence["violation"]["invariant"]): string {
+  const name = invariantName(invariant);
+  return invariant === "no crash of its own" ? `the invariant "${name}"` : name;
+}
+
 export function formatSequenceTotals(totals: SequenceTotals): readonly string[] {
   const { finished, shortened, commands, rejected, snapshots, upgrades, unfinished } = totals;
   if (finished + unfinished.length === 0) return [];
@@ -25,6 +31,7 @@ export function formatSequenceTotals(totals: SequenceTotals): readonly string[] 
       `${pluralize(snapshots, "snapshot")} restored${upgrades === 0 ? "" : `; ${pluralize(upgrades, "upgrade")}`}`,
     ...(shortened === 0 ? [] : [`    ${shortened} ended early, because the state is large`]),
     ...(unfinished.length === 0 ? [] : [`    ${unfinished.length} unfinished`]),
+    ...(totals.skipped === 0 ? [] : [`    ${totals.skipped} more skipped`]),
   ];
 }
 
@@ -50,11 +57,17 @@ function formatFirstNote(notes: readonly SeedNote[], predicate: string): readonl
 /** @param listsAll true to list every step of a long sequence */
 export function formatSequence(sequence: FailingSequence, listsAll: boolean): string {
   const { invariant, explanation } = sequence.violation;
+  const isCut = sequence.transcript.steps.some(({ description }) =>
+    formatCell(description).endsWith("…"),
+  );
   const paragraphs = [
     [formatReduction(sequence)],
     formatSteps(sequence, listsAll),
+    isCut ? ["  Long commands are cut off. With --json, smallest.commands has them in full."] : [],
     formatStates(sequence.transcript),
-    [`This sequence violates ${invariantName(invariant)}: ${escapeControlCharacters(explanation)}`],
+    [
+      `This sequence violates ${formatInvariant(invariant)}: ${escapeControlCharacters(explanation)}`,
+    ],
   ];
   return paragraphs
     .filter((lines) => lines.length > 0)

@@ -9,11 +9,20 @@ import type { SimulateCommandOptions } from "../options.ts";
 import type { SeedResult } from "../run-seed.ts";
 import { SimulationThread } from "../simulation-thread.ts";
 import { StoredStateError } from "../stored-state.ts";
+import { createPosition, readPosition } from "./position.ts";
 import type { SequenceResults, SequenceTask, TranscribedFailure } from "./tasks.ts";
 import { emptySequenceTotals } from "./totals.ts";
 
 /** Each sequence loads an instance of the module, which is freed only when its thread ends. */
 const SEQUENCES_PER_THREAD_MAX = 100;
+/** After this many timeouts, the remaining sequences are skipped, unless at least as many finished. */
+const TIMEOUTS_MAX = 3;
+
+/** The outcomes of a campaign's sequences, which its runners count together. */
+export interface SequenceTally {
+  finished: number;
+  timeouts: number;
+}
 
 /** The reason why a task has no result. */
 interface Unfinished {
@@ -43,33 +52,49 @@ async function attempt<Task extends SequenceTask>(
 export class SequenceRunner {
   readonly #options: SimulateCommandOptions;
   readonly #signal: AbortSignal;
+  readonly #tally: SequenceTally;
   #thread: SimulationThread | null = null;
   /** The number of sequences that the current thread has run. */
   #count = 0;
 
-  constructor(options: SimulateCommandOptions, signal: AbortSignal) {
+  constructor(options: SimulateCommandOptions, signal: AbortSignal, tally: SequenceTally) {
     this.#options = { ...options, watchdog: options.watchdog ?? SEQUENCE_WATCHDOG_SECONDS };
     this.#signal = signal;
+    this.#tally = tally;
   }
 
   /** Adds a seed's sequence to the result of its cluster's run. Returns null if it is interrupted. */
   async addTo(cluster: SeedResult): Promise<SeedResult | null> {
     const { stateMachine, commands } = this.#options;
     if (stateMachine === null || commands === 0 || cluster.violation !== null) return cluster;
+    const tally = this.#tally;
+    if (tally.timeouts >= TIMEOUTS_MAX && tally.timeouts > tally.finished) {
+      return { ...cluster, sequences: { ...emptySequenceTotals(), skipped: 1 } };
+    }
+    return this.#run(cluster);
+  }
+
+  async #run(cluster: SeedResult): Promise<SeedResult | null> {
     const { seed } = cluster;
+    const position = createPosition();
     const isNewThread = this.#thread === null;
     this.#thread ??= new SimulationThread(this.#options, this.#signal, true);
     this.#count += 1;
-    const result = await attempt(this.#thread, { kind: "generate", seed });
+    const result = await attempt(this.#thread, { kind: "generate", seed, position });
     if (result === null) return null;
     const isFinished = "violation" in result;
     const hasPassed = isFinished && result.violation === null;
     if (!hasPassed || this.#count >= SEQUENCES_PER_THREAD_MAX) this.close();
     const isOutOfTime = !isFinished && result.isOutOfTime;
     // Earlier seeds may have left state in the module's imports, which a replay would not have.
-    if (!hasPassed && !isNewThread && !isOutOfTime) return this.addTo(cluster);
+    if (!hasPassed && !isNewThread && !isOutOfTime) return this.#run(cluster);
+    if (isFinished) this.#tally.finished += 1;
+    if (isOutOfTime) this.#tally.timeouts += 1;
     if (isFinished) return { ...cluster, ...result, isInSequence: !hasPassed };
-    const explanation = `${result.explanation}${isOutOfTime ? " or lower --commands" : ""}`;
+    const explanation = isOutOfTime
+      ? `the run did not end within ${this.#options.watchdog} s, and reached ${readPosition(position) || "no command"}; ` +
+        "if the machine is slow and does not loop there, lower --commands or raise --watchdog"
+      : result.explanation;
     return {
       ...cluster,
       sequences: { ...emptySequenceTotals(), unfinished: [{ seed, explanation }] },

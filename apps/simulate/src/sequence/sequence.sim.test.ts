@@ -2,7 +2,12 @@
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine, type ApplyContext, type SeededRandom } from "@raftarium/node/machine";
-import { clusterSequenceOf, type SimulatedStateMachine } from "@raftarium/simulator";
+import {
+  clusterSequenceOf,
+  simulate,
+  COMMAND_COUNTER_NAMES,
+  type SimulatedStateMachine,
+} from "@raftarium/simulator";
 import {
   commandCountOf,
   generateSequence,
@@ -147,8 +152,13 @@ describe("generateCommandFromState", () => {
 });
 
 describe("a byte-level machine", () => {
-  /** Sums bytes. Its snapshots keep only `bits` bits of the sum. */
-  const sum = (bits: number, exports: object = {}): SimulatedStateMachine => {
+  /** Sums bytes. Its snapshots keep only `bits` bits, and a merging restore keeps the old sum. */
+  const sum = (
+    bits: number,
+    exports: object = {},
+    isMerging = false,
+    methods: Partial<StateMachine> = {},
+  ): SimulatedStateMachine => {
     const create = (): StateMachine => {
       let total = 0;
       return {
@@ -162,11 +172,13 @@ describe("a byte-level machine", () => {
           const chunks: Uint8Array[] = [];
           return {
             write: (chunk) => void chunks.push(chunk),
-            end: () => void (total = Number(Buffer.concat(chunks).toString())),
+            end: () =>
+              void (total = (isMerging ? total : 0) + Number(Buffer.concat(chunks).toString())),
           };
         },
         describe: (command) => `add ${command[0]}`,
         rows: () => [],
+        ...methods,
       };
     };
     const generateCommand = (random: SeededRandom) => Uint8Array.of(random.pick([0, 128]));
@@ -181,6 +193,19 @@ describe("a byte-level machine", () => {
       64,
       65,
     ]);
+  });
+
+  test("a restore that keeps the earlier state is found by a catch-up", () => {
+    const { violation, steps } = run(sum(32, {}, true));
+    expect([violation?.invariant, steps.at(-1)?.kind]).toEqual([
+      "snapshot completeness",
+      "catch-up",
+    ]);
+  });
+
+  test("a sequence applies the machine's maintenance commands", () => {
+    const { steps } = run(sum(32, {}, false, { maintenance: () => Uint8Array.of(9) }));
+    expect(steps.some((step) => step.kind === "command" && step.command[0] === 9)).toBe(true);
   });
 
   test("generateCommandFromState can only read the machine", () => {
@@ -222,6 +247,16 @@ describe("an upgrade", () => {
       expect(outcome).toMatchObject({ violation: null, counts: { commands: 1000, upgrades: 1 } });
     }
     expect(warnings[0]).toContain("to keep the data in items");
+  });
+
+  test("an exported checkMigration fails a sequence, where the default check only warns", () => {
+    const definition = defineStateMachine({ ...next, migrate: list.initial });
+    const exports = { default: definition, checkMigration: () => "the items are gone" };
+    const { violation } = run({
+      ...adaptModule(exports, "new.ts", () => {}),
+      upgradeFrom: adapt(list),
+    });
+    expect(violation?.explanation).toContain("the items are gone");
   });
 
   test("a sequence whose state grows large ends early, but still migrates", () => {
@@ -295,5 +330,103 @@ describe("a machine whose restore reorders its rows", () => {
       2,
       3,
     ]);
+  });
+});
+
+const throwing = (error: Error) => (): never => {
+  throw error;
+};
+const exhaust = (): string => "x".repeat(2 ** 30);
+/** Returns an invariant that calls `fail` once the list has an item. */
+const failing = (fail: () => unknown) => ({
+  invariant: ({ items }: List) => items.length === 0 || fail(),
+});
+/** Returns a function that runs out of memory in one call, and thus on one replica. */
+function exhaustOnce(): () => unknown {
+  let count = 0;
+  return () => (count += 1) === 4 && exhaust();
+}
+
+describe("the cause of a failure", () => {
+  test.each([
+    ["an invariant's message", failing(() => "RangeError: Array buffer allocation failed")],
+    ["an invariant's error", failing(throwing(new RangeError("an allocation failed")))],
+    [
+      "an application's code",
+      failing(throwing(Object.assign(new Error("full"), { code: "ENOSPC" }))),
+    ],
+    ["a command", { ...failing(() => false), generateCommand: () => "ENOMEM" }],
+  ])("%s is not taken for an exhausted resource", (_name, members) => {
+    const { invariant, exhaustion } = run(adapt({ ...list, ...members })).violation!;
+    expect([invariant, exhaustion]).toEqual(["application invariant", undefined]);
+  });
+
+  test.each([
+    ["the invariant", failing(exhaust)],
+    [
+      "a wrapped system call",
+      failing(
+        throwing(
+          new Error("cannot save", {
+            cause: Object.assign(new Error("full"), { code: "ENOSPC", syscall: "write" }),
+          }),
+        ),
+      ),
+    ],
+    ["one replica's apply", { apply: exhaustOnce() }],
+    ["one replica's query", { query: exhaustOnce() }],
+  ])("an exhausted resource is recognized in %s", (_name, members) => {
+    expect(run(adapt({ ...list, ...members })).violation?.exhaustion).toBeDefined();
+  });
+
+  test.each([
+    new RangeError("Invalid time slot"),
+    new TypeError("Cannot convert EUR to USD"),
+    new ReferenceError("unknown order"),
+  ])("%s is a rejection, although it resembles an error of the engine", (error) => {
+    expect(generateSequence(adapt({ ...list, apply: throwing(error) }), 1, 3, false)).toMatchObject(
+      { violation: null, errors: { [String(error)]: 3 } },
+    );
+  });
+});
+
+test.each([
+  ["because the module has none", {}],
+  ["because it returned a list", failing(() => ["a problem"])],
+  [
+    "queries that threw TypeError",
+    { invariant: () => true, query: (_: List, query: List) => query.items },
+  ],
+])("a cluster and a sequence both note what they did not check: %s", (text, members) => {
+  const stateMachine = adapt({ ...list, ...members });
+  const notes = Object.keys(generateSequence(stateMachine, 1, 3, false).unchecked);
+  expect(notes).toEqual([expect.stringContaining(text)]);
+  const { faults } = simulate({ seed: 1, nodeCount: 1, seconds: 2, stateMachine });
+  expect(faults.map(([name]) => name)).toContain(COMMAND_COUNTER_NAMES.unchecked + notes[0]!);
+});
+
+describe("a reduction", () => {
+  /** Reduces the given commands, and returns those that remain. */
+  const reduceCommands = (commands: unknown[], invariant: (state: List) => unknown): string[] =>
+    reduce(adapt({ ...list, generateCommand: () => commands.shift(), invariant })).steps.map(
+      ({ description }) => description,
+    );
+  const totalOf = (items: number[]): number => items.reduce((sum, item) => sum + item, 0);
+
+  test("it keeps the commands without which the invariant fails with another message", () => {
+    const invariant = ({ items }: List) =>
+      totalOf(items) < 0 ? "overdrawn" : !items.includes(-5) || "the books do not balance";
+    expect(reduceCommands([1, 9, -5], invariant)).toEqual(["9", "-5"]);
+  });
+
+  test("it lets the numbers and ids in the message change", () => {
+    const invariant = ({ items }: List) =>
+      !items.includes(0) || `${items.length} wait in q${items.length}: ${items.join()}`;
+    expect(reduceCommands(["ann", "bob", 0], invariant)).toEqual(["0"]);
+  });
+
+  test("it removes a command together with the one that undoes it", () => {
+    const invariant = ({ items }: List) => !items.includes(0) || totalOf(items) !== 100;
+    expect(reduceCommands([7, 100, -7, 0], invariant)).toEqual(["100", "0"]);
   });
 });

@@ -5,7 +5,7 @@ import type { SimulatedStateMachine } from "@raftarium/simulator";
 import {
   commandCountOf,
   generateSequence,
-  isSameFailure,
+  matchFailure,
   reduceSequence,
   replaySequence,
 } from "@raftarium/simulator/sequence";
@@ -19,20 +19,18 @@ import type {
 import type { SeedSettings } from "../run-seed.ts";
 import { loadReleases } from "../state-machine.ts";
 import { probeSharedState } from "../stored-state.ts";
+import { writePosition } from "./position.ts";
 import { emptySequenceTotals, type SequenceTotals } from "./totals.ts";
 
 const REDUCTION_RUNS_MAX = 5000;
 /** The limit is lower if each run loads the module, because Node.js never frees an instance. */
 const RELOADING_RUNS_MAX = 500;
-/** Matches the errors with which V8 and the operating system report that a resource has run out. */
-const EXHAUSTION =
-  /Invalid string length|Cannot create a string longer|allocation failed|(?:Map|Set) maximum size|Maximum BigInt size|\bE(?:NOMEM|NOSPC|MFILE)\b/;
 /** An interval that exceeds ordinary timeouts, and is not a round number. */
 const LONG_INTERVAL_MS = 100_000_007;
 
 export type SequenceTask =
   /** Runs a seed's sequence. */
-  | { readonly kind: "generate"; readonly seed: number }
+  | { readonly kind: "generate"; readonly seed: number; readonly position: SharedArrayBuffer }
   /** Reruns a failing seed to get its steps. */
   | { readonly kind: "collect"; readonly seed: number; readonly isInSequence: boolean }
   | { readonly kind: "reduce"; readonly failure: SequenceFailure; readonly reloads: boolean }
@@ -66,7 +64,7 @@ export function performSequenceTask(
   task: SequenceTask,
   onProgress: OnProgress,
 ): Promise<SequenceResults[SequenceTask["kind"]]> {
-  if (task.kind === "generate") return generate(work, task.seed, onProgress);
+  if (task.kind === "generate") return generate(work, task.seed, task.position, onProgress);
   if (task.kind === "collect") return collect(work, task.seed, task.isInSequence);
   if (task.kind === "reduce") return reduce(work, task.failure, task.reloads, onProgress);
   return confirm(work, task.failure, onProgress);
@@ -75,6 +73,7 @@ export function performSequenceTask(
 async function generate(
   work: SeedSettings,
   seed: number,
+  position: SharedArrayBuffer,
   onProgress: OnProgress,
 ): Promise<SequenceResults["generate"]> {
   const sequences = emptySequenceTotals();
@@ -84,17 +83,21 @@ async function generate(
     (explanation) => (sequences.warnings[0] ??= { seed, explanation }),
   );
   onProgress(null);
-  const { violation, counts } = await withReplicas(custom, (tracked) =>
-    generateSequence(tracked, seed, work.commands, false),
+  const { violation, counts, errors, unchecked } = await withReplicas(custom, (tracked) =>
+    generateSequence(tracked, seed, work.commands, false, (number, description) =>
+      writePosition(position, `command ${number}, \`${description}\``),
+    ),
   ).finally(() => probeSharedState(custom));
-  const [exhaustion] = EXHAUSTION.exec(violation?.explanation ?? "") ?? [];
-  if (exhaustion !== undefined) {
+  if (violation?.exhaustion !== undefined) {
     throw new Error(
-      `it ran out of memory or another resource after ${counts.commands} commands (${exhaustion})`,
+      `it ran out of memory or another resource after ${counts.commands} commands (${violation.exhaustion})`,
     );
   }
   const shortened = violation === null && counts.commands < work.commands ? 1 : 0;
-  return { violation, sequences: { ...sequences, ...counts, finished: 1, shortened } };
+  return {
+    violation,
+    sequences: { ...sequences, ...counts, errors, unchecked, finished: 1, shortened },
+  };
 }
 
 async function collect(
@@ -165,7 +168,7 @@ async function confirm(
  * depends on something besides the commands, such as a variable of the generator.
  */
 function reproduces(outcome: SequenceOutcome, { violation, steps }: SequenceFailure): boolean {
-  if (!isSameFailure(outcome.violation, violation)) return false;
+  if (!matchFailure({ violation, steps })(outcome.violation)) return false;
   return (
     violation.invariant !== "application invariant" ||
     commandCountOf(outcome.steps) === commandCountOf(steps)

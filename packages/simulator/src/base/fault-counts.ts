@@ -12,3 +12,14 @@ export class FaultCounts {
     return [...this.#counts].toSorted(([left], [right]) => (left < right ? -1 : 1));
   }
 }
+
+/** Returns the counts whose names have a prefix, without that prefix and in descending order. */
+export function countsWithPrefix(
+  counts: Iterable<readonly [string, number]>,
+  prefix: string,
+): [name: string, count: number][] {
+  return [...counts]
+    .filter(([name]) => name.startsWith(prefix))
+    .map(([name, count]): [string, number] => [name.slice(prefix.length), count])
+    .toSorted(([, left], [, right]) => right - left);
+}

@@ -22,7 +22,7 @@ export function completeMachine(option: StateMachineOption): SimulatedStateMachi
     create: () => option.create(),
     generateCommand: (rng) => option.generateCommand(rng),
     generateQuery: (rng) => option.generateQuery(rng),
-    checkInvariant: (machine) => option.checkInvariant(machine),
+    checkInvariant: (machine, onUnchecked) => option.checkInvariant(machine, onUnchecked),
     formatResult: (result) => option.formatResult(result),
     runOn: (host, run) => option.runOn(host, run),
     versionsOf: (machine) => given.versionsOf?.(machine) ?? null,

@@ -18,6 +18,18 @@ export interface VirtualHost {
   readLocale(caller: string): void;
 }
 
+/** An error that the user's code has thrown. */
+export interface MachineError {
+  /** The error's name and message. */
+  readonly text: string;
+  /** True if the JavaScript engine or the library threw the error, and not the application. */
+  readonly isBug: boolean;
+  /** The file and line of the user's code, as in `shop.mjs:12`. */
+  readonly location?: string | undefined;
+  /** Names the resource that has run out, if that caused the error. */
+  readonly exhaustion?: string | undefined;
+}
+
 export interface SimulatedStateMachine {
   /** Creates a replica in the initial state. */
   create(): StateMachine;
@@ -26,12 +38,16 @@ export interface SimulatedStateMachine {
   generateCommandFromState?(machine: StateMachine, rng: Rng): Uint8Array | null;
   /** Returns a query whose answer is compared between the replicas. */
   generateQuery(rng: Rng): Uint8Array;
-  /** Returns a description of the violation, or null if the machine's own invariant holds. */
-  checkInvariant(machine: StateMachine): string | null;
+  /**
+   * Returns a description of the violation, or null if the machine's own invariant holds.
+   *
+   * @param onUnchecked receives the reason if there is no invariant, or if it gave no verdict
+   */
+  checkInvariant(machine: StateMachine, onUnchecked?: (reason: string) => void): string | null;
   /** Formats the result of a command or the answer to a query. */
   formatResult(result: Uint8Array): string;
   /** Returns the error with which the machine rejected a command, or null if it did not. */
-  rejectionOf(result: Uint8Array): { readonly text: string; readonly isBug: boolean } | null;
+  rejectionOf(result: Uint8Array): MachineError | null;
   /**
    * Returns the version information of a replica that was created from a state machine definition,
    * or null for a byte-level state machine.

@@ -4,8 +4,9 @@ import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/n
 import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { createVirtualHost, formatThrownValue } from "./machine.ts";
-import type { SimulatedStateMachine, VirtualHost } from "./machine.ts";
+import { classifyError } from "./errors.ts";
+import { createVirtualHost } from "./machine.ts";
+import type { MachineError, SimulatedStateMachine, VirtualHost } from "./machine.ts";
 
 /** A definition's hash covers its whole state, so its rows only describe a difference. */
 const DEFINED_ROWS_MAX = 200;
@@ -22,7 +23,7 @@ export interface ObservedState {
   readonly isTruncated: boolean;
   readonly query: Uint8Array;
   /** The answer to `query`, or the error that it threw. */
-  readonly answer: Uint8Array | string;
+  readonly answer: Uint8Array | MachineError;
   /** Null if no snapshot could be taken. */
   readonly snapshot: SnapshotDigest | null;
   /** The machine's own hash of its state, or null if it has none. */
@@ -201,7 +202,7 @@ export class ObservedMachine {
     try {
       return new Uint8Array(this.machine.query(query));
     } catch (error) {
-      return formatThrownValue(error);
+      return classifyError(error);
     }
   }
 }

@@ -10,7 +10,8 @@ import { capitalized } from "@raftarium/narration";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { formatThrownValue, type SimulatedStateMachine } from "./machine.ts";
+import { classifyError, formatMachineError, type MachineViolation } from "./errors.ts";
+import type { MachineError, SimulatedStateMachine } from "./machine.ts";
 import { ObservedMachine, type ObservedState } from "./observed-machine.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
@@ -21,6 +22,8 @@ export const COMMAND_COUNTER_NAMES = {
   upgraded: "state machine: upgrade completed",
   /** The prefix of the count of each distinct error. */
   error: "state machine: command threw ",
+  /** The prefix of each check that was not possible, with its reason. */
+  unchecked: "state machine: not checked: ",
 } as const;
 
 /** The label of the RNG for the replicas' clocks and random numbers. */
@@ -65,6 +68,8 @@ export interface ReplicaCheckerPorts {
   readonly replicaName?: string;
   /** If true, the invariant is checked only once an upgrade is complete. */
   readonly skipsEarlierInvariant?: boolean;
+  /** Replaces the default limit on the distinct errors that are counted. */
+  readonly errorsMax?: number;
 }
 
 export class ReplicaChecker {
@@ -254,9 +259,10 @@ export class ReplicaChecker {
   guard<Value>(nodeId: number | null, place: () => string, run: () => Value): Value | null {
     try {
       return run();
-    } catch (error) {
-      const explanation = `the state machine throws ${place()}: ${formatThrownValue(error)}`;
-      this.#report("no crash of its own", nodeId, explanation);
+    } catch (thrown) {
+      const error = classifyError(thrown);
+      const explanation = `the state machine throws ${place()}: ${formatMachineError(error)}`;
+      this.#reportError(nodeId, explanation, error);
       return null;
     }
   }
@@ -293,16 +299,33 @@ export class ReplicaChecker {
     this.#steps.set(index, { state, result, name, release, hasCalledHost, run });
     if (result !== null) this.#countOutcome(index, result);
     if (release !== this.custom && this.#ports.skipsEarlierInvariant === true) return;
-    const violation = reference.read(() => reference.release.checkInvariant(reference.machine));
+    const violation = reference.read(() =>
+      release.checkInvariant(reference.machine, (reason) =>
+        this.#countUnchecked(`the invariant, because ${reason}`),
+      ),
+    );
     if (violation === null) return;
     const place = index === 0 ? `in ${name()}` : `after ${name()}`;
-    this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`);
+    this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`, {
+      detail: violation,
+    });
   }
 
   #observeReference(): ObservedState {
     const state = this.#reference.observe();
     this.stateBytes = state.snapshot!.bytes;
+    const { answer } = state;
+    if ("isBug" in answer && answer.isBug) {
+      this.#countUnchecked(
+        `queries that threw ${formatMachineError({ ...answer, text: kindOf(answer) })}; correct query, or export a generateQuery that suits it`,
+      );
+    }
     return state;
+  }
+
+  #countUnchecked(subject: string): void {
+    if (this.release === this.custom)
+      this.#ports.counts.add(COMMAND_COUNTER_NAMES.unchecked + subject);
   }
 
   #countOutcome(index: number, result: Uint8Array): void {
@@ -313,16 +336,15 @@ export class ReplicaChecker {
       rejection === null ? COMMAND_COUNTER_NAMES.accepted : COMMAND_COUNTER_NAMES.rejected,
     );
     if (rejection === null) return;
-    // Errors that differ only in an id or an amount count as one.
-    const kind = rejection.text.replaceAll(/\d+/g, "N").slice(0, 120);
-    if (this.#errors.size < ERRORS_MAX) this.#errors.add(kind);
+    const kind = kindOf(rejection);
+    if (this.#errors.size < (this.#ports.errorsMax ?? ERRORS_MAX)) this.#errors.add(kind);
     counts.add(COMMAND_COUNTER_NAMES.error + (this.#errors.has(kind) ? kind : "other errors"));
     // The earlier release need not understand the commands of the new one.
     if (!rejection.isBug || release !== this.custom) return;
     const explanation =
-      `${this.#nameOf(index)} fails with ${rejection.text}, which looks like a programming error. ` +
+      `${this.#nameOf(index)} fails with ${formatMachineError(rejection)}, which looks like a programming error. ` +
       "To reject a command on purpose, check it and throw an error of your own";
-    this.#report("no crash of its own", null, explanation);
+    this.#reportError(null, explanation, rejection);
   }
 
   #compare(nodeId: number, replica: ObservedMachine, found: Step): void {
@@ -344,6 +366,8 @@ export class ReplicaChecker {
     const { replicaName = `node ${nodeId}` } = this.#ports;
     const isFirst = [...this.#steps.values()].every(({ state }) => state !== null);
     const start = `replicas ${isFirst ? "first " : ""}differ at ${this.#nameOf(index)}: ${difference(replicaName)}`;
+    const exhaustion = this.#exhaustionOf(compared, expected);
+    if (exhaustion !== undefined) return this.#report("determinism", nodeId, start, { exhaustion });
     if (isMixed && replica.hostCalls.size === 0) {
       const cause =
         `${capitalized(replicaName)} already runs the new release, which changes what the version in force does. ` +
@@ -367,6 +391,16 @@ export class ReplicaChecker {
     this.#report("determinism", nodeId, `${start}. ${cause}`);
   }
 
+  /** Names the exhausted resource if that is why the results or the answers differ. */
+  #exhaustionOf(found: Step, expected: Step): string | undefined {
+    const resultsDiffer = found.result !== null && !isSame(found.result, expected.result!);
+    const [own, other] = [found, expected].map(({ result, answer }) => {
+      if (resultsDiffer) return this.custom.rejectionOf(result!)?.exhaustion;
+      return "text" in answer ? answer.exhaustion : undefined;
+    });
+    return own === other ? undefined : (own ?? other);
+  }
+
   /** Returns true if a new replica reaches the reference's state at `index` without a snapshot. */
   #isRepeatable(index: number, expected: Step): boolean {
     const replica = this.createReplica(this.#steps.get(0)!.release);
@@ -383,8 +417,8 @@ export class ReplicaChecker {
    * Returns a function that describes the most informative difference, or null if there is none.
    */
   #differenceOf(found: Step, expected: Step): ((node: string) => string) | null {
-    const format = (value: Uint8Array | string): string =>
-      typeof value === "string" ? `the error "${value}"` : this.custom.formatResult(value);
+    const format = (value: Uint8Array | MachineError): string =>
+      "text" in value ? `the error "${value.text}"` : this.custom.formatResult(value);
     if (found.result !== null && !isSame(found.result, expected.result!)) {
       return contrast("the result", format(found.result), format(expected.result!));
     }
@@ -412,11 +446,25 @@ export class ReplicaChecker {
     return `command ${number} (log index ${index}), \`${this.describe(command)}\``;
   }
 
-  #report(invariant: Invariant, nodeId: number | null, explanation: string): void {
+  #reportError(
+    nodeId: number | null,
+    explanation: string,
+    { text, exhaustion }: MachineError,
+  ): void {
+    this.#report("no crash of its own", nodeId, explanation, { detail: text, exhaustion });
+  }
+
+  #report(
+    invariant: Invariant,
+    nodeId: number | null,
+    explanation: string,
+    fields?: Pick<MachineViolation, "detail" | "exhaustion">,
+  ): void {
     this.#ports.checker.report({
       invariant,
       explanation,
       nodeIds: nodeId === null ? [] : [nodeId],
+      ...fields,
     });
   }
 }
@@ -435,8 +483,14 @@ function digestDifferenceOf(found: Step, expected: Step): ((node: string) => str
   return contrast("the snapshot", formatDigest(found), formatDigest(expected));
 }
 
-function isSame(left: Uint8Array | string, right: Uint8Array | string): boolean {
-  if (typeof left === "string" || typeof right === "string") return left === right;
+/** Errors that differ only in an id or an amount count as one. */
+function kindOf({ text }: MachineError): string {
+  return text.replaceAll(/\d+/g, "N").slice(0, 120);
+}
+
+function isSame(left: Uint8Array | MachineError, right: Uint8Array | MachineError): boolean {
+  if ("text" in left || "text" in right)
+    return "text" in left && "text" in right && left.text === right.text;
   return fingerprintOf(left) === fingerprintOf(right);
 }
 

@@ -36,12 +36,16 @@ const PROBABILITY = {
   snapshot: 0.01,
 };
 
-/** @throws Error if an empty replica cannot be created, or if `generateCommand` throws */
+/**
+ * @param onCommand receives each command's number and description before it is applied
+ * @throws Error if an empty replica cannot be created, or if `generateCommand` throws
+ */
 export function generateSequence(
   custom: SimulatedStateMachine,
   seed: number,
   commandCount: number,
   transcribes: boolean,
+  onCommand?: (number: number, description: string) => void,
 ): SequenceOutcome {
   const rng = createRng(seed, SEQUENCE_LABEL);
   const nextContext = createContextSource(rng.fork(1));
@@ -60,6 +64,7 @@ export function generateSequence(
     const context = nextContext();
     const command = generateCommand(run.checker, commandRng, context);
     if (command === null) break;
+    onCommand?.(count, run.checker.describe(command));
     // Observations measure the state, so the early ones notice quickly if it grows fast.
     const isPowerOfTwo = (count & (count - 1)) === 0;
     const isObserved = rng.happens(PROBABILITY.observation) || isPowerOfTwo;

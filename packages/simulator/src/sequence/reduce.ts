@@ -1,6 +1,6 @@
 /** Reduces a failing sequence by delta debugging. */
 import type { SequenceOutcome } from "./run.ts";
-import { commandCountOf, isSameFailure, type SequenceFailure, type SequenceStep } from "./steps.ts";
+import { commandCountOf, matchFailure, type SequenceFailure, type SequenceStep } from "./steps.ts";
 
 /** The budget counts steps and bytes, so the result is the same on every host. */
 const STEPS_MAX = 500_000;
@@ -29,6 +29,7 @@ type Search<Result> = Generator<Candidate, Result, SequenceOutcome>;
  * between two replays.
  */
 export function* reduceSequence(original: SequenceFailure, runsMax: number): Search<Reduction> {
+  const isSameFailure = matchFailure(original);
   let failure = original;
   let [runCount, stepCount, workBytes] = [0, 0, 0];
   let exhaustedBudget: string | null = null;
@@ -42,8 +43,8 @@ export function* reduceSequence(original: SequenceFailure, runsMax: number): Sea
     const outcome = yield { steps, runCount, commandCount: commandCountOf(failure.steps) };
     stepCount += outcome.steps.length;
     workBytes += outcome.workBytes;
-    if (!isSameFailure(outcome.violation, original.violation)) return false;
-    failure = { ...original, steps: outcome.steps, violation: outcome.violation };
+    if (!isSameFailure(outcome.violation)) return false;
+    failure = { ...original, steps: outcome.steps, violation: outcome.violation! };
     return true;
   }
 

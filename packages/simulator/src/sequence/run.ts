@@ -2,9 +2,9 @@
  * Executes the steps of a sequence on two replicas, with the checks of a cluster's run. The first is
  * the checker's reference, and the second is replaced by one that restores its snapshot at intervals.
  */
-import type { Violation } from "@raftarium/checker";
 import { EntryContext, type StateRow } from "@raftarium/node";
-import { FaultCounts } from "../base/fault-counts.ts";
+import { FaultCounts, countsWithPrefix } from "../base/fault-counts.ts";
+import type { MachineViolation } from "../custom/errors.ts";
 import { EPOCH_MS, type SimulatedStateMachine } from "../custom/machine.ts";
 import type { ObservedMachine } from "../custom/observed-machine.ts";
 import { COMMAND_COUNTER_NAMES, ReplicaChecker } from "../custom/replica-checker.ts";
@@ -12,13 +12,18 @@ import type { Sequence, SequenceStep, StepContext } from "./steps.ts";
 import { STEP_DESCRIPTIONS, readRows, readSnapshot, type Transcript } from "./transcript.ts";
 
 const SECOND_REPLICA = 2;
+const MESSAGES_MAX = 20;
 
 /** The steps that were executed, which end at the violation if there is one. */
 export interface SequenceOutcome extends Sequence {
-  readonly violation: Violation | null;
+  readonly violation: MachineViolation | null;
   /** The sizes of the state, the command and its result, summed over all commands. */
   readonly workBytes: number;
   readonly counts: Readonly<Record<"commands" | "rejected" | "snapshots" | "upgrades", number>>;
+  /** The most frequent errors of rejected commands, with their counts. */
+  readonly errors: Record<string, number>;
+  /** The checks that were not possible, with their counts. */
+  readonly unchecked: Record<string, number>;
   /** Null unless it was requested. */
   readonly transcript: Transcript | null;
 }
@@ -27,7 +32,7 @@ export class SequenceRun {
   workBytes = 0;
   readonly checker: ReplicaChecker;
   readonly #origin: Omit<Sequence, "steps">;
-  readonly #violations: Violation[] = [];
+  readonly #violations: MachineViolation[] = [];
   readonly #counts = new FaultCounts();
   readonly #steps: SequenceStep[] = [];
   /** The description of each step, or null if no transcript is needed. */
@@ -53,6 +58,8 @@ export class SequenceRun {
       replicaName: "the second replica",
       // The earlier release cannot be corrected, and the migration may repair what its bugs did.
       skipsEarlierInvariant: !isFromCluster,
+      // The most frequent error may first occur late.
+      errorsMax: Infinity,
     });
     this.#second = this.checker.createReplica(this.checker.release);
     if (!this.hasFailed) this.checker.compareState(SECOND_REPLICA, this.#second);
@@ -97,6 +104,8 @@ export class SequenceRun {
     if (!this.hasFailed) this.checker.compareState(SECOND_REPLICA, this.#second);
     this.checker.checkHostCalls();
     const counts = new Map(this.#counts.entries());
+    const mostFrequent = (prefix: string): Record<string, number> =>
+      Object.fromEntries(countsWithPrefix(counts, prefix).slice(0, MESSAGES_MAX));
     return {
       ...this.#origin,
       steps: this.#steps,
@@ -108,6 +117,8 @@ export class SequenceRun {
         snapshots: counts.get(COMMAND_COUNTER_NAMES.restored) ?? 0,
         upgrades: counts.get(COMMAND_COUNTER_NAMES.upgraded) ?? 0,
       },
+      errors: mostFrequent(COMMAND_COUNTER_NAMES.error),
+      unchecked: mostFrequent(COMMAND_COUNTER_NAMES.unchecked),
       transcript: this.#descriptions && this.#transcribe(this.#descriptions, before),
     };
   }

@@ -1,5 +1,9 @@
 /** A sequence as plain data, which can be replayed, reduced and sent to another thread. */
-import type { Violation } from "@raftarium/checker";
+import { decodeAscii } from "../base/text.ts";
+import type { MachineViolation } from "../custom/errors.ts";
+
+/** Only this much of each command is searched for ids. */
+const SEARCHED_BYTES_MAX = 1000;
 
 /** The values from which a step's context is built. Removing other steps does not change them. */
 export interface StepContext {
@@ -35,7 +39,7 @@ export interface Sequence {
 
 /** A sequence that ends with a violation. */
 export interface SequenceFailure extends Sequence {
-  readonly violation: Violation;
+  readonly violation: MachineViolation;
 }
 
 export function commandCountOf(steps: readonly SequenceStep[]): number {
@@ -43,14 +47,33 @@ export function commandCountOf(steps: readonly SequenceStep[]): number {
 }
 
 /**
- * Returns true if two violations have the same invariant, and exceptions also the same message.
- * Removing a command often makes a later one throw for an unrelated reason.
+ * Returns a test for violations with the same invariant and, apart from numbers and ids, the same
+ * message. Removing a command often makes a later one fail for an unrelated reason. An id is a word
+ * that contains a digit, or that is a value in one of the commands.
  */
-export function isSameFailure(found: Violation | null, expected: Violation): found is Violation {
-  if (found?.invariant !== expected.invariant) return false;
-  return found.invariant !== "no crash of its own" || errorOf(found) === errorOf(expected);
+export function matchFailure({
+  violation,
+  steps,
+}: Pick<SequenceFailure, "violation" | "steps">): (found: MachineViolation | null) => boolean {
+  const ids = new Set(
+    steps.flatMap((step) => (step.kind === "command" ? valuesOf(step.command) : [])),
+  );
+  const patternOf = ({ invariant, detail = "" }: MachineViolation): string => {
+    // An exception may end with a truncated value, which changes with the state.
+    const text = invariant === "no crash of its own" ? detail.split(/[[{]/, 1)[0]! : detail;
+    // Each word counts once, because a message may list several objects.
+    return [invariant, ...new Set(wordsOf(text).filter((word) => !ids.has(word)))].join();
+  };
+  const expected = patternOf(violation);
+  return (found) => found !== null && patternOf(found) === expected;
 }
 
-function errorOf({ explanation }: Violation): string | undefined {
-  return /\w*Error: [^[{]*/.exec(explanation)?.[0].replaceAll(/\d+/g, "N");
+/** Returns the words of a command, except the names of its JSON fields. */
+function valuesOf(command: Uint8Array): string[] {
+  return wordsOf(decodeAscii(command.subarray(0, SEARCHED_BYTES_MAX)).replaceAll(/"\w+":/g, " "));
+}
+
+/** Returns the words that contain no digit. */
+function wordsOf(text: string): string[] {
+  return (text.match(/[\p{L}\d_-]+/gu) ?? []).filter((word) => !/\d/.test(word));
 }

@@ -1,0 +1,82 @@
+/** Classifies the errors of a user's code where they are caught. */
+import type { Violation } from "@raftarium/checker";
+import { formatThrownValue, type MachineError } from "./machine.ts";
+
+/** A violation by a user's state machine. */
+export interface MachineViolation extends Violation, Pick<MachineError, "exhaustion"> {
+  /** The message of the invariant or the exception, without the command that caused it. */
+  readonly detail?: string;
+}
+
+/** V8 gives its errors no code, so these patterns follow its wording closely. */
+const PROGRAMMING_ERRORS = [
+  /^ReferenceError: (?:\S+ is not defined|Cannot access '.*' before initialization$|Must call super)/,
+  /^TypeError: Cannot (?:(?:read|set) (?:propert|private member)|destructure |mix BigInt|use 'in'|create property '|assign to read only)/,
+  /^TypeError: Cannot convert .* to (?:object|primitive value|a (?:BigInt|number|string))$/,
+  /^TypeError: .* is not (?:a function|iterable|a constructor)(?:$| \(cannot read| or its return value)/,
+  /^TypeError: (?:Assignment to constant variable|Reduce of empty array)/,
+  /^RangeError: (?:Invalid (?:(?:array|array buffer|string) length|time value$|time zone specified)|Maximum call stack|Division by zero$|.* to a BigInt)/,
+  /^TypeError: .*(?:use plain data instead|the state cannot hold|got a promise|deeper or a circular one)/,
+];
+
+/** The complete messages of the RangeErrors with which V8 reports that a value is too large. */
+const ENGINE_LIMITS = new Set([
+  "Invalid string length",
+  "Array buffer allocation failed",
+  "Map maximum size exceeded",
+  "Set maximum size exceeded",
+  "Maximum BigInt size exceeded",
+]);
+const NODE_LIMITS = new Set(["ERR_STRING_TOO_LONG", "ERR_MEMORY_ALLOCATION_FAILED"]);
+const SYSTEM_LIMITS = new Set(["ENOMEM", "ENOSPC", "EMFILE"]);
+/** A chain of causes may be circular. */
+const CAUSES_MAX = 5;
+
+/** Matches the stack frames of Node.js, of dependencies, and of Raftarium in a checkout. */
+const FOREIGN_FRAME =
+  /[ (]node:|\bnode_modules\b|\/(?:packages\/(?:node|simulator|bytes)|apps\/simulate)\/src\//;
+/** Omits the folder and the module's instance, so that a replay on any host has the same report. */
+const FRAME = /^ +at .*[/\\]([^/\\?]+)(?:\?.*)?(:\d+):\d+\)?$/;
+
+export function classifyError(error: unknown): MachineError {
+  const text = formatThrownValue(error);
+  return {
+    text,
+    isBug: isProgrammingError(text),
+    location: locationOf(error),
+    exhaustion: exhaustionOf(error),
+  };
+}
+
+export function formatMachineError({ text, location }: MachineError): string {
+  return location === undefined ? text : `${text} (at ${location})`;
+}
+
+/** @param text an error's name and message */
+export function isProgrammingError(text: string): boolean {
+  return PROGRAMMING_ERRORS.some((pattern) => pattern.test(text));
+}
+
+export function exhaustionOf(error: unknown): string | undefined {
+  for (const each of causesOf(error)) {
+    const { name, message, code = "" } = each as Error & { code?: string };
+    if (name === "RangeError" && ENGINE_LIMITS.has(message)) return message;
+    if (NODE_LIMITS.has(code) || (SYSTEM_LIMITS.has(code) && "syscall" in each)) return code;
+  }
+  return undefined;
+}
+
+export function locationOf(error: unknown): string | undefined {
+  return causesOf(error)
+    .flatMap(({ stack }) => String(stack).split("\n"))
+    .find((line) => FRAME.test(line) && !FOREIGN_FRAME.test(line))
+    ?.replace(FRAME, "$1$2");
+}
+
+/** Returns an error, followed by its causes. */
+function causesOf(error: unknown): Error[] {
+  const errors: Error[] = [];
+  for (let each = error; each instanceof Error && errors.length < CAUSES_MAX; each = each.cause)
+    errors.push(each);
+  return errors;
+}
