@@ -130,8 +130,10 @@ describe("records that mark a history as incomplete, and note records", () => {
     );
   });
 
-  test("a linearizable history that is marked as incomplete exits with 0", async () => {
-    expect((await check(good + lines(doubt))).exitCode).toBe(0);
+  test("a linearizable history that is marked as incomplete names the doubt and exits with 0", async () => {
+    const { exitCode, output } = await check(good + lines(doubt));
+    expect(exitCode).toBe(0);
+    expect(output).toContain("(the history may be incomplete: two writes may be missing)");
   });
 
   test("note records in a history file are printed and do not change the verdict", async () => {
@@ -141,6 +143,38 @@ describe("records that mark a history as incomplete, and note records", () => {
     expect(output).toContain("(keys left out: y)\n");
     const inJson = await check(noted, "--output", "json");
     expect(JSON.parse(inJson.output)).toMatchObject({ notes: ["keys left out: y"] });
+  });
+});
+
+describe("missing evidence", () => {
+  test.each([
+    ["only writes", lines(put(1, "1", 10, 20))],
+    ["only failures", stale.replaceAll('"ok"', '"fail"')],
+    ["a misspelled return", stale.replaceAll('"return"', '"end"')],
+  ])("a history with %s passes, and says that nothing was checked", async (_what, input) => {
+    const htmlFile = join(directory, "vacuous.html");
+    const { exitCode, output } = await check(input, "--html", htmlFile);
+    expect(exitCode).toBe(0);
+    expect(output).toContain("nothing was checked");
+    expect(await readFile(htmlFile, "utf8")).toContain("completed, so nothing was checked.");
+    expect((await check(input, "--output", "json")).output).toContain("nothing was checked");
+  });
+
+  test("a pass names an outcome without a return, and a complete history has no note", async () => {
+    const { exitCode, output } = await check(stale.replace('"return":60,', ""));
+    expect(exitCode).toBe(0);
+    expect(output).toContain('(not checked: the "outcome" of line 4, because');
+    expect(JSON.parse((await check(good, "--output", "json")).output)).not.toHaveProperty("notes");
+  });
+
+  test("an unsupported Jepsen transaction makes a pass Unknown only if it completed a read", async () => {
+    const withTxn = (type: string, value: string) =>
+      check(`0 :invoke :read nil\n1 :invoke :txn ${value}\n1 :${type} :txn ${value}\n`);
+    const { exitCode, output } = await withTxn("ok", "[[:r 1 5] [:inc 2 1]]");
+    expect(exitCode).toBe(2);
+    expect(output).toMatch(/^Unknown: the operation on line 2 reads .* not supported\.\n/);
+    expect((await withTxn("info", "[[:r 1 5] [:inc 2 1]]")).exitCode).toBe(0);
+    expect((await withTxn("ok", "[[:inc 2 1]]")).exitCode).toBe(0);
   });
 });
 

@@ -46,6 +46,11 @@ export interface ParsedHistory {
   readonly doubts: readonly string[];
   /** Describes how the times in the text were converted. Empty if they are unchanged. */
   readonly timesNote: string;
+  /**
+   * The line of the first unsupported operation that completed a read or a comparison. If there is
+   * one, `history` lacks evidence, so the verdict `ok` does not hold for the file.
+   */
+  readonly unparsedReadLine?: number;
 }
 
 interface ParsedFault {
@@ -61,6 +66,8 @@ interface ParsedLine {
   readonly call: bigint;
   readonly return: bigint | null;
   readonly outcome: Outcome;
+  /** True if the line states an outcome that does not count, because `return` is missing. */
+  readonly isOutcomeOverridden: boolean;
 }
 
 /**
@@ -84,6 +91,14 @@ export function parseHistory(text: string): ParsedHistory {
     else if (isAnnotation && fields.has("note")) notes.push(fields.text("note"));
     else if (isAnnotation && fields.has("doubt")) doubts.push(fields.text("doubt"));
     else parsed.push(operationOf(fields, line));
+  }
+  const overridden = parsed.filter(({ isOutcomeOverridden }) => isOutcomeOverridden);
+  if (overridden.length > 0) {
+    const more = overridden.length === 1 ? "" : ` and ${overridden.length - 1} more`;
+    notes.push(
+      `not checked: the "outcome" of line ${overridden[0]!.line}${more}, because an operation ` +
+        'without "return" has an unknown outcome',
+    );
   }
   const times = createTimeMapping([
     ...parsed.flatMap(({ call, return: returned }) =>
@@ -154,7 +169,8 @@ function operationOf(fields: LineFields, line: number): ParsedLine {
   const written = isOpen && !fields.has("outcome") ? "unknown" : fields.outcome();
   const outcome = isOpen ? "unknown" : written;
   const action = actionOf(fields, outcome === "ok");
-  return { line, client, action, call, return: returned, outcome };
+  const isOutcomeOverridden = outcome !== written;
+  return { line, client, action, call, return: returned, outcome, isOutcomeOverridden };
 }
 
 /** Parses an action. Result fields are required only if `isKnown`, that is, the outcome is ok. */

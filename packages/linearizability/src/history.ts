@@ -75,3 +75,12 @@ export function keysOf(action: Action): readonly string[] {
   }
   return [...keys];
 }
+
+/** Returns true if a read or a comparison completed. Any history without one is linearizable. */
+export function hasCompletedRead(history: readonly Operation[]): boolean {
+  return history.some(({ action, outcome }) => {
+    if (outcome !== "ok") return false;
+    if (action.kind === "txn") return action.compare.length + action.reads.length > 0;
+    return action.kind === "get" || action.kind === "cas";
+  });
+}

@@ -74,6 +74,8 @@ test("the history page reports a lost write as not linearizable", async () => {
 test("the history lists unchecked requests and explains why a stale serializable read is allowed", async () => {
   expect(await get("/history.html")).toContain("so nothing was checked");
   await put("x", "1");
+  expect(await get("/history.html")).toContain("so nothing was checked");
+  await getNothing("y");
   expect(await get("/history.html")).toContain("Every response is consistent");
   const request = create(RangeRequestSchema, { key: bytes("x"), serializable: true });
   await history.record("range", request, () => Promise.resolve(create(RangeResponseSchema, {})));

@@ -58,7 +58,7 @@ export function withHistoryRoutes(
         title: "What clients asked through this page",
         ...(await checkHistory(clients)),
         faults: clients.faults(stream.recorded()),
-        note: historyCoverageNotes(clients).join("; "),
+        note: [...historyCoverageNotes(clients), ...incompletenessReasons(clients)].join("; "),
         asides: formatStaleReads(clients.staleReads()),
         isWhole: clients.unchecked().size === 0,
         home: "/",

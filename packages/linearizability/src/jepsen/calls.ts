@@ -5,6 +5,7 @@ import { createTimeMapping } from "../history-times.ts";
 import type { JepsenEvent } from "./events.ts";
 
 export interface JepsenCall {
+  readonly client: number;
   readonly invocation: JepsenEvent;
   /** The completion event, or the invocation if the operation never completed. */
   readonly completion: JepsenEvent;
@@ -22,16 +23,17 @@ export interface JepsenCallHistory {
 
 const OUTCOMES: Readonly<Record<string, Outcome>> = { ok: "ok", fail: "fail", info: "unknown" };
 
-export function pairJepsenEvents(events: Iterable<JepsenEvent>): JepsenCallHistory {
+/** @param clients the number of each client process. All other processes inject faults. */
+export function pairJepsenEvents(
+  all: readonly JepsenEvent[],
+  clients: ReadonlyMap<string, number>,
+): JepsenCallHistory {
   const pairs: { readonly invocation: number; completion: number | null }[] = [];
   const open = new Map<string, (typeof pairs)[number]>();
   const bands: { readonly label: string; readonly from: number; to: number | null }[] = [];
-  const all: JepsenEvent[] = [];
-  for (const event of events) {
-    const at = all.push(event) - 1;
+  for (const [at, event] of all.entries()) {
     const { process, type, line } = event;
-    // A process with a non-numeric name, such as `:nemesis`, injects faults.
-    if (!/^\d+$/.test(process)) noteFault(bands, event, at);
+    if (!clients.has(process)) noteFault(bands, event, at);
     else if (type === "invoke") {
       if (open.has(process)) {
         throw new HistoryError(
@@ -60,7 +62,8 @@ export function pairJepsenEvents(events: Iterable<JepsenEvent>): JepsenCallHisto
     const outcome = OUTCOMES[completionEvent?.type ?? "info"]!;
     const end = completion === null || outcome === "unknown" ? null : timeOf(completion);
     const [first, last] = [all[invocation]!, completionEvent ?? all[invocation]!];
-    return { invocation: first, completion: last, outcome, call: timeOf(invocation), return: end };
+    const [client, call] = [clients.get(first.process)!, timeOf(invocation)];
+    return { client, invocation: first, completion: last, outcome, call, return: end };
   });
   const faults = bands.map(({ label, from, to }): FaultBand => {
     return { label, from: timeOf(from), to: to === null ? null : timeOf(to) };

@@ -36,7 +36,7 @@ export function parseJepsenEvents(text: string): Iterable<JepsenEvent> | null {
   const content = text.trimStart();
   if (EDN.test(content)) return ednEvents(text);
   const [line = ""] = content.split("\n", 1);
-  if (/^\{.*"type"\s*:/.test(line) && /"f"\s*:/.test(line)) return jsonEvents(text);
+  if (/^\{.*"type"\s*:/.test(line) && /"(?:f|process)"\s*:/.test(line)) return jsonEvents(text);
   return ROW.test(line) || /\bjepsen\b/.test(line) ? rowEvents(text) : null;
 }
 
@@ -97,7 +97,8 @@ function eventOf(
     line,
     process: datumToName(get("process")),
     type,
-    f: datumToName(get("f")),
+    // Elle's histories may omit the name, because all of their operations are transactions.
+    f: datumToName(get("f") ?? "txn"),
     value: get("value") ?? null,
     ...(key === undefined || key === null ? {} : { key }),
     time: typeof time === "bigint" ? time : null,

@@ -7,9 +7,15 @@ import type { Operation } from "../history.ts";
 import { HistoryError, type ParsedHistory } from "../history-file.ts";
 import { microOpsToAction } from "./actions.ts";
 import { pairJepsenEvents, type JepsenCall } from "./calls.ts";
-import { parseJepsenEvents } from "./events.ts";
+import { NEMESIS, numberClients } from "./clients.ts";
+import { parseJepsenEvents, type JepsenEvent } from "./events.ts";
 import { AppendLists } from "./lists.ts";
-import { usesIndependentRegisters, microOpsOf, type MicroOp } from "./micro-ops.ts";
+import {
+  usesIndependentRegisters,
+  hasUnparsedRead,
+  microOpsOf,
+  type DecomposedCall,
+} from "./micro-ops.ts";
 
 const SUPPORTED = "registers (read, write, cas) and transactions that read, write or append";
 
@@ -19,34 +25,49 @@ const SUPPORTED = "registers (read, write, cas) and transactions that read, writ
  * @throws HistoryError for the first invalid line, or if no operation is supported.
  */
 export function parseJepsen(text: string): ParsedHistory | null {
-  const events = parseJepsenEvents(text);
-  if (events === null) return null;
-  const { calls, faults, timesNote } = pairJepsenEvents(events);
+  const parsedEvents = parseJepsenEvents(text);
+  if (parsedEvents === null) return null;
+  const events = [...parsedEvents];
+  const clients = numberClients(events);
+  const { calls, faults, timesNote } = pairJepsenEvents(events, clients);
   const independent = usesIndependentRegisters(calls);
-  const known: { readonly call: JepsenCall; readonly steps: readonly MicroOp[] }[] = [];
-  const unsupported = new Map<string, number>();
+  const known: DecomposedCall[] = [];
+  const unsupported: JepsenCall[] = [];
   for (const call of calls) {
     const steps = microOpsOf(call, independent);
     if (steps !== null) known.push({ call, steps });
-    else unsupported.set(call.invocation.f, (unsupported.get(call.invocation.f) ?? 0) + 1);
+    else unsupported.push(call);
   }
-  const names = [...unsupported].map(([f, count]) => `${count} ${f}`).join(", ");
-  if (known.length === 0 && names !== "") {
+  const invocations = unsupported.map(({ invocation }) => invocation);
+  const ofOtherProcesses = events.filter(
+    ({ process, type }) => type === "invoke" && !clients.has(process) && !NEMESIS.test(process),
+  );
+  const skipped = [...invocations, ...ofOtherProcesses];
+  const [names, writers] = [countByName(skipped), countByName(invocations)];
+  if (known.length === 0 && unsupported.length > 0) {
     throw new HistoryError(calls[0]!.invocation.line, `expected ${SUPPORTED}, got only ${names}`);
   }
-  const completed = known.filter(({ call }) => call.outcome === "ok").map(({ steps }) => steps);
-  const lists = new AppendLists(completed);
+  const lists = new AppendLists(known);
   const history = known.map(({ call, steps }): Operation => {
-    const { invocation, outcome, call: from, return: to } = call;
+    const { client, outcome, call: from, return: to } = call;
     const action = microOpsToAction(steps, lists, outcome);
-    return { client: Number(invocation.process), action, call: from, return: to, outcome };
+    return { client, action, call: from, return: to, outcome };
   });
+  const unparsedRead = unsupported.find(hasUnparsedRead);
   return {
     history,
     lines: known.map(({ call }) => call.invocation.line),
     faults,
     notes: names === "" ? [] : [`not checked: ${names}; the checker supports ${SUPPORTED}`],
-    doubts: names === "" ? [] : [`unchecked operations may have written: ${names}`],
+    doubts: writers === "" ? [] : [`unchecked operations may have written: ${writers}`],
     timesNote,
+    ...(unparsedRead && { unparsedReadLine: unparsedRead.invocation.line }),
   };
+}
+
+/** Counts operations by name, as in "3 enqueue, 1 drain". */
+function countByName(invocations: readonly JepsenEvent[]): string {
+  const counts = new Map<string, number>();
+  for (const { f } of invocations) counts.set(f, (counts.get(f) ?? 0) + 1);
+  return [...counts].map(([f, count]) => `${count} ${f}`).join(", ");
 }

@@ -158,6 +158,7 @@ test.each([
     "{:type :ok, :f :read, :process 0}",
     "line 1: process 0 completes an operation that it did not invoke",
   ],
+  ["{:type :invoke, :f :read}", 'line 1: expected a field "process", got none'],
 ])("parseJepsen rejects %s", (text, reason) => {
   expect(() => parseJepsen(text)).toThrow(reason);
 });
@@ -166,4 +167,52 @@ test("parseJepsen returns null for text in other formats", () => {
   for (const text of ["", '{"client":1,"op":"get"}', "[1, 2]", "Dear diary"]) {
     expect(parseJepsen(text)).toBeNull();
   }
+});
+
+test.each(["write 2", "cas [1 2]", "txn [[:w register 2]]"])(
+  "a %s that completes with :timed-out keeps the value of its invocation",
+  (operation) => {
+    const [f] = operation.split(" ");
+    const rows = [
+      "0 invoke write 1",
+      "0 ok write 1",
+      `0 invoke ${operation}`,
+      `0 info ${f} :timed-out`,
+    ];
+    const read = (value: number) => rowsOf(...rows, "1 invoke read nil", `1 ok read ${value}`);
+    expect([1, 2, 3].map(read).map(verdictOf)).toEqual(["ok", "ok", "illegal"]);
+    expect(parsed(read(3)).doubts).toEqual([]);
+  },
+);
+
+test("a client with a name is checked, and other named processes are listed", () => {
+  const text = rowsOf(
+    "4 invoke write 1",
+    "4 ok write 1",
+    ":nemesis invoke start nil",
+    ":admin invoke compact nil",
+    ":reader invoke read nil",
+    ":reader ok read nil",
+  );
+  expect(verdictOf(text)).toBe("illegal");
+  expect(parsed(text).history.map(({ client }) => client)).toEqual([4, 5]);
+  expect(parsed(text).notes.join()).toMatch(/^not checked: 1 compact;/);
+});
+
+test("a list may consist only of appends of unknown outcome", () => {
+  const rows = ["0 invoke append 1", "1 invoke append 2", "2 invoke read nil"];
+  expect(verdictOf(rowsOf(...rows, "2 ok read [2 1]"))).toBe("ok");
+  expect(verdictOf(rowsOf(...rows, "2 ok read [2 3]"))).toBe("illegal");
+});
+
+test("appends to a string are refused", () => {
+  const text = rowsOf('0 invoke append "a"', '0 ok append "a"', "0 invoke get nil", '0 ok get "a"');
+  expect(() => parseJepsen(text)).toThrow(/^line 4: .* appends to strings are not supported/);
+});
+
+test.each([
+  "{:type :invoke, :process 0, :value [[:w 1 2]]}",
+  '{"type":"invoke","process":0,"value":[["w",1,2]]}',
+])("an event without an operation name is a transaction: %s", (text) => {
+  expect(parsed(text).history).toMatchObject([{ action: { kind: "put", key: "1", value: "2" } }]);
 });

@@ -3,8 +3,9 @@
  * return the whole list, so the longest read shows which elements preceded each append.
  */
 import type { Value } from "../history.ts";
+import { HistoryError } from "../history-file.ts";
 import { isList, formatDatum, type JepsenDatum } from "./datum.ts";
-import type { MicroOp } from "./micro-ops.ts";
+import type { DecomposedCall } from "./micro-ops.ts";
 
 /** Number of trailing elements that are shown for a long list. */
 const NAMED_MAX = 8;
@@ -14,22 +15,28 @@ export class AppendLists {
   readonly #longest = new Map<string, readonly string[]>();
   readonly #positions = new Map<string, ReadonlyMap<string, number>>();
 
-  /** @param completed the micro-operations of each operation that completed successfully. */
-  constructor(completed: Iterable<readonly MicroOp[]>) {
-    const appended = new Set<string>();
-    const seen: { readonly key: string; readonly value: JepsenDatum }[] = [];
-    for (const steps of completed) {
+  /** @throws HistoryError if a read of an appended key returned something other than a list. */
+  constructor(calls: readonly DecomposedCall[]) {
+    const seen: { readonly key: string; readonly value: JepsenDatum; readonly line: number }[] = [];
+    for (const { call, steps } of calls) {
       for (const step of steps) {
-        if (step.kind === "append") appended.add(step.key);
-        else if (step.kind === "read") seen.push(step);
+        if (step.kind === "append" && call.outcome !== "fail") this.#longest.set(step.key, []);
+        if (step.kind === "read" && call.outcome === "ok") {
+          seen.push({ ...step, line: call.completion.line });
+        }
       }
     }
-    for (const key of appended) this.#longest.set(key, []);
-    for (const { key, value } of seen) {
+    for (const { key, value, line } of seen) {
       const length = this.#longest.get(key)?.length;
-      if (length !== undefined && isList(value) && value.length > length) {
-        this.#longest.set(key, value.map(formatDatum));
+      if (length === undefined || value === null || value === "") continue;
+      if (!isList(value)) {
+        throw new HistoryError(
+          line,
+          "expected a list from this read of an appended key, got a single value: appends to strings " +
+            "are not supported, so record each read as a list of the appended elements",
+        );
       }
+      if (value.length > length) this.#longest.set(key, value.map(formatDatum));
     }
     for (const [key, list] of this.#longest) {
       this.#positions.set(key, new Map(list.map((element, position) => [element, position])));

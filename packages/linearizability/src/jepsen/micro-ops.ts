@@ -15,6 +15,11 @@ export type MicroOp =
       readonly to: JepsenDatum;
     };
 
+export interface DecomposedCall {
+  readonly call: JepsenCall;
+  readonly steps: readonly MicroOp[];
+}
+
 /** The key that is used for a history with a single, unnamed register. */
 const DEFAULT_KEY = "register";
 
@@ -27,6 +32,18 @@ const KINDS: Readonly<Record<string, "read" | "write" | "append">> = {
   put: "write",
   append: "append",
 };
+
+export function isSupportedOperation(f: string): boolean {
+  return f === "txn" || f === "cas" || Object.hasOwn(KINDS, f);
+}
+
+/** Returns true if a call that `microOpsOf` rejects has completed a read or a comparison. */
+export function hasUnparsedRead({ invocation: { f, value }, outcome }: JepsenCall): boolean {
+  if (outcome !== "ok") return false;
+  const steps = isList(value) ? value.filter(isList) : [];
+  const names = [f, ...steps.map(([name]) => datumToName(name))];
+  return names.some((name) => name === "cas" || KINDS[name] === "read");
+}
 
 function isPair(value: JepsenDatum): value is readonly [JepsenDatum, JepsenDatum] {
   return isList(value) && value.length === 2;
@@ -51,11 +68,12 @@ export function usesIndependentRegisters(calls: readonly JepsenCall[]): boolean 
 
 /** Returns the micro-operations of a call, or null if the operation is not supported. */
 export function microOpsOf(
-  { invocation, completion }: JepsenCall,
+  { invocation, completion, outcome }: JepsenCall,
   independent: boolean,
 ): readonly MicroOp[] | null {
   const { f, key: named } = invocation;
-  const value = completion.value ?? invocation.value;
+  // Any other completion may have an error, such as `:timed-out`, in place of the value.
+  const value = outcome === "ok" ? (completion.value ?? invocation.value) : invocation.value;
   if (f === "txn") return transactionMicroOps(value);
   const isKeyed = independent && named === undefined && isPair(value);
   const key =
