@@ -1,8 +1,10 @@
-/** Tests which endpoint `snapshot save` uses, and when it warns. */
+/** Tests which endpoint `snapshot save` uses, and when it warns or fails. */
+import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Server, status as Status } from "@grpc/grpc-js";
 import { addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
@@ -19,7 +21,8 @@ function startNode(state: "healthy" | "leaderless" | "removed"): Promise<string>
     snapshot(call) {
       if (state === "removed" && call.metadata.get("raftarium-allow-excluded")[0] !== "true")
         throw statusError(Status.UNAVAILABLE, "removed", "failed");
-      call.write({ blob: createHash("sha256").digest() });
+      const data = Buffer.alloc(2000);
+      call.write({ blob: Buffer.concat([data, createHash("sha256").update(data).digest()]) });
       call.end();
     },
   });
@@ -38,4 +41,17 @@ test.each([
   expect(saved.exitCode).toBe(0);
   expect(saved.output).toContain(`of ${endpoints[usedIndex]} in`);
   expect(saved.stderr).toMatch(warning);
+});
+
+test("snapshot save fails and leaves no file if its last write is short", async () => {
+  const cwd = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+  const client = [process.execPath, join(import.meta.dirname, "../main.ts")];
+  const args = ["--endpoints", await startNode("healthy"), "snapshot", "save", "backup.db"];
+  // The limit is one block of 512 or 1,024 bytes, depending on the shell.
+  const limited = ["-c", 'ulimit -f 1 && exec "$@"', "sh", ...client, ...args];
+  await expect(promisify(execFile)("sh", limited, { cwd })).rejects.toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("EFBIG"),
+  });
+  expect(readdirSync(cwd)).toEqual([]);
 });
