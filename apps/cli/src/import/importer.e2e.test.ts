@@ -1,4 +1,4 @@
-/** Tests an import whose source or target is unavailable for longer than a lease's TTL. */
+/** Tests an import into a non-empty target, and with outages that outlast a lease's TTL. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { createRaftClient } from "@raftarium/client";
 import { KV, Lease, Watch } from "@raftarium/protocol/etcd";
@@ -40,7 +40,8 @@ class FakeStore {
         },
         txn: ({ success }) => {
           for (const { request } of success) {
-            if (request.case !== "requestPut") throw new Error("expected only puts");
+            if (request.case === "requestDeleteRange") this.keys.delete(request.value.key[0]!);
+            if (request.case !== "requestPut") continue;
             const { key, lease } = request.value;
             if (lease !== 0n && !this.leases.has(lease)) {
               throw new ConnectError("etcdserver: requested lease not found", Code.NotFound);
@@ -122,4 +123,11 @@ test("a lease is not revoked because a lagging member of the source does not lis
   await run(stop.signal);
   expect(target.keys).toEqual(source.keys);
   expect(onResync).not.toHaveBeenCalled();
+});
+
+test("the result counts the target's keys that were deleted, but not those that were overwritten", async () => {
+  const { source, target, run } = setUp();
+  for (const key of [1, 200, 201]) target.keys.set(key, 0n);
+  expect(await run()).toMatchObject({ keyCount: 150, deletedCount: 2 });
+  expect(target.keys).toEqual(source.keys);
 });

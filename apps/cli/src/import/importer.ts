@@ -34,6 +34,8 @@ export interface ImportListener {
 export interface ImportResult {
   readonly keyCount: number;
   readonly leaseCount: number;
+  /** The number of the target's keys that comparisons deleted, because the source lacked them. */
+  readonly deletedCount: number;
   readonly revision: bigint;
   /** True if the source has changed since `revision`, which means that it still has writers. */
   readonly goesOn: boolean;
@@ -44,6 +46,7 @@ export class Importer {
   readonly #target: RemoteStore;
   readonly #listener: ImportListener;
   readonly #leases: LeaseMirror;
+  #deletedCount = 0;
 
   constructor(source: RemoteStore, target: RemoteStore, listener: ImportListener) {
     this.#source = source;
@@ -122,6 +125,7 @@ export class Importer {
       if (!isSame) operations.push(await this.#putOf(kv));
     }
     for (const { key } of targetKvs.values()) operations.push(deletionOf(key));
+    this.#deletedCount += targetKvs.size;
     return operations;
   }
 
@@ -157,7 +161,8 @@ export class Importer {
     if (this.#leases.hasExpired) return null;
     const goesOn = sourceSize.revision !== revision;
     if (!goesOn && sourceSize.count !== targetSize.count) return null;
-    return { keyCount: targetSize.count, leaseCount: this.#leases.size, revision, goesOn };
+    const [keyCount, leaseCount] = [targetSize.count, this.#leases.size];
+    return { keyCount, leaseCount, deletedCount: this.#deletedCount, revision, goesOn };
   }
 
   /** Converts changes to operations, keeping only the last change of each key. */
