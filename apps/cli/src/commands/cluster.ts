@@ -20,6 +20,11 @@ export function addClusterCommands(program: Command, run: RunCommand): void {
     .command("status")
     .description("Print the status of each endpoint")
     .option("--watch", "refresh every second until interrupted")
+    .addHelpText(
+      "after",
+      "\nThe exit code is 0 if at least one endpoint responds, even if the cluster has no quorum.\n" +
+        "To check whether a node can serve requests, use its HTTP endpoint /readyz.",
+    )
     .action(({ watch = false }: { readonly watch?: boolean }) =>
       run((context) => status(context, watch)),
     );
