@@ -30,3 +30,10 @@ test("the label of a joint configuration names both sets of voters", () => {
   const { intent } = entryViewOf({ index: 1, term: 1, kind: "configuration", data }, machine);
   expect(intent?.label).toBe("joint: 1,2,3→3,4,5");
 });
+
+test("the commands of a custom state machine have a checksum, whatever their description", () => {
+  const checksumOf = (byte: number) =>
+    entryViewOf({ index: 1, term: 1, kind: "command", data: Uint8Array.of(byte) }, machine, true)
+      .checksum;
+  expect(checksumOf(1)).not.toBe(checksumOf(2));
+});
