@@ -39,6 +39,8 @@ export function hasEntry(log: LogMirror, index: number, term: number): boolean {
 
 export function truncateFrom(log: LogMirror, index: number): void {
   log.terms.length = Math.max(0, Math.min(log.terms.length, index - log.firstIndex));
+  // The truncation may reach into entries that were never observed.
+  if (index > log.snapshotIndex) log.firstIndex = Math.min(log.firstIndex, index);
 }
 
 /** Installs a snapshot. Later entries are kept only if the log has the snapshot's last entry. */

@@ -240,3 +240,37 @@ test("the explanation of a violation names the nodes and the term", () => {
     { explanation: "nodes 1 and 2 both lead term 4", nodeIds: [1, 2] },
   ]);
 });
+
+test("trailing entries that a view's snapshot covers are not a truncation", () => {
+  const state = { snapshotIndex: 5, snapshotTerm: 1, commitIndex: 6, lastIndex: 6 };
+  expect(violated([[1, view(1, { ...state, entries: entries(3, 6) })]])).toEqual([]);
+});
+
+test.each<[string, Line]>([
+  ["a view", [1, view(1, { lastIndex: 9, entries: entries(8, 9) })]],
+  ["a long append", [1, appended(...entries(8, 9))]],
+])("a node may truncate entries that %s left out", (_title, start) => {
+  const replace = (nodeId: number): Line[] => [
+    [nodeId, appended(...entries(3, 4, 2), ...entries(5, 9, 3))],
+    [nodeId, committed(9)],
+  ];
+  expect(violated([...views, start, ...replace(2), [1, truncated(3)], ...replace(1)])).toEqual([]);
+});
+
+test("the commands of a custom state machine are compared by checksum, not by description", () => {
+  const stateMachine = { name: "bank", usesJson: true };
+  const withChecksum = (checksum: number) =>
+    violated([
+      [
+        1,
+        view(1, {
+          stateMachine,
+          lastIndex: 1,
+          entries: [{ ...entry(1, 1, "pay 5"), checksum: 1 }],
+        }),
+      ],
+      [2, view(2, { stateMachine })],
+      [2, appended({ ...entry(1, 1, "pay 5 EUR"), checksum })],
+    ]);
+  expect([withChecksum(1), withChecksum(2)]).toEqual([[], ["log matching"]]);
+});

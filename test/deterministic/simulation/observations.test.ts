@@ -5,6 +5,7 @@ import type { Sabotage } from "@raftarium/simulator";
 import { expect, test } from "vitest";
 import { loadMutant } from "../../../tools/mutants/load.ts";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
+import { observeLate } from "./late-observers.ts";
 
 /**
  * Runs a seed and returns the violations that the observation checker finds. The run stops at the
@@ -25,6 +26,19 @@ function checkSeed(seed: number, sabotage: Sabotage = {}): readonly string[] {
 
 test("the observation checker reports no violation for a correct cluster", () => {
   for (let seed = 1; seed <= 25; seed += 1) expect(checkSeed(seed)).toEqual([]);
+});
+
+test("observers that begin or resume at random moments report no violation", () => {
+  const runs = [1, 2, 3, 4, 5, 6].map(observeLate);
+  expect(runs.flatMap(({ violations }) => violations)).toEqual([]);
+  expect(runs.flatMap(({ covered }) => [...covered])).toEqual(
+    expect.arrayContaining([
+      "trailing entries",
+      "snapshot-transfer",
+      "restart",
+      "configuration-changed",
+    ]),
+  );
 });
 
 test("the observation checker detects a core that grants votes without checking logs", async () => {
