@@ -13,6 +13,7 @@ class FakeNode {
   }
 
   observe(body: ObservationBody): void {
+    if (body.kind === "node-view") this.flushObservations();
     this.#sequence += 1;
     const stamp = { nodeId: 1, incarnation: 1, sequence: this.#sequence, timeUs: this.#sequence };
     this.#observer?.({ ...stamp, body });
@@ -20,12 +21,14 @@ class FakeNode {
 
   batching = false;
   batched = 0;
+  readonly batch: ObservationBody[] = [];
 
   setObservationBatching(on: boolean): void {
     this.batching = on;
   }
 
   flushObservations(): number {
+    for (const body of this.batch.splice(0)) this.observe(body);
     const { batched } = this;
     this.batched = 0;
     return batched;
@@ -263,4 +266,24 @@ test("requests are neither reported nor counted while the hub has no subscriber"
   hub.subscribe(reader);
   vi.advanceTimersByTime(500);
   expect(reader.kinds).toEqual(["node-view"]);
+});
+
+test("a subscriber that begins or resumes does not take the pending batch from the others", () => {
+  const [first, second] = [new Reader(), new Reader()];
+  hub.subscribe(first);
+  node.batch.push(committed(1));
+  second.accepting = false;
+  const subscription = hub.subscribe(second);
+  vi.advanceTimersByTime(100);
+  expect([first.kinds, second.kinds]).toEqual([["node-view", "commit-advanced"], ["node-view"]]);
+
+  for (let count = 1; count <= 5000; count += 1) {
+    node.observe(truncated(count));
+    if (count % 1000 === 0) vi.advanceTimersByTime(100);
+  }
+  node.batch.push(committed(2));
+  subscription.ready();
+  vi.advanceTimersByTime(100);
+  expect(first.received.at(-1)?.body).toEqual(committed(2));
+  expect(second.kinds).toEqual(["node-view", "gap", "node-view"]);
 });

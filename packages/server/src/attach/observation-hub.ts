@@ -133,6 +133,7 @@ export class ObservationHub {
       blocked: false,
       sequence: 0,
     };
+    this.#flushBatch();
     this.#subscribers.add(subscriber);
     if (this.#subscribers.size === 1) this.#start();
     this.#refreshOnly(subscriber);
@@ -165,6 +166,15 @@ export class ObservationHub {
     this.#exclusiveSubscriber = subscriber;
     this.refresh();
     this.#exclusiveSubscriber = null;
+  }
+
+  /**
+   * Publishes a busy node's batch before a subscriber begins or resumes. Otherwise the view for that
+   * subscriber would flush the batch, and no other subscriber would receive it.
+   */
+  #flushBatch(): void {
+    const count = this.#node.flushObservations();
+    this.#countInWindow += count;
   }
 
   /**
@@ -324,6 +334,7 @@ export class ObservationHub {
 
   /** Sends the number of dropped observations, followed by the node's full current state. */
   #emitGap(subscriber: Subscriber): void {
+    if (subscriber.lastDropped !== null) this.#flushBatch();
     const { droppedCount, lastDropped } = subscriber;
     if (lastDropped === null) return;
     subscriber.droppedCount = 0;
