@@ -89,6 +89,18 @@ export function isParticipating(node: ClusterNode | undefined): node is ClusterN
   return node !== undefined && node.health === "running" && !isExcluded(node);
 }
 
+/** Returns the members that may be running, but whose events do not reach the observer. */
+export function unobservedNodeIds(view: ClusterView): readonly NodeId[] {
+  const silent = view.nodes.filter(({ health }) => health === "silent").map(({ nodeId }) => nodeId);
+  const informed = mostUpToDateNode(view);
+  // Only an attached cluster has members that the observer must discover.
+  if (informed?.clockErrorUs === undefined) return silent;
+  const { voters, votersOutgoing, learners } = informed.configuration;
+  const members = new Set([...voters, ...votersOutgoing, ...learners]);
+  const undiscovered = [...members].filter((nodeId) => nodeById(view, nodeId) === undefined);
+  return [...silent, ...undiscovered].toSorted((a, b) => a - b);
+}
+
 /** Returns true if the link from `source` to `target` can deliver messages of this kind. */
 export function canDeliver(
   view: ClusterView,
@@ -114,9 +126,10 @@ export function canRoundTrip(
   const other = nodeById(view, target);
   // A node that does not respond to the observer may still respond to its peers, so it counts as
   // available if the source node reports a ready connection to it.
-  const isConnected =
-    other?.health === "silent" && nodeById(view, source)?.connections.get(target) === "ready";
-  const isAvailable = isConnected || isParticipating(other);
+  const isAvailable =
+    isParticipating(other) ||
+    (nodeById(view, source)?.connections.get(target) === "ready" &&
+      unobservedNodeIds(view).includes(target));
   return (
     isAvailable && canDeliver(view, source, target, kind) && canDeliver(view, target, source, kind)
   );

@@ -39,6 +39,8 @@ export type ElectionView = Omit<BodyOf<"votes-changed">, "kind" | "refusal"> & {
 
 /** An entry that a leader committed, and the voters that had acknowledged it by then. */
 export interface CommitDecision {
+  /** Present if too few voters had acknowledged the entry, which only a bug allows. */
+  readonly lacksQuorum?: true;
   readonly index: LogIndex;
   readonly acknowledgedBy: readonly NodeId[];
 }
