@@ -1,43 +1,89 @@
 /** Tests how attached nodes are monitored. */
 import { Server, status as Status } from "@grpc/grpc-js";
 import { StatusError, addService } from "@raftarium/grpc";
+import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
+import { clusterOf, committed } from "@raftarium/observer/testing";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AttachedProcesses } from "./attached-processes.ts";
 import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.ts";
 
-test("the reason for waiting on a node is printed once, not at each probe", async () => {
-  const onProbe = vi.fn();
-  const refuse = (): never => {
-    onProbe();
-    throw new StatusError(Status.UNAUTHENTICATED, "only with its token");
-  };
-  const server = new Server();
-  addService(server, ObserverService, { getProcess: refuse, observe: refuse });
-  const address = await bindGrpcServer(server);
-  const report = vi.fn();
-  // The omitted options are not needed, because the monitor uses them only after it has found a
-  // node.
-  const monitor = new NodeMonitor({ access: {}, report } as unknown as NodeMonitorOptions);
-  onTestFinished(() => {
-    monitor.close();
-    server.forceShutdown();
+function createMonitor(view: ClusterView = EMPTY_VIEW) {
+  const processes = new AttachedProcesses(() => {}, {});
+  const [report, receive, connect, renew] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()];
+  const monitor = new NodeMonitor({
+    access: {},
+    report,
+    stream: { view: () => view, emit() {}, receive } as unknown as NodeMonitorOptions["stream"],
+    processes: () => processes,
+    cluster: () => ({ connect, renew, route: vi.fn() }),
   });
-  monitor.addTarget(address);
-  await vi.waitFor(() => expect(onProbe.mock.calls.length).toBeGreaterThan(2), 30_000);
-  expect(report.mock.calls).toEqual([[`Waiting for ${address}: only with its token`]]);
+  onTestFinished(() => monitor.close());
+  return { monitor, processes, report, receive, connect, renew };
+}
+
+function startNode(onProbe: () => { nodeId: bigint; incarnation: bigint }): Promise<string> {
+  const server = new Server();
+  addService(server, ObserverService, {
+    getProcess: (_call, done) => done(null, onProbe()),
+    observe() {},
+  });
+  onTestFinished(() => server.forceShutdown());
+  return bindGrpcServer(server);
+}
+
+test("the reason why an address or a member refuses is printed once, not at each probe", async () => {
+  const refuse = vi.fn((): never => {
+    throw new StatusError(Status.UNAUTHENTICATED, "only with its token");
+  });
+  const [given, discovered] = [await startNode(refuse), await startNode(refuse)];
+  const { monitor, processes, report } = createMonitor();
+  monitor.addTarget(given);
+  monitor.addTarget(discovered, 2);
+  await vi.waitFor(() => expect(refuse.mock.calls.length).toBeGreaterThan(5), 30_000);
+  expect(report.mock.calls.map(String).toSorted()).toEqual([
+    "Cannot observe node 2: only with its token",
+    `Waiting for ${given}: only with its token`,
+  ]);
+  expect(processes.view(2).health).toBe("silent");
 });
 
 test("a node that is down at startup is shown once other nodes report it as a member", async () => {
-  const processes = new AttachedProcesses(() => {}, {});
-  const options = { access: {}, report: () => {}, processes: () => processes };
-  const monitor = new NodeMonitor(options as unknown as NodeMonitorOptions);
-  onTestFinished(() => monitor.close());
+  const { monitor, processes } = createMonitor();
   // Nothing listens on port 1.
   monitor.addTarget("127.0.0.1:1");
   monitor.addTarget("127.0.0.1:1", 3);
   await vi.waitFor(() => expect(processes.view(3).health).toBe("crashed"), 30_000);
+});
+
+test("a member that only its peers can reach does not count as crashed", async () => {
+  const view = clusterOf(1, [[1, { kind: "connection-changed", peerId: 3, state: "ready" }]]);
+  const { monitor, processes } = createMonitor(view);
+  monitor.addTarget("127.0.0.1:1", 3);
+  await vi.waitFor(() => expect(processes.view(3).health).not.toBe("starting"), 30_000);
+  expect(processes.view(3).health).toBe("silent");
+});
+
+test("a node that restarts between two probes is observed again", async () => {
+  const incarnations = [1n];
+  const { monitor, connect, renew } = createMonitor();
+  monitor.addTarget(await startNode(() => ({ nodeId: 3n, incarnation: incarnations.pop() ?? 2n })));
+  await vi.waitFor(() => expect(renew).toHaveBeenCalled(), 30_000);
+  expect(connect).toHaveBeenCalledTimes(2);
+});
+
+test("a reopened stream begins with a gap, unless its node has restarted", () => {
+  const { monitor, processes, receive } = createMonitor();
+  processes.register(3, "127.0.0.1:1");
+  const link = monitor.linkOptionsOf(3);
+  for (const incarnation of [1, 2, 2]) {
+    for (const sequence of [1, 2]) {
+      link.convert({ nodeId: 3, incarnation, sequence, timeUs: 1, body: committed(sequence) });
+    }
+    link.onEnd?.();
+  }
+  expect(receive.mock.calls).toMatchObject([[3, [{ incarnation: 2, body: { kind: "gap" } }]]]);
 });
 
 test("a restart is detected by the incarnation even if the pid is unchanged, as in a container", () => {

@@ -40,3 +40,9 @@ test("a node's divergence leaves the headline when that node restarts, also for 
   // No restart repairs a violation by the cluster as a whole.
   expectHeadline(after(after(diverged, 0, 1, report), 3, 2, health("running")), true);
 });
+
+test("a late subscriber learns which nodes' events were lost", () => {
+  const view = clusterOf(3, [[2, { kind: "gap", droppedCount: 7 }]]);
+  const { nodes } = viewOf(stateAsObservations(view, ofCluster, () => 1));
+  expect(nodes.map(({ lostCount }) => lostCount)).toEqual([0, 7, 0]);
+});

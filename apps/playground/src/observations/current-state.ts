@@ -52,6 +52,7 @@ export function stateAsObservations(
       ofProcess({ kind: "attached", clockErrorUs, ...member });
     }
     if (node.term === 0 && !node.known) continue;
+    if (node.lostCount > 0) add({ kind: "gap", droppedCount: node.lostCount });
     add({ kind: "node-view", view: nodeViewFromWire(nodeViewToWire(node)) });
     const { timerLeftUs: leftUs } = node;
     if (frozen && leftUs !== undefined) add({ kind: "timer-held", leftUs });
