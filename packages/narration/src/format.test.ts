@@ -76,6 +76,38 @@ describe("cluster summary", () => {
     expect(sentence(view)).toBe("Node 1 still leads term 1, but cannot commit without a majority.");
   });
 
+  test("the summary does not say that a leader cannot commit if it is edited or has committed alone", () => {
+    const after = (body: ObservationSpec[1]): string =>
+      sentence(
+        clusterOf(
+          [{ role: "leader" }, F, F],
+          [
+            [2, health("crashed")],
+            [3, health("crashed")],
+            [1, body],
+          ],
+        ),
+      );
+    const afterCommit = (...acknowledgedBy: NodeId[]): string => {
+      const quorum = { acknowledgedBy, voters: [1, 2, 3], votersOutgoing: [] };
+      return after({ kind: "commit-advanced", commitIndex: 1, quorum });
+    };
+    expect(after(health("running", { bug: "edited" }))).toContain("cannot reach a majority");
+    expect(afterCommit(1)).toContain("cannot reach a majority");
+    expect(afterCommit(1, 2)).toContain("cannot commit without a majority");
+  });
+
+  test("the summary and the diagnosis do not take unobserved nodes for stopped ones", () => {
+    const silent: Given = { health: "silent" };
+    const following = cluster([{ leaderId: 2 }, silent, silent]);
+    expect(sentence(following)).toBe("Node 1 follows node 2, which is not observed, in term 1.");
+    expect(diagnoseNode(following, 1)).toBeNull();
+    const alone = cluster([F, silent, silent]);
+    expect(sentence(alone)).toBe("No leader is observed: nodes 2 and 3 do not respond.");
+    expect(diagnoseNode(alone, 1)?.kind).not.toBe("few-running");
+    expect(sentence(cluster([F, F, silent]))).toMatch(/^No leader\. .* Writes must wait\.$/);
+  });
+
   test("the summary does not count a learner", () => {
     const leader: Given = {
       role: "leader",
