@@ -14,6 +14,7 @@ import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { seekTo } from "../state/seek.ts";
 import { useServices, useTimeline } from "../state/hooks.ts";
+import { describeUnchecked } from "./invariant-coverage.ts";
 
 /** The safety properties from Figure 3 of the Raft paper, with their names and sections. */
 const RAFT_SAFETY_PROPERTIES = [
@@ -66,6 +67,8 @@ function formatQuorum(view: ClusterView): string {
 export default function InvariantList() {
   const violations = useTimeline(({ view }) => view.violations);
   const quorum = useTimeline(({ view }) => formatQuorum(view));
+  const unchecked = useTimeline(({ view }) => describeUnchecked(view).join(" "));
+  const isComplete = unchecked === "";
   const isReal = useServices().simulation === null;
   // The playground records a history only for the key-value store.
   const isKv = useTimeline(({ view }) => customMachineOf(view) === undefined);
@@ -84,9 +87,13 @@ export default function InvariantList() {
   }
   return (
     <>
-      <h2>All safety checks pass</h2>
+      <h2>
+        {isComplete ? "All safety checks pass" : "The observed events pass the safety checks"}
+      </h2>
+      {isComplete ? null : <p>{unchecked}</p>}
       <p className="muted">
-        The properties in Figure 3 of the Raft paper are checked at every event.
+        The properties in Figure 3 of the Raft paper are checked at every{" "}
+        {isComplete ? "event" : "observed event"}.
       </p>
       <p className="muted">
         <GlossaryText>{quorum}</GlossaryText>

@@ -4,6 +4,7 @@ import { invariantName } from "@raftarium/narration";
 import { directionStore } from "../state/direction.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
+import { formatPass } from "./invariant-coverage.ts";
 
 const InvariantList = lazyComponent(() => import("./invariant-list.tsx"));
 
@@ -14,8 +15,9 @@ export function InvariantStatus() {
   const isCheckable = useTimeline(({ view }) =>
     view.nodes.some((node) => node.known && !node.program),
   );
+  const pass = useTimeline(({ view }) => formatPass(view));
   const [opened, setOpened] = useState(false);
-  const label = broken === null ? "Safety checks: passing" : `Violated: ${invariantName(broken)}`;
+  const label = broken === null ? pass : `Violated: ${invariantName(broken)}`;
   if (!isCheckable) return null;
   return (
     <>
