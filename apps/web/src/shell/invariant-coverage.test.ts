@@ -22,9 +22,9 @@ test("a pass names the members that refuse the observer or were not discovered",
       [2, health("silent", { cause: "wrong token" })],
     ),
   ).toEqual([
-    "Safety checks: passing without nodes 2 and 4",
-    "Node 2 is not observed (wrong token).",
-    "Node 4 is not observed (its address is not known yet).",
+    "Safety checks: passing on 2 of 4 nodes",
+    "Nodes 2 and 4 cannot be observed.",
+    'The error for node 2 is "wrong token".',
   ]);
 });
 
