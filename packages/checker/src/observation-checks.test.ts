@@ -250,11 +250,15 @@ test.each<[string, Line]>([
   ["a view", [1, view(1, { lastIndex: 9, entries: entries(8, 9) })]],
   ["a long append", [1, appended(...entries(8, 9))]],
 ])("a node may truncate entries that %s left out", (_title, start) => {
-  const replace = (nodeId: number): Line[] => [
-    [nodeId, appended(...entries(3, 4, 2), ...entries(5, 9, 3))],
-    [nodeId, committed(9)],
+  const replaced: Line[] = [
+    [1, truncated(3)],
+    [1, appended(entry(3, 2))],
   ];
-  expect(violated([...views, start, ...replace(2), [1, truncated(3)], ...replace(1)])).toEqual([]);
+  const leads: Line[] = [
+    [1, role("leader", 3)],
+    [1, appended(entry(4, 3))],
+  ];
+  expect(violated([...views, start, ...replaced, ...leads])).toEqual([]);
 });
 
 test("the commands of a custom state machine are compared by checksum, not by description", () => {
