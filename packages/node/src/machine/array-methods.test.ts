@@ -137,3 +137,11 @@ test("a view from an earlier command is not copied if this command has moved its
   replica.apply((list) => list.unshift(kept));
   expect(replica.apply((list) => list[0] === list[1]).outcome).toEqual({ value: true });
 });
+
+test("a fast path has one identity, and the text of its built-in method", () => {
+  const { outcome } = replicaOf(listOf(FAST_LENGTH_MIN)).apply((list) => {
+    const [first, second] = [Reflect.get(list, "find"), Reflect.get(list, "find")];
+    return [first === second, String(first)];
+  });
+  expect(outcome).toEqual({ value: [true, "function find() { [native code] }"] });
+});

@@ -34,20 +34,24 @@ const FAST_PATHS = new Map<string | symbol, FastPath>([
   [Symbol.iterator, { run: iterate }],
 ]);
 
-/** Returns an inherited property of an array, and adds the fast path if it is such a method. */
-export function withFastPath(
-  array: DraftedArray,
-  key: string | symbol,
-  property: unknown,
-): unknown {
-  const path = FAST_PATHS.get(key);
-  if (path === undefined) return property;
-  return new Proxy(property as Method, {
-    apply: (builtIn, receiver: unknown, args: unknown[]) =>
-      receiver === array.view && path.accepts?.(args) !== false
-        ? path.run(array, args)
-        : Reflect.apply(builtIn, receiver, args),
-  });
+/** Returns the methods that have a fast path. Each runs the built-in unless its receiver has a draft. */
+export function createFastMethods(
+  draftOf: (receiver: unknown) => DraftedArray | undefined,
+): ReadonlyMap<string | symbol, Method> {
+  const methods = new Map<string | symbol, Method>();
+  for (const [key, path] of FAST_PATHS) {
+    const method = new Proxy(Reflect.get(Array.prototype, key) as Method, {
+      apply(builtIn, receiver: unknown, args: unknown[]) {
+        const array = path.accepts?.(args) === false ? undefined : draftOf(receiver);
+        return array === undefined ? Reflect.apply(builtIn, receiver, args) : path.run(array, args);
+      },
+      // A command can store this text through `${list[key]}`, and a proxy's own text lacks the name.
+      get: (builtIn, name): unknown =>
+        name === "toString" ? () => builtIn.toString() : Reflect.get(builtIn, name),
+    });
+    methods.set(key, method);
+  }
+  return methods;
 }
 
 function search(
