@@ -56,7 +56,8 @@ export class StoredStateError extends UsageError {
   /** @param hasRun true if the module was empty at first, and seeds have run since */
   constructor({ file, index, isFirstReplica }: StoredStateReply, hasRun: boolean) {
     const consequence = hasRun
-      ? "The replicas share their state, which now contains generated commands, so do not start a node with it."
+      ? "The replicas share their state, which now contains generated commands, so do not start a node with it. " +
+        "Numbered files are shared too, because each thread and each replay loads the module again."
       : "No command was applied to that state.";
     super(
       `expected a new replica of ${file} to be empty, found the stored index ${index}. ${consequence} ` +
