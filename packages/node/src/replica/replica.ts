@@ -86,6 +86,8 @@ export class Replica implements SnapshotGate {
   readonly verifier: Verifier;
   /** The index that a state machine on disk had applied at startup. It is 0 after a repair. */
   startIndex: LogIndex;
+  /** True if the state machine keeps its state in its own files. */
+  readonly isOnDisk: boolean;
   /** The index of the last snapshot or entry that this replica got. Raft's own entries bypass it. */
   appliedIndex: LogIndex = 0;
   /** The index of the state that the last repair gave this node, or 0. */
@@ -124,8 +126,8 @@ export class Replica implements SnapshotGate {
     this.verifier = new Verifier(machine, this.state, this.listeners, monotonicMs);
     this.verifier.storedIndex = this.startIndex;
     this.listeners.add({ onRepaired: () => (this.needsRepair = this.divergedAheadOfLog = false) });
-    const isOnDisk = machine.storedIndex !== undefined;
-    const sessions = isOnDisk
+    this.isOnDisk = machine.storedIndex !== undefined;
+    const sessions = this.isOnDisk
       ? withSessions(this.#adapter(), ON_DISK_CODEC, ON_DISK_LIMITS)
       : withSessions(this.#adapter(), BYTES_CODEC);
     this.#sessions = sessions;

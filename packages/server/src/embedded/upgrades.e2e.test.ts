@@ -460,7 +460,12 @@ describe("a state machine on disk", () => {
     await first.stop();
     const disk = { sum: 0, index: 0 };
     await using wrong = await startNode({ ...options, stateMachine: sumOn(disk, 5) });
-    expect(await expectRaftError(wrong.query(ANY))).toMatchObject({ code: "diverged" });
+    const error = await expectRaftError(wrong.query(ANY));
+    expect(error).toMatchObject({
+      code: "diverged",
+      message: expect.stringContaining("copy both"),
+    });
+    expect(error.message).not.toContain("delete");
     await wrong.stop();
     await using corrected = await startNode({ ...options, stateMachine: sumOn(disk) });
     expect(await expectRaftError(corrected.query(ANY))).toMatchObject({ code: "diverged" });
