@@ -173,3 +173,15 @@ test.each([
   expect(run?.nodes.map(({ name }) => name).toSorted()).toEqual(["1", "2", "3"]);
   expect(run?.nodes.find(({ nodeId }) => nodeId === targets[0])?.name).toBe("3");
 });
+
+test("a committed initial entry of term 0 keeps index 1, and the later entries are still checked", () => {
+  const cluster = new PrintedCluster(0);
+  const initial = [0, "no-op"] as const;
+  for (const node of [0, 1, 2]) cluster.start(node, 3, { commit: 1, log: [initial] });
+  cluster.elect(0, 1, [1, 2]);
+  cluster.replicate(0, [initial, [1, "x"]], [1, 2]);
+  cluster.start(1, 3, { term: 1, vote: 0, commit: 1, log: [initial, [1, "x"]] });
+  expect(cluster.runs).toMatchObject([{ findings: [], skipped: [] }]);
+  cluster.state(0, { commit: 3, log: [initial, [1, "x"], [1, "y"]] });
+  expect(findingsIn(cluster.text)).toEqual(["commit without a majority"]);
+});

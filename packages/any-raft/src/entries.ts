@@ -5,7 +5,9 @@ import { byNormalizedName, integerOf, canonicalCommandText } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
 import type { ProgramVocabulary } from "./vocabulary.ts";
 
-const COMMANDS = ["command", "cmd", "data", "op", "value"];
+const COMMANDS = ["command", "data", "op", "value"];
+/** The fields that form the command of a flat entry. Any other field may be local to a node. */
+const FLAT_FIELDS = [...COMMANDS, "key", "val"];
 /** Fields that hold an entry's position or its commit and apply status, rather than its content. */
 const METADATA = /^(?:term|(?:log)?(?:index|idx)|(?:is)?(?:committed|applied))$/;
 /** Longest description that fits in the log table of the web UI. */
@@ -21,7 +23,7 @@ function describeCommand(value: unknown): string {
 /** Parses an entry. Its term is 0 if none was printed, as in the placeholder at index 0. */
 export function parseEntry(value: unknown, vocabulary: ProgramVocabulary): PrintedEntry {
   const { term, command } = splitEntry(value, vocabulary);
-  return { term: term ?? 0, description: describeCommand(command) };
+  return { term: term ?? 0, description: describeCommand(command), command, printed: value };
 }
 
 /** Returns the term of an entry, or null if it has none, and its command as it was printed. */
@@ -35,9 +37,15 @@ export function splitEntry(
   }
   if (!isJsonObject(value)) return { term: integerOf(value) };
   const fields = vocabulary.message(value);
+  const term = integerOf(fields.get("term"));
   const name = COMMANDS.find((each) => fields.has(each));
-  const command = name === undefined ? payloadOf(byNormalizedName(value)) : fields.get(name);
-  return { term: integerOf(fields.get("term")), command };
+  const own = byNormalizedName(value);
+  if (name === undefined) return { term, command: payloadOf(own) };
+  const isFilled = (field: string): boolean => (own.get(field) ?? "") !== "";
+  const isFlat = isFilled("key") || (name === "op" && isFilled("value"));
+  if (!isFlat) return { term, command: fields.get(name) };
+  const content = [...own, ...fields].filter(([field]) => FLAT_FIELDS.includes(field));
+  return { term, command: Object.fromEntries(content) };
 }
 
 function payloadOf(fields: ReadonlyMap<string, unknown>): unknown {

@@ -2,6 +2,7 @@
 import type { NodeView, ObservationBody } from "@raftarium/observer";
 import { EMPTY_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import { FirstCopies } from "./checks/same-command.ts";
 import type { JsonObject } from "./events.ts";
 import { recordSourceLines } from "./explain/source-lines.ts";
 import { integerOf, nodeNameOf } from "./fields.ts";
@@ -9,7 +10,7 @@ import { IndexConventions, type PrintedLogChange } from "./index-conventions.ts"
 import { Membership, isAddress, peerList } from "./membership.ts";
 import type { NodeNames } from "./node-names.ts";
 import { newNodeState, type NodeState } from "./node-state.ts";
-import { isSameEntry, type LogChange, type PrintedLog } from "./printed-log.ts";
+import { isSameEntry, type LogChange, type PrintedEntry, type PrintedLog } from "./printed-log.ts";
 import { parseMessage } from "./rpc/messages.ts";
 import type { PrintedMessage } from "./rpc/printed-message.ts";
 import { RpcTracker, type Delivery } from "./rpc/rpc-tracker.ts";
@@ -37,6 +38,7 @@ const RESUMED_AFTER_REQUESTS = 30;
 export class EventTranslator {
   readonly membership: Membership;
   readonly conventions = new IndexConventions();
+  readonly firstCopies = new FirstCopies();
   /** The current incarnation of each node. */
   readonly nodes = new Map<NodeId, NodeState>();
   readonly #names: NodeNames;
@@ -245,7 +247,7 @@ export class EventTranslator {
     // that the log is known.
     log.isKnown ||= first !== null || from !== null;
     log.beginAt(Math.max(first ?? 1, from ?? 1), 0);
-    if (from !== null) log.replace(from, entries);
+    if (from !== null) this.#replaceLog(node, from, entries);
     node.commitIndex = this.#commitOf(node, state);
     this.#emit(node, { kind: "node-view", view: viewOf(node) });
     this.#step({ kind: "started", node, previous: this.#previous.get(node.nodeId) ?? null });
@@ -333,7 +335,8 @@ export class EventTranslator {
   #changeLog(node: NodeState, change: PrintedLogChange, compaction: Compaction | null): LogChange {
     const { log } = node;
     log.isKnown ||= change.from !== null;
-    const difference = change.from === null ? NO_CHANGE : log.replace(change.from, change.entries);
+    const difference =
+      change.from === null ? NO_CHANGE : this.#replaceLog(node, change.from, change.entries);
     const [firstRemoved] = difference.removed;
     if (firstRemoved !== undefined) {
       this.#emit(node, { kind: "log-truncated", fromIndex: firstRemoved.index });
@@ -345,6 +348,11 @@ export class EventTranslator {
     const durableIndex = log.lastIndex;
     this.#emit(node, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
     return difference;
+  }
+
+  #replaceLog(node: NodeState, from: LogIndex, entries: readonly PrintedEntry[]): LogChange {
+    const copies = entries.map((each, at) => this.firstCopies.intern(node.nodeId, from + at, each));
+    return node.log.replace(from, copies);
   }
 
   #takeMessage(node: NodeState, event: JsonObject): SkipReason | null {

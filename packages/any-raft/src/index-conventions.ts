@@ -18,6 +18,8 @@ export class IndexConventions {
   #logShift = 0;
   /** True if the printed log begins with a placeholder for index 0 or for the snapshot. */
   #hasPlaceholder = false;
+  /** True if index 1 holds a committed entry of term 0, which is treated as a snapshot. */
+  #hasInitialEntry = false;
   /** True while the placeholder may be a real entry whose term was not printed. */
   #isPlaceholderDoubted = false;
   /** True if a log was empty before any entry was printed. */
@@ -40,22 +42,29 @@ export class IndexConventions {
     return this.#messageShift === 1 && this.#commitShift === 0;
   }
 
-  /** Converts the log fields of a `state` event. `entries` is null if the event has no log. */
+  /**
+   * Converts the log fields of a `state` event. `entries` is null if the event has no log.
+   * @param isHeadCommitted true if the commit index must include the first of the entries.
+   */
   log(
     first: number | null,
     from: number | null,
     entries: readonly PrintedEntry[] | null,
+    isHeadCommitted: boolean,
   ): PrintedLogChange {
-    if (!this.#isLogSettled) this.#detectLog(first, from ?? first ?? 1, entries?.[0]);
+    if (!this.#isLogSettled)
+      this.#detectLog(first, from ?? first ?? 1, entries?.[0], isHeadCommitted);
     if (!this.#isLogSettled && (first ?? entries) !== null) this.#wasLogEmpty = true;
     if (entries?.some(({ term }) => term > 0)) this.#isPlaceholderDoubted = false;
     const begin = first === null ? 0 : first + this.#logShift;
-    const realFirst = Math.max(1, begin + Number(this.#hasPlaceholder));
+    const realFirst = Math.max(this.#hasInitialEntry ? 2 : 1, begin + Number(this.#hasPlaceholder));
     const change = { first: first === null ? null : realFirst, from: null, entries: [] };
     if (entries === null) return change;
     const at = from === null ? begin : from + this.#logShift;
     const isWhole = from === null && first === null;
-    const skipped = isWhole ? Number(this.#hasPlaceholder) : Math.max(0, realFirst - at);
+    const skipped = isWhole
+      ? Number(this.#hasPlaceholder || this.#hasInitialEntry)
+      : Math.max(0, realFirst - at);
     return { ...change, from: Math.max(at, realFirst), entries: entries.slice(skipped) };
   }
 
@@ -69,14 +78,20 @@ export class IndexConventions {
     return this.#isPlaceholderDoubted && (this.#wasLogEmpty || printedCommit > 0);
   }
 
-  #detectLog(first: number | null, from: number, entry: PrintedEntry | undefined): void {
+  #detectLog(
+    first: number | null,
+    from: number,
+    entry: PrintedEntry | undefined,
+    isCommitted: boolean,
+  ): void {
     if (entry === undefined) {
       if (first === 0) this.#logShift = 1;
       return;
     }
     this.#isLogSettled = true;
-    // No leader creates entries in term 0, so such an entry is a placeholder.
-    this.#hasPlaceholder = entry.term <= 0 && from <= 1;
+    // No leader creates entries in term 0, so such an entry is a placeholder unless it is committed.
+    this.#hasInitialEntry = entry.term === 0 && from === 1 && isCommitted;
+    this.#hasPlaceholder = entry.term <= 0 && from <= 1 && !this.#hasInitialEntry;
     if (this.#hasPlaceholder) this.#logShift = -from;
     else if (from === 0) this.#logShift = 1;
   }

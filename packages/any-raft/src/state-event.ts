@@ -44,7 +44,8 @@ export function parseState(
   const entries = list?.map((entry) => parseEntry(entry, vocabulary)) ?? null;
   const head = list?.length === 1 ? splitEntry(list[0], vocabulary) : null;
   if (head?.term === null && (term ?? 0) > 0) conventions.doubtPlaceholder();
-  const log = conventions.log(first ?? null, from ?? null, entries);
+  const isHeadCommitted = commit === entries?.length || (term === 0 && commit === 1);
+  const log = conventions.log(first ?? null, from ?? null, entries, isHeadCommitted);
   if (log.entries.some((entry) => entry.term <= 0)) return SKIP_REASONS.badLog;
   if (conventions.isPlaceholderRefuted(commit ?? 0)) return SKIP_REASONS.badLog;
   const vote = parseVote(event["vote"]);

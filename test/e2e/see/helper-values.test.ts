@@ -10,6 +10,8 @@ import { compileAndRun, missingCompiler, type Language } from "./helper-program.
 interface Values extends Omit<Language, "program"> {
   /** Expressions of `n`, which is 1 or 2, and of `node`, whose value must not be compared. */
   readonly printed: readonly string[];
+  /** Expressions whose values differ only in their classes, Put and Delete. */
+  readonly twoClasses?: readonly string[];
   /** Expressions that the helper cannot print, each with the remedy that the report must show. */
   readonly refused?: Readonly<Record<string, string>>;
   readonly programOf: (expressions: readonly string[]) => string;
@@ -22,12 +24,12 @@ const LANGUAGES: Readonly<Record<string, Values>> = {
   go: {
     helper: "see.go",
     file: "see_test.go",
+    twoClasses: ["[]interface{}{Put{1}, Delete{1}}[n-1]"],
     printed: [
       "[]byte{byte(n)}",
       "Derived{base{n}}",
       "&Put{map[int][]Put{0: {{n}}}}",
       'Put{[]interface{}{nil, "null"}[n-1]}',
-      "[]interface{}{Put{1}, Delete{1}}[n-1]",
       "Put{time.Unix(int64(n), 0)}",
       "Local{Key: n, arrival: node, done: make(chan int)}",
     ],
@@ -64,6 +66,7 @@ ${expressions.map((each) => `run(func(n, node int) interface{} { return ${each} 
   java: {
     helper: "See.java",
     file: "Program.java",
+    twoClasses: ["n == 1 ? new Put(1) : new Delete(1)"],
     printed: [
       "new byte[] { (byte) n }",
       "new Put(new int[][] { { n } })",
@@ -73,7 +76,6 @@ ${expressions.map((each) => `run(func(n, node int) interface{} { return ${each} 
       "Map.of(n, new Put(Double.NaN))",
       "new LinkedHashSet<>(node == 0 ? List.of(0, n) : List.of(n, 0))",
       'new Put(n == 1 ? null : "null")',
-      "n == 1 ? new Put(1) : new Delete(1)",
       '"" + (char) n',
       '"" + (char) (0x4e00 + n)',
     ],
@@ -111,6 +113,7 @@ ${expressions.map((each) => `run((n, node) -> ${each});`).join("\n")}
   python: {
     helper: "see.py",
     file: "program.py",
+    twoClasses: ["[Put, Delete][n - 1](key=1)"],
     printed: [
       "[bytes, bytearray][node]([n])",
       "Put(_key=n)",
@@ -118,7 +121,6 @@ ${expressions.map((each) => `run((n, node) -> ${each});`).join("\n")}
       "Derived(n)",
       "Put(key={Put(key=n)})",
       'Put(key=[None, "None"][n - 1])',
-      "[Put, Delete][n - 1](key=1)",
       "[Put, dict][node](key=n)",
       "Put(key=n, _arrival=node, _done=threading.Event())",
       "Put(key=n, done=[threading.Condition(), None][node])",
@@ -152,6 +154,7 @@ ${expressions.map((each) => `run(lambda n, node: ${each})`).join("\n")}`,
   typescript: {
     helper: "see.ts",
     file: "program.ts",
+    twoClasses: ["new [Put, Delete][n - 1](1)"],
     printed: [
       "[Buffer, Uint8Array][node].from([n])",
       "Uint8Array.of(n).buffer",
@@ -159,7 +162,6 @@ ${expressions.map((each) => `run(lambda n, node: ${each})`).join("\n")}`,
       "new Set(node === 0 ? [0, n] : [n, 0])",
       "Object.create({ n })",
       'new Put([null, "null"][n - 1])',
-      "new [Put, Delete][n - 1](1)",
       "node === 0 ? new Put(n) : { key: n, omitted: undefined }",
       "{ n, options: {} }",
       "BigInt(n)",
@@ -232,8 +234,8 @@ ${expressions.map((each) => `run(|n| ${each});`).join("\n")}
 
 test.for(Object.entries(LANGUAGES))(
   "the %s helper tells different commands apart, or the run is inconclusive with the remedy",
-  ([, { printed, refused = {}, programOf, ...files }], context) => {
-    const expressions = [...printed, ...Object.keys(refused)];
+  ([, { printed, twoClasses = [], refused = {}, programOf, ...files }], context) => {
+    const expressions = [...printed, ...twoClasses, ...Object.keys(refused)];
     const language = { ...files, program: programOf(expressions) };
     skipIfMissing(context, missingCompiler(language));
     const reader = createReader();
@@ -243,7 +245,10 @@ test.for(Object.entries(LANGUAGES))(
       const runs = reader.runs().slice(2 * at, 2 * at + 2);
       const verdicts = runs.map((run) => verdictOf([run]));
       const remedy = refused[expression];
-      if (remedy === undefined) {
+      if (twoClasses.includes(expression)) {
+        expect.soft(verdicts, expression).toEqual(["no violation", "inconclusive"]);
+        expect.soft(runs[1]?.skipped[0]?.reason, expression).toContain("Put and Delete");
+      } else if (remedy === undefined) {
         expect.soft(verdicts, expression).toEqual(["no violation", "violation"]);
       } else {
         expect.soft(verdicts, expression).toEqual(["inconclusive", "inconclusive"]);

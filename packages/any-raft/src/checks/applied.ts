@@ -5,15 +5,18 @@ import type { LogIndex, NodeId } from "@raftarium/raft";
 import { richText } from "@raftarium/narration";
 import type { ViolationExplanation } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
+import { canonicalCommandText } from "../fields.ts";
 import type { Finding } from "../run.ts";
+import { skipReasonOfCommandTypes, type SkipReason } from "../skips.ts";
+import { isSameCommand } from "./same-command.ts";
 
 export interface AppliedCommand {
   readonly nodeId: NodeId;
   readonly incarnation: number;
   readonly index: LogIndex;
-  /** Null if the command was not printed. */
-  readonly command: string | null;
-  /** The class of the command, if printed. It tells apart commands that have equal fields. */
+  /** Undefined if the command was not printed. */
+  readonly command: unknown;
+  /** The class of the command, if printed. */
   readonly commandType: string | null;
   readonly isSnapshot: boolean;
   readonly source: Finding["source"];
@@ -50,6 +53,7 @@ export class AppliedCommands {
   readonly #last = new Map<NodeId, AppliedCommand & { readonly highest: LogIndex }>();
   /** The unexpected indexes that the events alone do not prove wrong. */
   readonly #suspicions = new Map<LogIndex, ApplyProblem>();
+  #hasTypeDoubt = false;
 
   /** Returns the violation that a line of the tester's output confirms, or null. */
   confirm(text: string): ApplyProblem | null {
@@ -89,20 +93,33 @@ export class AppliedCommands {
     return conflict ?? (skipsCommand ? { ...problem, kind: "trouble" } : null);
   }
 
+  /**
+   * Returns a skip reason for the first command that differs from an earlier copy only in its class.
+   * The classes may be two operations, or two representations of one.
+   */
+  doubtType({ index, command, commandType }: AppliedCommand): SkipReason | null {
+    const before = this.#byIndex.get(index);
+    const typeBefore = before?.commandType ?? null;
+    if (this.#hasTypeDoubt || commandType === null || typeBefore === null) return null;
+    this.#hasTypeDoubt = commandType !== typeBefore && isSameCommand(command, before?.command);
+    return this.#hasTypeDoubt ? skipReasonOfCommandTypes(typeBefore, commandType) : null;
+  }
+
   #compare(applied: AppliedCommand, naming: NodeFormatter): ApplyProblem | null {
     const { nodeId, index, command } = applied;
-    if (command === null) return null;
+    if (command === undefined) return null;
     const before = this.#byIndex.get(index);
     if (before === undefined) {
       this.#byIndex.set(index, applied);
       dropOldest(this.#byIndex, REMEMBERED_MAX);
       return null;
     }
+    const isSameText = canonicalCommandText(before.command) === canonicalCommandText(command);
+    if (isSameText || isSameCommand(before.command, command)) return null;
     const types = [applied.commandType, before.commandType];
     const typesDiffer = !types.includes(null) && types[0] !== types[1];
-    if (before.command === command && !typesDiffer) return null;
     const describe = (each: AppliedCommand): string =>
-      `${typesDiffer ? `${each.commandType} ` : ""}${each.command}`;
+      `${typesDiffer ? `${each.commandType} ` : ""}${canonicalCommandText(each.command)}`;
     const other = naming.node(before.nodeId);
     const sentence = richText`${naming.Node(nodeId)} applies ${describe(applied)} at index ${index}, where ${other} has applied ${describe(before)}.`;
     return {

@@ -4,16 +4,20 @@
 import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalized, plainTerm, richText } from "@raftarium/narration";
+import type { EventTranslator } from "../event-translator.ts";
 import type { FindingStep } from "../run.ts";
 import type { RunTimeline } from "./timeline.ts";
 import { electionSteps, explainCommittedEntryConflict, explainMissingEntry } from "./commits.ts";
 import { LIKELY_CAUSES, type ViolationExplanation } from "./causes.ts";
 import type { NodeFormatter } from "./format.ts";
 
+type PrintedLogs = Pick<EventTranslator, "firstCopies" | "logOf">;
+
 export function explainViolation(
   { facts, explanation, nodeIds }: Violation,
   timeline: RunTimeline,
   naming: NodeFormatter,
+  logs: PrintedLogs,
 ): ViolationExplanation {
   const nodeId = nodeIds.at(-1) ?? 0;
   const name = naming.Node(nodeId);
@@ -28,7 +32,7 @@ export function explainViolation(
       return twoLeaders(nodeId, facts.otherId, facts.term, timeline, naming);
     case "two-pasts":
     case "two-entries":
-      return differentLogs(nodeId, facts, timeline, naming);
+      return differentLogs(nodeId, facts, timeline, naming, logs);
     case "own-log-cut": {
       const { term, fromIndex } = facts;
       const sentence = richText`${name} truncates its own log from index ${fromIndex} while it leads ${plainTerm(term)}.`;
@@ -121,11 +125,16 @@ function twoLeaders(
 
 function differentLogs(
   nodeId: NodeId,
-  facts: { readonly kind: "two-pasts" | "two-entries"; readonly index: number },
+  facts: {
+    readonly kind: "two-pasts" | "two-entries";
+    readonly index: number;
+    readonly term: number;
+  },
   timeline: RunTimeline,
   naming: NodeFormatter,
+  logs: PrintedLogs,
 ): ViolationExplanation {
-  const { index, kind } = facts;
+  const { index, term, kind } = facts;
   const last = timeline.lastAppend.get(nodeId);
   const steps = [...lastMessage(nodeId, timeline, naming)];
   const name = naming.Node(nodeId);
@@ -137,9 +146,15 @@ function differentLogs(
       steps.push({ atUs: last.atUs, nodeId, words });
     }
   }
+  const entry = logs.logOf(nodeId)?.entryAt(index);
+  const first = logs.firstCopies.get(index, term);
+  const commands =
+    entry === undefined || first === undefined || entry === first.entry
+      ? `a different command at index ${index} than another node`
+      : `${entry.description || "no command"} at index ${index}, where ${naming.node(first.nodeId)} stored ${first.entry.description || "no command"}`;
   const description = {
     "two-pasts": `${name} has the same entry at index ${index} as another node, but the preceding entries differ.`,
-    "two-entries": `${name} has a different command at index ${index} than another node, although the terms match.`,
+    "two-entries": `${name} has ${commands}, although the terms match.`,
   }[kind];
   return {
     sentence: richText`${description}`,
