@@ -113,7 +113,7 @@ export async function serveRecording(
     const respond = (status: number, type: string, body: string | Uint8Array) => {
       response.writeHead(status, { "content-type": type, "cache-control": "no-store" }).end(body);
     };
-    const reason = checkOrigin(request.headers, listener.port);
+    const reason = checkOrigin(request.headers, listener.port, null);
     if (reason !== null) respond(403, "text/plain; charset=utf-8", `${reason}\n`);
     else if (request.url === pathOf(begunUs)) respond(200, "application/gzip", bytes);
     else if (request.url === "/") {

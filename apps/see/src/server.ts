@@ -35,7 +35,7 @@ export async function startSeeServer(
 
   function handleRequest(request: IncomingMessage, response: ServerResponse): void {
     response.setHeader("x-content-type-options", "nosniff");
-    const reason = checkOrigin(request.headers, listener.port);
+    const reason = checkOrigin(request.headers, listener.port, null);
     if (reason !== null) {
       response.writeHead(403, { "content-type": "text/plain; charset=utf-8" });
       response.end(`${reason}\n`);

@@ -30,7 +30,8 @@ export function startAgentServer(
     const { headers } = request;
     // If a token is configured, it keeps third-party web pages out, because they cannot know it.
     // Otherwise the origin check does.
-    const reason = accessToken === null ? checkOrigin(headers, port) : accessToken.check(headers);
+    const reason =
+      accessToken === null ? checkOrigin(headers, port, null) : accessToken.check(headers);
     if (reason === null) return handle(request, response);
     response.writeHead(403, { "content-type": "text/plain; charset=utf-8" });
     response.end(`${reason}\n`);

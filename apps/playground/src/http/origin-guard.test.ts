@@ -140,6 +140,12 @@ test.each([
   expect(checkOrigin(request, 7100, [advised])).toBeNull();
 });
 
+test("a command without --allow-origin advises a tunnel with the same port number", () => {
+  const rejection = checkOrigin({ host: "localhost:8000" }, 7099, null);
+  expect(rejection).toContain("ssh -L 7099:localhost:7099");
+  expect(rejection).not.toContain("--allow-origin");
+});
+
 test("a rejection suggests --allow-origin only if the rejected value is a valid origin", () => {
   const host = "localhost:7100";
   expect(checkOrigin({ host, origin: "https://raft.example.com" }, 7100)).toContain(

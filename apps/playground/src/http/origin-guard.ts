@@ -17,7 +17,8 @@ const HOSTS = ["localhost", "127.0.0.1", "[::1]"] as const;
  *
  * Proxy headers such as X-Forwarded-Host allow nothing, because any client can forge them.
  *
- * @param allowedOrigins the origins from --allow-origin, normalized by `originOf`.
+ * @param allowOrigin the origins from --allow-origin, normalized by `originOf`, or null if the
+ *   command lacks that option.
  * @param isExposed true if other hosts can reach the port, which then also requires a token. Any IP
  *   address is then a valid Host, because it cannot be rebound, and so is any port, because
  *   containers often remap ports.
@@ -25,10 +26,13 @@ const HOSTS = ["localhost", "127.0.0.1", "[::1]"] as const;
 export function checkOrigin(
   headers: IncomingHttpHeaders,
   port: number,
-  allowedOrigins: readonly string[] = [],
+  allowOrigin: readonly string[] | null = [],
   isExposed = false,
   scheme: "http" | "https" = "http",
 ): string | null {
+  const allowedOrigins = allowOrigin ?? [];
+  const advice = (origin: string | null): string =>
+    allowOrigin === null ? tunnelAdvice(port) : optionAdvice(origin);
   const host = headers.host?.toLowerCase() ?? "";
   const defaultPort = scheme === "http" ? 80 : 443;
   const suffix = port === defaultPort ? ["", `:${defaultPort}`] : [`:${port}`];
@@ -113,7 +117,14 @@ function guessScheme(headers: IncomingHttpHeaders, ownScheme: string): string {
   return isPlain ? "http" : "https";
 }
 
-function advice(origin: string | null): string {
+function tunnelAdvice(port: number): string {
+  return (
+    " If you reach it through a tunnel, forward the same port number, as in " +
+    `ssh -L ${port}:localhost:${port} HOST, and open it at localhost:${port}.`
+  );
+}
+
+function optionAdvice(origin: string | null): string {
   if (origin === null) return "";
   return (
     " If you reach the playground through a proxy or a tunnel, start it with " +
