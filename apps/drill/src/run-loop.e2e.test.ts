@@ -6,9 +6,9 @@ import { runScenarios, type DrillResults } from "./run-loop.ts";
 import type { UsageProfile, ScenarioResult } from "./scenarios/index.ts";
 
 /** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
-async function runLoop(startCount: number) {
+async function runLoop(startCount: number, instanceCount = 1) {
   const calls: string[] = [];
-  const results: DrillResults = { profile: null, rows: [], problems: [] };
+  const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
   const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
   const profile = { agents: [], watches: [], leases: [], locks: [] } as unknown as UsageProfile;
   await runScenarios(
@@ -16,7 +16,7 @@ async function runLoop(startCount: number) {
       drill: {
         waitUntilSteady: async () =>
           calls.filter((call) => call === "start").length <= startCount
-            ? { state: "steady", profile }
+            ? { state: "steady", profile, connectedCount: 1 }
             : { state: "exited", exit: "exit code 1" },
         async run({ name }) {
           calls.push(name);
@@ -34,6 +34,7 @@ async function runLoop(startCount: number) {
       output: new OutputLog(() => 0),
       progress: createProgressDisplay({ write() {} }, scenarios, 2),
       scenarios,
+      instanceCount,
       repeat: 2,
       allowedKinds: [],
       connectTimeoutMs: 1,
@@ -51,6 +52,13 @@ test("the program is restarted only after a scenario that broke it", async () =>
   const { calls, problems } = await runLoop(Infinity);
   expect(calls).toBe("start load breaks start breaks start harmless harmless");
   expect(problems).toEqual([]);
+});
+
+test("an instance that does not connect is noted once", async () => {
+  expect((await runLoop(Infinity, 1)).notes).toEqual([]);
+  expect((await runLoop(Infinity, 2)).notes).toEqual([
+    expect.stringContaining("1 of 2 instances connected"),
+  ]);
 });
 
 test("the remaining scenarios are inconclusive if a restart fails", async () => {

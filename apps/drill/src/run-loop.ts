@@ -18,6 +18,7 @@ export interface DrillResults {
   profile: UsageProfile | null;
   readonly rows: ScenarioRow[];
   readonly problems: DrillProblem[];
+  readonly notes: string[];
 }
 
 export interface RunLoopContext {
@@ -26,6 +27,7 @@ export interface RunLoopContext {
   readonly output: OutputLog;
   readonly progress: ProgressDisplay;
   readonly scenarios: readonly Scenario[];
+  readonly instanceCount: number;
   readonly repeat: number;
   /** The kinds of findings that do not fail the drill. */
   readonly allowedKinds: readonly string[];
@@ -72,7 +74,7 @@ export async function runScenarios(context: RunLoopContext, results: DrillResult
 
 /** Starts or restarts the program. Returns false after recording a problem. */
 async function startProgram(context: RunLoopContext, results: DrillResults): Promise<boolean> {
-  const { drill, program, progress } = context;
+  const { drill, program, progress, instanceCount } = context;
   const isFirst = results.profile === null;
   progress.status(isFirst ? "starting the program" : "restarting the program");
   await program.stop();
@@ -84,6 +86,10 @@ async function startProgram(context: RunLoopContext, results: DrillResults): Pro
     program.markSteady();
     if (isFirst) progress.profile(startup.profile);
     results.profile ??= startup.profile;
+    if (startup.connectedCount !== null && startup.connectedCount < instanceCount) {
+      const note = `Only ${startup.connectedCount} of ${instanceCount} instances connected during startup, so the drill may not have tested the rest. Use --ready to wait for each instance.`;
+      if (!results.notes.includes(note)) results.notes.push(note);
+    }
     return true;
   }
   await program.stop();

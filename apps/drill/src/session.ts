@@ -54,7 +54,7 @@ export async function runSession(context: SessionContext): Promise<DrillReport> 
   const { options, progress, signal } = context;
   const startedAt = new Date().toISOString();
   const startedMs = performance.now();
-  const results: DrillResults = { profile: null, rows: [], problems: [] };
+  const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
   const launcher = createCommandLauncher();
   const ended = new AbortController();
   let playground: Playground | null = null;
@@ -222,6 +222,7 @@ async function drillProgram(
         output,
         progress,
         scenarios: options.scenarios,
+        instanceCount: options.instances,
         repeat: options.repeat,
         allowedKinds: options.allow ?? [],
         connectTimeoutMs: options.connectTimeout * 1000,
@@ -235,6 +236,7 @@ async function drillProgram(
       results,
     );
     results.problems.push(...loads.flatMap((load) => load.problem() ?? []));
+    results.notes.push(...loads.flatMap((load) => load.note() ?? []));
   } finally {
     drill.close();
   }

@@ -79,6 +79,8 @@ export async function awaitSuccess(
 export interface LoadCommand {
   /** Returns a problem if every run of the command has failed, so that there was no load. */
   problem(): DrillProblem | null;
+  /** Returns a note if the command has worked, but has failed in most runs and most of the time. */
+  note(): string | null;
 }
 
 /** Runs the load command repeatedly until `signal` aborts. Failures are normal during a fault. */
@@ -88,11 +90,15 @@ export function startLoadCommand(
 ): LoadCommand {
   let failure: DrillProblem | null = null;
   let hasWorked = false;
+  const startedMs = performance.now();
+  let runCount = 0;
+  const failed = { count: 0, durationMs: 0, lastCause: "" };
 
   async function repeat(): Promise<never> {
     for (;;) {
       const output = new OutputLog(nowUs);
       const job = await launcher.start(["/bin/sh", "-c", command], env, output);
+      const runStartedMs = performance.now();
       // A command that keeps running, such as a load generator, counts as working.
       const longRun = globalThis.setTimeout(() => (hasWorked = true), LONG_RUN_MS).unref();
       const { code, cause } = await job.exited;
@@ -100,6 +106,13 @@ export function startLoadCommand(
       await job.stop();
       signal.throwIfAborted();
       hasWorked ||= code === 0;
+      runCount += 1;
+      const runMs = performance.now() - runStartedMs;
+      if (code !== 0 && runMs < LONG_RUN_MS) {
+        failed.count += 1;
+        failed.durationMs += runMs + RETRY_PAUSE_MS;
+        failed.lastCause = cause;
+      }
       const message = `The --load command failed every time (${cause}).`;
       failure = { message, output: lastOutputLines(output) };
       await setTimeout(RETRY_PAUSE_MS, null, { signal });
@@ -110,5 +123,12 @@ export function startLoadCommand(
     hasWorked = false;
     failure = { message: `The --load command could not be started: ${error.message}`, output: [] };
   });
-  return { problem: () => (hasWorked ? null : failure) };
+  return {
+    problem: () => (hasWorked ? null : failure),
+    note() {
+      const isMostOfTime = failed.durationMs > (performance.now() - startedMs) / 2;
+      if (!hasWorked || failed.count <= runCount / 2 || !isMostOfTime) return null;
+      return `The --load command failed in ${failed.count} of ${runCount} runs (${failed.lastCause}), so the program may have had little load. Check that it succeeds repeatedly without a fault.`;
+    },
+  };
 }

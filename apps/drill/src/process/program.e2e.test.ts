@@ -1,7 +1,9 @@
 /** Tests the program's process with real shell commands: exits, daemons, signals and environment. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { nowUs } from "@raftarium/app-playground/base/clock";
@@ -147,6 +149,14 @@ test("a --load command is repeated, and is reported as a problem until it has su
   const load = startLoadCommand(`rm ${flag} || { touch ${flag}; exit 7; }`, createContext());
   await expect.poll(() => load.problem()?.message).toContain("failed every time (exit code 7)");
   await expect.poll(() => load.problem()).toBeNull();
+});
+
+test("a --load command that succeeds only once gets a note when most of its runs have failed", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-load-"));
+  const load = startLoadCommand(`mkdir "${directory}/once"`, createContext());
+  const working = startLoadCommand("true", createContext());
+  await expect.poll(() => load.note()).toMatch(/failed in \d+ of \d+ runs \(exit code 1\)/);
+  expect([load.problem(), working.note()]).toEqual([null, null]);
 });
 
 test("a command's environment has the endpoints, no operator key and no proxy for loopback", () => {

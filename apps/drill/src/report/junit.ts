@@ -74,6 +74,8 @@ export function formatJunit(report: DrillReport): string {
     const time = (durationMs / 1000).toFixed(3);
     return `    ${element("testcase", { classname: "raftarium.drill", name, time }, content)}\n`;
   });
+  if (report.notes.length > 0)
+    lines.push(`    ${element("system-out", {}, escapeXml(report.notes.join("\n")))}\n`);
   const suite = {
     name: `raftarium drill -- ${report.command.join(" ")}`,
     tests: cases.length,

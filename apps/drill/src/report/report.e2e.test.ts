@@ -55,6 +55,7 @@ function reportOf(
     load: 0,
     profile: null,
     problems: [],
+    notes: [],
     rows: statuses.map((status, index) => rowOf(status, index + 1)),
     recording: null,
     ...changes,
@@ -89,6 +90,13 @@ test.each([
     expect(/<(failure|error) /.test(formatJunit(report))).toBe(verdict !== "passed");
   },
 );
+
+test("a note appears in every format, and the drill still passes", () => {
+  const report = reportOf(["ok"], { notes: ["A note."] });
+  expect(formatConclusion(report, null, PLAIN_TEXT_STYLE)).toMatch(/^Passed: .*\nA note\.$/);
+  expect(JSON.parse(formatJson(report))).toMatchObject({ verdict: "passed", notes: ["A note."] });
+  expect(formatJunit(report)).toContain("<system-out>A note.</system-out>");
+});
 
 test("a repeated finding is printed once with its frequency, and control characters in its output are escaped", () => {
   const text = formatConclusion(

@@ -49,6 +49,8 @@ export interface DrillReport {
   readonly profile: UsageProfile | null;
   /** Failures outside the scenarios, each of which makes the drill inconclusive. */
   readonly problems: readonly DrillProblem[];
+  /** The gaps in what the drill has tested. They do not affect the verdict. */
+  readonly notes: readonly string[];
   readonly rows: readonly ScenarioRow[];
   /** The absolute path of the recording, or null if none was saved. */
   readonly recording: string | null;

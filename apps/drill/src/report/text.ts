@@ -240,6 +240,7 @@ export function formatConclusion(
   const findings = findingsOf(report);
   const scenarios = [...new Set(findings.map(({ scenario }) => scenario))].join(",");
   const hints = [
+    ...report.notes,
     ...(report.load > BUSY_HOST_LOAD && report.rows.length > 0
       ? [
           `The machine was busy (a load average of ${report.load} for each core), which can hide a busy loop.`,

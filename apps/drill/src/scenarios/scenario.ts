@@ -85,7 +85,12 @@ export interface UsageProfile {
 
 /** The result of waiting for a program that was just started. */
 export type StartupResult =
-  | { readonly state: "steady"; readonly profile: UsageProfile }
+  /** `connectedCount` is the number of instances that have made a call, or null if it is unknown. */
+  | {
+      readonly state: "steady";
+      readonly profile: UsageProfile;
+      readonly connectedCount: number | null;
+    }
   | { readonly state: "exited"; readonly exit: string }
   | { readonly state: "not-ready"; readonly problem: DrillProblem }
   /** If the program made calls but none succeeded, `rejected` is the most frequent failure. */

@@ -120,7 +120,8 @@ async function learn(
       !models.some(({ polls }) => polls.some((poll) => poll.isEmerging(atUs))) &&
       !models.some((model) => awaitsRenewal(model, atUs));
     if (isSteady || clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX) {
-      return { state: "steady", profile: usageProfileOf(models) };
+      const connectedCount = subject.connectedInstanceCount();
+      return { state: "steady", profile: usageProfileOf(models), connectedCount };
     }
     progress("learning the program's watches, leases and locks");
   }

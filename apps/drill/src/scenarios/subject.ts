@@ -66,6 +66,13 @@ export class ProgramUnderTest {
     return pid !== 0 && !this.#context.program.isRunning(pid);
   }
 
+  /** Returns how many instances have made a call, or null if a client's process is unknown. */
+  connectedInstanceCount(): number | null {
+    const identities = this.models().map((model) => this.identityOf(model));
+    const pids = new Set(identities.map(({ pid, programPid = pid }) => programPid));
+    return pids.has(0) ? null : pids.size;
+  }
+
   advance(): void {
     this.detector.advance(this.#context.playground.stream.view(), nowUs());
   }
