@@ -54,14 +54,18 @@ export class InFlightMessages {
    * Removes and returns the sent message that matches a received one. Picks the oldest identical
    * message that is not overdue, and drops older ones as lost. If all are overdue, picks the
    * newest. Returns null if no such message was sent.
+   *
+   * @param mayBeVote false if the message cannot be a vote, although its values may equal those of one.
    */
-  take(link: AddressedMessage, atUs: number): SentMessage | null {
+  take(link: AddressedMessage, atUs: number, mayBeVote: boolean): SentMessage | null {
     const key = keyOf(link);
     const all = this.#sent.get(key) ?? [];
     const { rpc, isReply } = link.message;
     const identical = all.filter(
       (sent) =>
-        sent.rpc === (rpc ?? sent.rpc) && sent.summary.reply === (isReply ?? sent.summary.reply),
+        (mayBeVote || sent.rpc !== "vote") &&
+        sent.rpc === (rpc ?? sent.rpc) &&
+        sent.summary.reply === (isReply ?? sent.summary.reply),
     );
     const sinceUs =
       atUs - Math.max(LOSS_TIMEOUT_US_MIN, this.#averageLatencyUs * LOSS_TIMEOUT_FACTOR);

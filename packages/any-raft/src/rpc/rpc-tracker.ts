@@ -77,7 +77,8 @@ export class RpcTracker {
 
   receive(node: NodeState, source: NodeState, message: PrintedMessage, atUs: number): Delivery {
     const link = { source: source.nodeId, target: node.nodeId, message };
-    const sent = this.#inFlight.take(link, atUs);
+    const mayBeVote = !this.#printsVoteGranted || message.rpc !== null || message.success === null;
+    const sent = this.#inFlight.take(link, atUs, mayBeVote);
     const delivery = sent ?? this.#unmatched(node, source, message, atUs);
     const { rpc, id, sentAtUs, summary } = delivery;
     if (!summary.reply && rpc !== "transfer") {
