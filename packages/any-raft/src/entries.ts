@@ -5,6 +5,12 @@ import { byNormalizedName, integerOf, canonicalCommandText } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
 import type { ProgramVocabulary } from "./vocabulary.ts";
 
+export interface ParsedEntry extends PrintedEntry {
+  readonly command: unknown;
+  /** The whole entry, as the program printed it. */
+  readonly printed: unknown;
+}
+
 const COMMANDS = ["command", "data", "op", "value"];
 /** The fields that form the command of a flat entry. Any other field may be local to a node. */
 const FLAT_FIELDS = [...COMMANDS, "key", "val"];
@@ -21,7 +27,7 @@ function describeCommand(value: unknown): string {
 }
 
 /** Parses an entry. Its term is 0 if none was printed, as in the placeholder at index 0. */
-export function parseEntry(value: unknown, vocabulary: ProgramVocabulary): PrintedEntry {
+export function parseEntry(value: unknown, vocabulary: ProgramVocabulary): ParsedEntry {
   const { term, command } = splitEntry(value, vocabulary);
   return { term: term ?? 0, description: describeCommand(command), command, printed: value };
 }

@@ -3,6 +3,7 @@ import type { NodeView, ObservationBody } from "@raftarium/observer";
 import { EMPTY_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { FirstCopies } from "./checks/same-command.ts";
+import type { ParsedEntry } from "./entries.ts";
 import type { JsonObject } from "./events.ts";
 import { recordSourceLines } from "./explain/source-lines.ts";
 import { integerOf, nodeNameOf } from "./fields.ts";
@@ -10,7 +11,7 @@ import { IndexConventions, type PrintedLogChange } from "./index-conventions.ts"
 import { Membership, isAddress, peerList } from "./membership.ts";
 import type { NodeNames } from "./node-names.ts";
 import { newNodeState, type NodeState } from "./node-state.ts";
-import { isSameEntry, type LogChange, type PrintedEntry, type PrintedLog } from "./printed-log.ts";
+import { isSameEntry, type LogChange, type PrintedLog } from "./printed-log.ts";
 import { parseMessage } from "./rpc/messages.ts";
 import type { PrintedMessage } from "./rpc/printed-message.ts";
 import { RpcTracker, type Delivery } from "./rpc/rpc-tracker.ts";
@@ -350,7 +351,7 @@ export class EventTranslator {
     return difference;
   }
 
-  #replaceLog(node: NodeState, from: LogIndex, entries: readonly PrintedEntry[]): LogChange {
+  #replaceLog(node: NodeState, from: LogIndex, entries: readonly ParsedEntry[]): LogChange {
     const copies = entries.map((each, at) => this.firstCopies.intern(node.nodeId, from + at, each));
     return node.log.replace(from, copies);
   }

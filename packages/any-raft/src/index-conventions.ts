@@ -3,14 +3,14 @@
  * the commit index and the messages are detected separately, because programs mix conventions.
  */
 import type { LogIndex } from "@raftarium/raft";
-import type { PrintedEntry } from "./printed-log.ts";
+import type { ParsedEntry } from "./entries.ts";
 
 export interface PrintedLogChange {
   /** Index of the first entry in the log, or null if unknown. */
   readonly first: LogIndex | null;
   /** Index from which `entries` replaces the log, or null if the log is unchanged. */
   readonly from: LogIndex | null;
-  readonly entries: readonly PrintedEntry[];
+  readonly entries: readonly ParsedEntry[];
 }
 
 export class IndexConventions {
@@ -49,7 +49,7 @@ export class IndexConventions {
   log(
     first: number | null,
     from: number | null,
-    entries: readonly PrintedEntry[] | null,
+    entries: readonly ParsedEntry[] | null,
     isHeadCommitted: boolean,
   ): PrintedLogChange {
     if (!this.#isLogSettled)
@@ -81,7 +81,7 @@ export class IndexConventions {
   #detectLog(
     first: number | null,
     from: number,
-    entry: PrintedEntry | undefined,
+    entry: ParsedEntry | undefined,
     isCommitted: boolean,
   ): void {
     if (entry === undefined) {

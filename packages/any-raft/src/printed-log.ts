@@ -5,9 +5,6 @@ import type { LogIndex, Term } from "@raftarium/raft";
 export interface PrintedEntry {
   readonly term: Term;
   readonly description: string;
-  readonly command: unknown;
-  /** The whole entry, as the program printed it. */
-  readonly printed: unknown;
 }
 
 /** The last entry of a log, which determines how up to date the log is (section 5.4.1). */

@@ -5,8 +5,25 @@ import type { Finding, Run } from "./run.ts";
  * Returns the finding to show first, or null if there is none. An invariant violation takes
  * precedence over a liveness problem.
  */
-export function mainFinding({ findings }: Run): Finding | null {
+export function mainFinding({ findings }: Pick<Run, "findings">): Finding | null {
   return findings.find(({ kind }) => kind === "promise") ?? findings[0] ?? null;
+}
+
+/**
+ * Returns the finding that a link selects: the one with `name` that is nearest to `atUs`, or without
+ * a name, the main one at exactly that time. The default is the run's main finding.
+ */
+export function findingAt(run: Run, atUs: number, name: string | null): Finding | null {
+  const findings = run.findings
+    .filter((finding) => (name === null ? finding.atUs === atUs : finding.name === name))
+    .toSorted((a, b) => Math.abs(a.atUs - atUs) - Math.abs(b.atUs - atUs));
+  return (name === null ? mainFinding({ findings }) : findings[0]) ?? mainFinding(run);
+}
+
+/** Returns the note that qualifies a pass, or an empty string if the run's output is complete. */
+export function formatMissingOutput({ missing }: Run): string {
+  if (missing.length === 0) return "";
+  return `Some rules were not checked, because the output lacks ${missing.join(", and ")}.`;
 }
 
 /** Returns true if a test failed, and neither a finding nor unreadable output accounts for that. */

@@ -31,7 +31,9 @@ async function see(input: string | Uint8Array, ...args: readonly string[]) {
 test("see --check copies its input to stdout, and its exit code reports whether an invariant was violated", async () => {
   const good = await see(GOOD, "--check");
   expect(good.out.startsWith(GOOD)).toBe(true);
-  expect(good.out).toMatch(/TestGood +passed\nno violation was found\n$/);
+  expect(good.out).toMatch(
+    /TestGood +passed\n.* lacks all log entries, and all messages\.\nno violation was found\n$/,
+  );
   expect(good.code).toBe(0);
   const bad = await see(GOOD + BAD, "--check");
   expect(bad.out).toMatch(/TestBad +failed +election safety at 0.000 s\n +Nodes 0 and 1 both lead/);

@@ -2,20 +2,23 @@
  * The headline of the displayed run. A violation is shown in red, and its suspected cause in the
  * normal text color.
  */
-import { isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
+import { formatMissingOutput, isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
 import { spansToText } from "@raftarium/narration";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";
 import { findingTitle, formatRunTime } from "./format.ts";
+import { hasViolation } from "./output-controller.ts";
 
 export function OutputHeadline() {
-  const [{ runs, runId, isReading, problem }] = useOutput();
+  const [{ runs, runId, isReading, problem, finding: selected }] = useOutput();
   const run = runId === null ? undefined : runs[runId - 1];
-  const finding = run === undefined ? null : mainFinding(run);
+  const finding = run === undefined ? null : (selected ?? mainFinding(run));
+  const isPass = run?.isChecked === true && run.skipped.length === 0 && !hasViolation(run);
+  const note = isPass ? formatMissingOutput(run) : "";
   if (run === undefined || finding === null) {
     return (
       <p className="output-sentence" role="status">
-        {problem ?? headlineWithoutFinding(runs.length, isReading, run)}
+        {problem ?? headlineWithoutFinding(runs.length, isReading, run)} {note}
       </p>
     );
   }
@@ -24,7 +27,7 @@ export function OutputHeadline() {
   return (
     <p className={isBroken ? "output-sentence broken" : "output-sentence"} role="status">
       {findingTitle(finding)} at {formatRunTime(atUs - run.firstUs)}:{" "}
-      {isBroken ? spansToText(sentence) : <RichText spans={sentence} />}{" "}
+      {isBroken ? spansToText(sentence) : <RichText spans={sentence} />} {note}{" "}
       {cause === "" ? null : <i>{cause}</i>}
     </p>
   );

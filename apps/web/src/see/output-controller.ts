@@ -3,7 +3,14 @@
  * text is read twice: once to summarize all runs, and once for the details of the open run. This
  * module does not depend on React.
  */
-import { createReader, mainFinding, type RaftLogReader, type Run } from "@raftarium/any-raft";
+import {
+  createReader,
+  findingAt,
+  mainFinding,
+  type Finding,
+  type RaftLogReader,
+  type Run,
+} from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
 import { messageOf } from "../commands/types.ts";
 import { createRecordingAppender } from "../sources/history.ts";
@@ -12,6 +19,7 @@ import { setNodeNames } from "../state/node-names.ts";
 import { createStore } from "../base/store.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../base/wait.ts";
+import { createDowntimeInserter } from "./downtimes.ts";
 import { withDroppedMessages } from "./message-loss.ts";
 import { RunCollector, type RunDetails } from "./run-collector.ts";
 import { readOutput, type ProgramOutput } from "./program-output.ts";
@@ -25,6 +33,8 @@ export interface OutputState {
   readonly runId: number | null;
   /** The details of the selected run, or null while they are loading. */
   readonly opened: RunDetails | null;
+  /** The finding that a link or the user has selected, or null for the main finding. */
+  readonly finding: Finding | null;
   readonly problem: string | null;
   /** The playback rate, where 1 is the original speed. */
   readonly rate: number;
@@ -35,6 +45,8 @@ export interface InitialSelection {
   readonly runId: number | null;
   /** Seconds since the start of the run, or null for the time of the main finding. */
   readonly atSeconds: number | null;
+  /** The name of the finding to explain, if the time alone does not identify it. */
+  readonly findingName?: string | null;
 }
 
 const SLICE_MS = 30;
@@ -62,12 +74,16 @@ function worstRun(runs: readonly Run[]): Run | undefined {
   );
 }
 
+function timeUsOf({ firstUs }: Run, seconds: number): number {
+  return firstUs + Math.round(seconds * 1_000_000);
+}
+
 /**
  * Returns the time to show first: the requested time if there is one, otherwise that of the main
  * finding, otherwise that of the last election or commit.
  */
 function initialMoment(run: Run, initial: number | null, trace: RunTrace): number {
-  if (initial !== null) return run.firstUs + Math.round(initial * 1_000_000);
+  if (initial !== null) return timeUsOf(run, initial);
   return mainFinding(run)?.atUs ?? trace.lastProgressUs ?? run.lastUs;
 }
 
@@ -96,6 +112,7 @@ export class OutputController {
     isReading: true,
     runId: null,
     opened: null,
+    finding: null,
     problem: null,
     rate: 1,
   });
@@ -125,6 +142,12 @@ export class OutputController {
   choose(runId: number): void {
     this.#isChosen = true;
     this.#open(runId, null);
+  }
+
+  /** Explains a finding of the open run, and shows its moment. */
+  explain(finding: Finding): void {
+    this.state.change({ finding });
+    this.#timeline.seek(finding.atUs);
   }
 
   #fail(error: unknown): void {
@@ -184,7 +207,10 @@ export class OutputController {
     this.#reading.abort();
     this.#reading = new AbortController();
     const { signal } = this.#reading;
-    this.state.change({ runId, opened: null });
+    const { findingName = null } = this.#initial;
+    const finding =
+      atSeconds === null ? null : findingAt(run, timeUsOf(run, atSeconds), findingName);
+    this.state.change({ runId, opened: null, finding });
     this.#read(run, atSeconds, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#fail(error);
     });
@@ -211,8 +237,9 @@ export class OutputController {
       return summary?.isOver === true ? summary : (reader.runs()[run.id - 1] ?? run);
     };
     const append = createRecordingAppender(recording, signal, SLICE_MS);
+    const withDowntimes = createDowntimeInserter(run.downtimes);
     const take = async (): Promise<void> => {
-      const observations = isWhole ? withDroppedMessages(batch) : batch;
+      const observations = (isWhole ? withDroppedMessages(batch) : batch).flatMap(withDowntimes);
       batch = [];
       for (const observation of observations) opened.addObservation(observation);
       await append(observations);

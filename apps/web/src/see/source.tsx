@@ -26,7 +26,15 @@ export function createOutputSource(
       const outputs = programOutput.addresses.map((address) => ["output", address]);
       const mappings = formatMappings(programOutput.names);
       const map = mappings === "" ? [] : [["map", mappings]];
-      return new URLSearchParams([...outputs, ...map, ["run", String(runId)], ["at", atSeconds]]);
+      const finding = output?.state.get().finding ?? null;
+      const choice = finding === null ? [] : [["explain", finding.name]];
+      return new URLSearchParams([
+        ...outputs,
+        ...map,
+        ["run", String(runId)],
+        ["at", atSeconds],
+        ...choice,
+      ]);
     },
     Page: () => (output === null ? null : <OutputPage output={output} />),
   };
@@ -59,6 +67,7 @@ export function outputSourceFromUrl(parameters: URLSearchParams): ObservationSou
     {
       runId: numberIn(parameters, "run"),
       atSeconds: numberIn(parameters, "at"),
+      findingName: parameters.get("explain"),
     },
   );
 }

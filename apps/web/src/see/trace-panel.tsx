@@ -9,7 +9,7 @@ import {
   type PrintedLine,
 } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
-import { useEffect, useState, type ReactNode } from "react";
+import { useEffect, useRef, useState, type ReactNode } from "react";
 import { LessonLink } from "../lessons/lesson-link.tsx";
 import { messageAnnotationsStore } from "../panels/time/annotations.ts";
 import { TextButton } from "../ui/button.tsx";
@@ -96,19 +96,20 @@ function Steps({ opened, finding, showsPrinted }: ViewProps & { readonly finding
         />
       </ol>
       <Explanation finding={finding} />
-      <OtherFindings opened={opened} finding={finding} />
     </>
   );
 }
 
-function FindingLink({
-  opened,
-  finding,
-}: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
-  const { timeline } = useServices();
+interface FindingProps {
+  readonly opened: RunDetails;
+  readonly finding: Finding;
+  readonly onSelect: (finding: Finding) => void;
+}
+
+function FindingLink({ opened, finding, onSelect }: FindingProps) {
   return (
     <>
-      <TextButton onClick={() => timeline.seek(finding.atUs)}>
+      <TextButton onClick={() => onSelect(finding)}>
         {findingTitle(finding)} at {formatRunTime(finding.atUs - opened.run.firstUs)}
       </TextButton>{" "}
       <RichText spans={finding.sentence} />
@@ -118,11 +119,10 @@ function FindingLink({
 
 const keyOf = ({ name, atUs, line }: Finding): string => `${name} ${atUs} ${line}`;
 
-function OtherFindings({
-  opened,
-  finding,
-}: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
-  const groups = groupFindings(opened.run.findings.filter((other) => other !== finding));
+function OtherFindings({ opened, finding, onSelect }: FindingProps) {
+  const groups = groupFindings(
+    opened.run.findings.filter((other) => keyOf(other) !== keyOf(finding)),
+  );
   if (groups.length === 0) return null;
   return (
     <div className="others">
@@ -130,14 +130,14 @@ function OtherFindings({
       <ul>
         {groups.map(({ first, similar }) => (
           <li key={keyOf(first)}>
-            <FindingLink opened={opened} finding={first} />
+            <FindingLink opened={opened} finding={first} onSelect={onSelect} />
             {similar.length === 0 ? null : (
               <details>
                 <summary>{similar.length} more of this kind</summary>
                 <ul>
                   {similar.map((other) => (
                     <li key={keyOf(other)}>
-                      <FindingLink opened={opened} finding={other} />
+                      <FindingLink opened={opened} finding={other} onSelect={onSelect} />
                     </li>
                   ))}
                 </ul>
@@ -221,8 +221,9 @@ function useLetters(finding: Finding | null, opened: RunDetails | null): void {
 }
 
 export function TracePanel() {
-  const [{ opened }] = useOutput();
-  const finding = opened === null ? null : mainFinding(opened.run);
+  const [{ opened, finding: selected }, output] = useOutput();
+  const body = useRef<HTMLDivElement>(null);
+  const finding = opened === null ? null : (selected ?? mainFinding(opened.run));
   const [chosen, setChosen] = useState<ViewName | null>(null);
   const [wantsPrinted, setWantsPrinted] = useState(true);
   useLetters(finding, opened);
@@ -233,6 +234,14 @@ export function TracePanel() {
   const view = chosen === "why" && !hasChain ? null : chosen;
   const shown = view ?? (hasChain ? "why" : "all");
   const names = (Object.keys(VIEWS) as ViewName[]).filter((name) => name !== "why" || hasChain);
+  const select = (other: Finding): void => {
+    output.explain(other);
+    setChosen(null);
+    // The clicked button disappears, so the focus moves to the start of the new explanation.
+    body.current?.focus();
+    body.current?.scrollTo(0, 0);
+  };
+  const others = finding && <OtherFindings opened={opened} finding={finding} onSelect={select} />;
   return (
     <section className="happened" aria-label="What happened">
       <div className="happened-head">
@@ -252,14 +261,18 @@ export function TracePanel() {
           </TextButton>
         )}
       </div>
-      <div className="happened-body scrolls" data-beside={showsPrinted}>
+      <div ref={body} tabIndex={-1} className="happened-body scrolls" data-beside={showsPrinted}>
         {shown === "printed" ? (
           <PrintedLinesPanel opened={opened} />
         ) : shown === "why" && finding !== null ? (
-          <Steps opened={opened} finding={finding} showsPrinted={showsPrinted} />
+          <>
+            <Steps opened={opened} finding={finding} showsPrinted={showsPrinted} />
+            {others}
+          </>
         ) : (
           <>
             {finding === null || hasChain ? null : <Explanation finding={finding} />}
+            {hasChain ? null : others}
             <AllEvents opened={opened} showsPrinted={showsPrinted} />
           </>
         )}

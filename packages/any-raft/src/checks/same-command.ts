@@ -2,7 +2,7 @@
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { DEPTH_MAX, canonicalCommandText } from "../fields.ts";
-import type { PrintedEntry } from "../printed-log.ts";
+import type { ParsedEntry } from "../entries.ts";
 
 /** Protobuf's default values. A 64-bit integer may be a string, and `b''` is Python's empty bytes. */
 const DEFAULTS = new Set<unknown>([undefined, null, false, 0, "0", "", "b''"]);
@@ -33,7 +33,7 @@ function omitsOnlyDefaults(sparse: unknown, full: unknown, depth: number): boole
 
 export interface EntryCopy {
   readonly nodeId: NodeId;
-  readonly entry: PrintedEntry;
+  readonly entry: ParsedEntry;
 }
 
 /** Remembers the first printed copy of the entry with each index and term. */
@@ -45,7 +45,7 @@ export class FirstCopies {
   }
 
   /** Returns the first copy if `entry` has the same command, because the checks compare descriptions. */
-  intern(nodeId: NodeId, index: LogIndex, entry: PrintedEntry): PrintedEntry {
+  intern(nodeId: NodeId, index: LogIndex, entry: ParsedEntry): ParsedEntry {
     const first = this.get(index, entry.term)?.entry;
     if (first === undefined) {
       this.#copies.set(`${index}/${entry.term}`, { nodeId, entry });
