@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,7 +20,15 @@ var endpoints = []string{"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"}
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
+	if list := os.Getenv("ETCD_ENDPOINTS"); list != "" {
+		endpoints = strings.Split(list, ",")
+	}
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints: endpoints,
+		// Pings detect a node that has stopped responding without closing its connections.
+		DialKeepAliveTime:    10 * time.Second,
+		DialKeepAliveTimeout: 5 * time.Second,
+	})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -6,7 +6,11 @@
 import { setTimeout } from "node:timers/promises";
 import { bytesOf, connectNodes, lock } from "raftarium/client";
 
-const { client, close } = connectNodes(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
+const seconds = Number(process.argv[2] ?? 60); // The duration of the job.
+const endpoints = process.env["ETCD_ENDPOINTS"];
+const { client, close } = connectNodes(
+  endpoints ? endpoints.split(",") : ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"],
+);
 
 console.log("waiting for the lock");
 const locked = await lock(client, bytesOf("nightly-job"), {
@@ -16,8 +20,8 @@ const locked = await lock(client, bytesOf("nightly-job"), {
 if (locked.outcome !== "ok") throw new Error(locked.message);
 const { fence, lost, release } = locked.value;
 
-for (let second = 1; second <= 60 && !lost.aborted; second += 1) {
-  console.log(`working with the token ${fence}: ${second} of 60`);
+for (let second = 1; second <= seconds && !lost.aborted; second += 1) {
+  console.log(`working with the token ${fence}: ${second} of ${seconds}`);
   await setTimeout(1000);
 }
 console.log(lost.aborted ? "stopping: the lock may have been lost" : "done");

@@ -44,6 +44,7 @@ function start(program: string, ...args: readonly string[]): RunningProcess {
   const started = startChildProcess(program, args, directory, {
     ...process.env,
     PYTHONUNBUFFERED: "1",
+    ETCD_ENDPOINTS: "",
   });
   running.push(started);
   return started;
