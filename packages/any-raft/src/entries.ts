@@ -1,6 +1,6 @@
 /** Parses the log entries that a program prints: `[2, "x=1"]`, or any struct that has a term. */
 import { hashOfText } from "@raftarium/checker";
-import { isJsonObject } from "./events.ts";
+import { isJsonObject, type JsonObject } from "./events.ts";
 import { byNormalizedName, integerOf, canonicalCommandText } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
 import type { ProgramVocabulary } from "./vocabulary.ts";
@@ -28,15 +28,20 @@ function describeCommand(value: unknown): string {
 
 /** Parses an entry. Its term is 0 if none was printed, as in the placeholder at index 0. */
 export function parseEntry(value: unknown, vocabulary: ProgramVocabulary): ParsedEntry {
-  const { term, command } = splitEntry(value, vocabulary);
-  return { term: term ?? 0, description: describeCommand(command), command, printed: value };
+  const { term, command, label } = splitEntry(value, vocabulary);
+  return {
+    term: term ?? 0,
+    description: describeCommand(label ?? command),
+    command,
+    printed: value,
+  };
 }
 
 /** Returns the term of an entry, or null if it has none, and its command as it was printed. */
 export function splitEntry(
   value: unknown,
   vocabulary: ProgramVocabulary,
-): { readonly term: number | null; readonly command?: unknown } {
+): { readonly term: number | null; readonly command?: unknown; readonly label?: string } {
   if (Array.isArray(value)) {
     const [term, ...rest] = value as readonly unknown[];
     return { term: integerOf(term), command: rest.length > 1 ? rest : rest[0] };
@@ -51,7 +56,24 @@ export function splitEntry(
   const isFlat = isFilled("key") || (name === "op" && isFilled("value"));
   if (!isFlat) return { term, command: fields.get(name) };
   const content = [...own, ...fields].filter(([field]) => FLAT_FIELDS.includes(field));
-  return { term, command: Object.fromEntries(content) };
+  const command = Object.fromEntries(content);
+  return { term, command, label: formatFlatCommand(command) };
+}
+
+/** Formats a flat entry as `put k=v`, because its JSON would not fit in a cell of the log table. */
+function formatFlatCommand({ command, op, key, value, val, data }: JsonObject): string {
+  return [...wordsOf(command, op), wordsOf(key, value, val, data).join("=")].join(" ");
+}
+
+function wordsOf(...fields: readonly unknown[]): readonly string[] {
+  return fields.filter((field) => field !== undefined).map(formatWord);
+}
+
+/** Quotes a string that could be mistaken for several fields or for null. */
+function formatWord(field: unknown): string {
+  const text = canonicalCommandText(field);
+  const isPlain = typeof field !== "string" || (/^[\w./:-]+$/.test(text) && text !== "null");
+  return isPlain ? text : JSON.stringify(text);
 }
 
 function payloadOf(fields: ReadonlyMap<string, unknown>): unknown {

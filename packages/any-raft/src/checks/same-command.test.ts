@@ -22,6 +22,7 @@ const PUT = { op: "put", key: "k", value: "a" };
 test.each([
   [PUT, { ...PUT, value: "b" }, "violation"],
   [{ Key: "a", Value: 1 }, { Key: "b", Value: 1 }, "violation"],
+  [{ key: "a=b", value: "c" }, { key: "a", value: "b=c" }, "violation"],
   [{ op: "add", value: 1 }, { op: "add", value: 2 }, "violation"],
   [{ key: "k", amount: 1 }, { key: "k", amount: 2 }, "violation"],
   [{ ...PUT, receivedAt: 1 }, { ...PUT, receivedAt: 2 }, "no violation"],
@@ -48,9 +49,9 @@ test.each([
 });
 
 test("a violation of log matching names both nodes and both commands", () => {
-  const [run] = store({ key: "a", value: 0 }, { key: "b", value: 0 });
+  const [run] = store(PUT, { key: "b", value: 0 });
   expect(spansToText(run!.findings[0]!.sentence)).toBe(
-    'Node 1 has {"key":"b","value":0} at index 1, where node 0 stored {"key":"a","value":0}, although the terms match.',
+    "Node 1 has b=0 at index 1, where node 0 stored put k=a, although the terms match.",
   );
 });
 
