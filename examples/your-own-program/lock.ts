@@ -13,11 +13,15 @@ const { client, close } = connectNodes(
 );
 
 console.log("waiting for the lock");
-const locked = await lock(client, bytesOf("nightly-job"), {
-  ttlSeconds: 30,
-  timeoutMs: 3_600_000,
-});
-if (locked.outcome !== "ok") throw new Error(locked.message);
+const name = bytesOf("nightly-job");
+const options = { ttlSeconds: 30, timeoutMs: 3_600_000 };
+let locked = await lock(client, name, options);
+// An outage can fail an attempt. A retry is safe, because that attempt's lease is no longer renewed.
+while (locked.outcome !== "ok") {
+  console.log(`retrying: ${locked.message}`);
+  await setTimeout(1000);
+  locked = await lock(client, name, options);
+}
 const { fence, lost, release } = locked.value;
 
 for (let second = 1; second <= seconds && !lost.aborted; second += 1) {
