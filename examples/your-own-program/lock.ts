@@ -6,18 +6,26 @@
 import { setTimeout } from "node:timers/promises";
 import { bytesOf, connectNodes, lock } from "raftarium/client";
 
-const { client, close } = connectNodes(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
+const seconds = Number(process.argv[2] ?? 60); // The duration of the job.
+const endpoints = process.env["ETCD_ENDPOINTS"];
+const { client, close } = connectNodes(
+  endpoints ? endpoints.split(",") : ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"],
+);
 
 console.log("waiting for the lock");
-const locked = await lock(client, bytesOf("nightly-job"), {
-  ttlSeconds: 30,
-  timeoutMs: 3_600_000,
-});
-if (locked.outcome !== "ok") throw new Error(locked.message);
+const name = bytesOf("nightly-job");
+const options = { ttlSeconds: 30, timeoutMs: 3_600_000 };
+let locked = await lock(client, name, options);
+// An outage can fail an attempt. A retry is safe, because that attempt's lease is no longer renewed.
+while (locked.outcome !== "ok") {
+  console.log(`retrying: ${locked.message}`);
+  await setTimeout(1000);
+  locked = await lock(client, name, options);
+}
 const { fence, lost, release } = locked.value;
 
-for (let second = 1; second <= 60 && !lost.aborted; second += 1) {
-  console.log(`working with the token ${fence}: ${second} of 60`);
+for (let second = 1; second <= seconds && !lost.aborted; second += 1) {
+  console.log(`working with the token ${fence}: ${second} of ${seconds}`);
   await setTimeout(1000);
 }
 console.log(lost.aborted ? "stopping: the lock may have been lost" : "done");

@@ -2,6 +2,8 @@
 import type { NodeView, ObservationBody } from "@raftarium/observer";
 import { EMPTY_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import { FirstCopies } from "./checks/same-command.ts";
+import type { ParsedEntry } from "./entries.ts";
 import type { JsonObject } from "./events.ts";
 import { recordSourceLines } from "./explain/source-lines.ts";
 import { integerOf, nodeNameOf } from "./fields.ts";
@@ -37,6 +39,7 @@ const RESUMED_AFTER_REQUESTS = 30;
 export class EventTranslator {
   readonly membership: Membership;
   readonly conventions = new IndexConventions();
+  readonly firstCopies = new FirstCopies();
   /** The current incarnation of each node. */
   readonly nodes = new Map<NodeId, NodeState>();
   readonly #names: NodeNames;
@@ -245,7 +248,7 @@ export class EventTranslator {
     // that the log is known.
     log.isKnown ||= first !== null || from !== null;
     log.beginAt(Math.max(first ?? 1, from ?? 1), 0);
-    if (from !== null) log.replace(from, entries);
+    if (from !== null) this.#replaceLog(node, from, entries);
     node.commitIndex = this.#commitOf(node, state);
     this.#emit(node, { kind: "node-view", view: viewOf(node) });
     this.#step({ kind: "started", node, previous: this.#previous.get(node.nodeId) ?? null });
@@ -333,7 +336,8 @@ export class EventTranslator {
   #changeLog(node: NodeState, change: PrintedLogChange, compaction: Compaction | null): LogChange {
     const { log } = node;
     log.isKnown ||= change.from !== null;
-    const difference = change.from === null ? NO_CHANGE : log.replace(change.from, change.entries);
+    const difference =
+      change.from === null ? NO_CHANGE : this.#replaceLog(node, change.from, change.entries);
     const [firstRemoved] = difference.removed;
     if (firstRemoved !== undefined) {
       this.#emit(node, { kind: "log-truncated", fromIndex: firstRemoved.index });
@@ -345,6 +349,11 @@ export class EventTranslator {
     const durableIndex = log.lastIndex;
     this.#emit(node, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
     return difference;
+  }
+
+  #replaceLog(node: NodeState, from: LogIndex, entries: readonly ParsedEntry[]): LogChange {
+    const copies = entries.map((each, at) => this.firstCopies.intern(node.nodeId, from + at, each));
+    return node.log.replace(from, copies);
   }
 
   #takeMessage(node: NodeState, event: JsonObject): SkipReason | null {
