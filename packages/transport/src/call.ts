@@ -33,6 +33,8 @@ export interface DialedConnection {
 }
 
 export interface ClientCall extends FrameSink {
+  /** Raises the size limit of received frames from FRAME_BYTES_MAX to RESPONSE_FRAME_BYTES_MAX. */
+  allowLargeResponses(): void;
   /** Half-closes the stream. Buffered frames are still sent, and then the peer ends the stream. */
   end(): void;
 }

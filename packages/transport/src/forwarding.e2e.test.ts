@@ -2,6 +2,7 @@
 import type { ForwardedResponse, ForwardedRequest } from "@raftarium/protocol";
 import { describe, expect, test, vi } from "vitest";
 import type { ForwardedResponseSender, RequestToForward, TransportOptions } from "./index.ts";
+import { FRAME_BYTES_MAX } from "./exchange.ts";
 import { PAIRINGS } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { openAndSendHello } from "./testing/raw-client.ts";
@@ -75,6 +76,39 @@ describe.each(PAIRINGS)("$name", ({ startPeer }) => {
       { kind: "hello", hello: { takesRequests: true } },
       { kind: "answers", answers: [{ id: 1 }, { id: 2 }, { id: 3 }] },
     ]);
+  });
+
+  test("a response above the size limit of other frames arrives, and so does the next one", async () => {
+    const large = Buffer.alloc(FRAME_BYTES_MAX + 1, "raft!");
+    const [{ transport }] = await startFollowerAndLeader({
+      onRequest: (_source, forwarded, responder) =>
+        responder.add(echo(forwarded.id === 1 ? { ...forwarded, message: large } : forwarded)),
+    });
+    expect(transport.supports(2, "knowsLargeResponses")).toBe(true);
+    const responses: (ForwardedResponse | null)[] = [];
+    for (const text of ["one", "two"])
+      transport.forward(2, request(text), (response) => responses.push(response));
+    await expect.poll(() => responses.map((response) => response?.id)).toEqual([1, 2]);
+    expect(large.equals(responses[0]!.message)).toBe(true);
+  });
+
+  test("a response arrives even if the leader has been removed from the cluster since the request", async () => {
+    const [{ transport }, leader] = await startFollowerAndLeader({
+      onRequest: (_source, forwarded, responder) => responder.add(echo(forwarded)),
+    });
+    const response = new Promise((resolve) => transport.forward(2, request("one"), resolve));
+    transport.setPeers(new Map());
+    expect(await response).toMatchObject({ code: 0 });
+    await expect.poll(() => leader.streams.map(({ destroyed }) => destroyed)).toEqual([true]);
+  });
+
+  test("closing a transport ends the wait for a removed leader's response", async () => {
+    const [{ transport }] = await startFollowerAndLeader({ onRequest: () => {} });
+    const onResponse = vi.fn();
+    transport.forward(2, request("one"), onResponse);
+    transport.setPeers(new Map());
+    transport.close();
+    expect(onResponse.mock.calls).toEqual([[null]]);
   });
 
   test("forwarding is declined for an older peer, an unknown peer or an oversized request", async () => {

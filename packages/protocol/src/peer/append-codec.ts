@@ -43,7 +43,7 @@ const KINDS: readonly (EntryKind | undefined)[] = [undefined, "command", "no-op"
 const ENTRY_BYTES_MAX = 40;
 const FRAME_BYTES_MAX = 160;
 /** Below this size, copying an entry is cheaper than writing it to the stream separately. */
-const ZERO_COPY_BYTES_MIN = knob("appendEncoder.zeroCopyBytesMin", 64 * 1024, [20, 500]);
+export const ZERO_COPY_BYTES_MIN = knob("appendEncoder.zeroCopyBytesMin", 64 * 1024, [20, 500]);
 
 /**
  * Encodes one of these requests or responses. Returns null for other messages, and for invalid

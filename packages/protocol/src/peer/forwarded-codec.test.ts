@@ -1,10 +1,11 @@
 /** Tests the hand-written codec for forwarded requests against the generated code. */
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
+import { concatenateBytes } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeFrame, encodeFrame, frameFromWire, frameToWire } from "./frame.ts";
 import { FrameSchema } from "../gen/raftarium/raft/v1/raft_pb.ts";
-import { decodeForwardedFrame } from "./forwarded-codec.ts";
+import { decodeForwardedFrame, encodeLargeResponseFrame } from "./forwarded-codec.ts";
 
 const number = fc.oneof(fc.nat(300), fc.maxSafeNat());
 const logIndex = number.filter((index) => index > 0);
@@ -40,6 +41,15 @@ test("forwarded frames encode to the same bytes as with the generated code, and 
       expect(frameFromWire(fromBinary(FrameSchema, bytes))).toEqual(frame);
     }),
   );
+});
+
+test("a large response is encoded without being copied", () => {
+  const large = new Uint8Array(64 * 1024).fill(7);
+  const response = { id: 3, code: 0, details: "", message: large, headers: [], logIndex: 9 };
+  const frame = { kind: "answers", answers: [response] } as const;
+  const buffers = encodeLargeResponseFrame(frame)!;
+  expect(buffers.includes(large)).toBe(true);
+  expect(concatenateBytes(buffers).join()).toBe(encodeFrame(frame).join());
 });
 
 test("an unknown field in a forwarded request falls back to the generated code, which skips it", () => {
