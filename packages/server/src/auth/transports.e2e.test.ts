@@ -174,7 +174,12 @@ const sendToPeer: NonNullable<ServerHost["sendToPeer"]> = (_target, request, onR
 beforeAll(async () => {
   const { secure } = createPeerSecurity(certificates.peers, false);
   primary = await serve(1, { jwt });
-  streamFollower = await serve(2, { jwt, sendToPeer, secureFor: () => secure });
+  streamFollower = await serve(2, {
+    jwt,
+    sendToPeer,
+    sendsLargeResponses: () => true,
+    secureFor: () => secure,
+  });
   callFollower = await serve(3, { jwt, secureFor: () => secure });
   // A node without JWT settings issues the cluster's own kind of token.
   const issuer = await serve(4, {});

@@ -1,5 +1,6 @@
 /** Implements etcdserverpb.KV on the key-value store. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { knob } from "@raftarium/bytes";
 import { Status } from "@raftarium/protocol/rpc";
 import type { Chunks, RpcError, ServiceHandlers, Respond, Call } from "@raftarium/protocol/rpc";
 import {
@@ -165,7 +166,7 @@ class KvRange {
   }
 }
 
-function isSingleKey({ rangeEnd }: RangeRequest): boolean {
+function isSingleKey({ rangeEnd }: Pick<RangeRequest, "rangeEnd">): boolean {
   return (rangeEnd?.length ?? 0) === 0;
 }
 
@@ -205,6 +206,16 @@ class KvWrite<O extends DescMessage, C extends KvCommand> {
     return describeCommand(this.#parts.hosted, this.encode());
   }
 
+  mayShareStream(): boolean {
+    const command = this.#command;
+    if (command.kind === "compact" || returnedKeysMaxOf(command) > STREAM_KEYS_MAX.value)
+      return false;
+    // A write with its own call passes `admit` at the follower, which rejects it without retries.
+    return (
+      command.kind === "delete-range" || checkSupport(this.#parts, command, this.#call) === null
+    );
+  }
+
   admit(): AdmissionResult {
     const command = this.#command;
     if (command.kind !== "put" && command.kind !== "txn") return null;
@@ -234,6 +245,25 @@ class KvWrite<O extends DescMessage, C extends KvCommand> {
     }
     return this.#toWire(response as ResponseTo<C>, this.#parts.headers.inTerm(term, contactedId));
   }
+}
+
+/**
+ * A write that can return more keys is forwarded in its own call, because its response would delay
+ * the follower's other requests on the peer stream.
+ */
+const STREAM_KEYS_MAX = knob("forwarding.streamKeysMax", 4, [0, 1]);
+
+/** Returns an upper bound on the number of keys in an operation's response. */
+function returnedKeysMaxOf(operation: Operation): number {
+  if (operation.kind === "txn") {
+    const sum = (branch: readonly Operation[]): number =>
+      branch.reduce((count, inner) => count + returnedKeysMaxOf(inner), 0);
+    return Math.max(sum(operation.success), sum(operation.failure));
+  }
+  if (operation.kind === "range")
+    return isSingleKey(operation) || operation.limit === 1 ? 1 : Infinity;
+  if (operation.prevKv !== true) return 0;
+  return operation.kind === "put" || isSingleKey(operation) ? 1 : Infinity;
 }
 
 /** Returns an error if some member may run a version that would apply the command differently. */

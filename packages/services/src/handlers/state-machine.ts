@@ -48,6 +48,8 @@ export function stateMachineService(
     encode: () => command,
     describe: () => ({ description: machine.describe(command) }),
     mayHaveLargeResponse: true,
+    // A result is rarely large, and a separate call costs several times as much as a command.
+    mayShareStream: () => true,
     toResponse: ({ result, index, term }) => ({
       result,
       index: BigInt(index),

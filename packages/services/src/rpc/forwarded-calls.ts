@@ -15,6 +15,8 @@ const EMPTY_MESSAGE = new Uint8Array(0);
 export class ForwardedCalls {
   /** The unary methods by gRPC path. */
   readonly methods = new Map<string, UnaryMethod>();
+  /** The number of successful responses that have not been sent yet. */
+  unsentCount = 0;
 
   handle(source: NodeId, request: ForwardedRequest, responder: PeerResponder): void {
     const method = this.methods.get(request.method);
@@ -37,7 +39,11 @@ export class ForwardedCalls {
           headers: [],
           logIndex: call.logIndex,
         };
-        responder.add(ok, () => call.end());
+        this.unsentCount += 1;
+        responder.add(ok, () => {
+          this.unsentCount -= 1;
+          call.end();
+        });
       }
     };
     method.handle(call, done);
@@ -102,8 +108,10 @@ class ForwardedCall implements Call, Caller {
     return undefined;
   }
 
+  /** Each stream has its own budget, so that the responses on a dead one do not block its successor. */
   get peer(): string {
-    return `node ${this.#source}`;
+    const { streamId } = this.#responder;
+    return `node ${this.#source}${streamId === undefined ? "" : `, stream ${streamId}`}`;
   }
 
   onClose(listener: () => void): () => void {

@@ -21,6 +21,8 @@ export function errorOfResponse({ code, details, headers }: ForwardedResponse): 
 
 /** Sends the responses to the requests that arrived on a peer stream. */
 export interface PeerResponder {
+  /** Distinguishes the streams of one peer. */
+  readonly streamId?: number;
   /** True once the stream is closed. */
   readonly over: boolean;
   add(response: ForwardedResponse, onSent?: () => void): void;
