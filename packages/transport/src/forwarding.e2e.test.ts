@@ -152,6 +152,22 @@ describe.each(PAIRINGS)("$name", ({ startPeer }) => {
     await expect.poll(() => responses).toMatchObject([{ code: 0 }]);
   });
 
+  test("a node that shuts down first sends a backlog of large responses", async () => {
+    const message = new Uint8Array(2 ** 21);
+    const [follower, leader] = await startFollowerAndLeader({
+      onRequest: (_source, forwarded, responses) => {
+        responses.add(echo({ ...forwarded, message }));
+        if (forwarded.id === 2) leader.transport.close();
+      },
+    });
+    const sizes: (number | undefined)[] = [];
+    for (const text of ["one", "two"])
+      follower.transport.forward(2, request(text), (response) =>
+        sizes.push(response?.message.length),
+      );
+    await expect.poll(() => sizes).toEqual([message.length, message.length]);
+  });
+
   test("a request forwarded to a node that is shutting down fails definitely, so it can be retried", async () => {
     const responses: (ForwardedResponse | null)[] = [];
     const [follower, leader] = await startFollowerAndLeader({

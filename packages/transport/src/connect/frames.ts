@@ -11,7 +11,7 @@ export class InvalidFrameError extends Error {}
 
 /** The queue needs no limit, because its writers limit the bytes for which `written` is pending. */
 export class FrameQueue implements FrameSink {
-  readonly #queued: { message: WireFrame; written: (() => void) | undefined }[] = [];
+  readonly #queued: { frame: Frame; message: WireFrame; written: (() => void) | undefined }[] = [];
   #wakeReader: (() => void) | undefined;
   #error: ConnectError | undefined;
   protected ended = false;
@@ -20,10 +20,13 @@ export class FrameQueue implements FrameSink {
   write(frame: Frame, written?: () => void): boolean {
     if (this.ended) return false;
     this.sentBytes += estimateBytes(frame);
-    this.#queued.push({ message: frameToWire(frame), written });
+    this.#queued.push({ frame, message: frameToWire(frame), written });
     this.#wakeReader?.();
     return true;
   }
+
+  /** Returns true if it has sent the next frame itself, instead of leaving it to Connect. */
+  protected bypass?(frame: Frame, written?: () => void): boolean;
 
   /** Ends `messages` after the queued frames, by throwing `error` if it is given. */
   end(error?: ConnectError): void {
@@ -37,7 +40,7 @@ export class FrameQueue implements FrameSink {
     while (!this.ended || this.#queued.length > 0) {
       const next = this.#queued.shift();
       if (next === undefined) await new Promise<void>((resolve) => (this.#wakeReader = resolve));
-      else {
+      else if (this.bypass?.(next.frame, next.written) !== true) {
         yield next.message;
         // Connect asks for another message only when the HTTP/2 stream has taken this one.
         next.written?.();

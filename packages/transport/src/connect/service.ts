@@ -1,10 +1,12 @@
 /** Implements the generated RaftService on a Connect router, for one call that a peer has dialed. */
 import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { ConnectError, createConnectRouter, type Code } from "@connectrpc/connect";
-import { RaftService, type Frame } from "@raftarium/protocol/raft";
+import type { Frame } from "@raftarium/protocol";
+import { RaftService, type Frame as WireFrame } from "@raftarium/protocol/raft";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
 import type { ServerCall, ServerCallEvents } from "../call.ts";
-import { FRAME_BYTES_MAX } from "../exchange.ts";
+import { FrameWriter } from "../direct/framing.ts";
+import { FRAME_BYTES_MAX, WINDOW_BYTES } from "../exchange.ts";
 import { FrameQueue, receiveFrames } from "./frames.ts";
 import { serveStream } from "./http2-adapter.ts";
 
@@ -12,11 +14,13 @@ const ROUTER_OPTIONS = { connect: false, grpcWeb: false, readMaxBytes: FRAME_BYT
 
 export class ConnectServerCall extends FrameQueue implements ServerCall {
   readonly #events: ServerCallEvents;
+  readonly #writer: FrameWriter;
   #closed = false;
 
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, events: ServerCallEvents) {
     super();
     this.#events = events;
+    this.#writer = new FrameWriter(stream);
     const router = createConnectRouter(ROUTER_OPTIONS).service(RaftService, {
       exchange: (requests) => {
         // The two directions are independent: the node writes each response when it is ready.
@@ -34,7 +38,16 @@ export class ConnectServerCall extends FrameQueue implements ServerCall {
     this.#close();
   }
 
-  async #receive(requests: AsyncIterable<Frame>): Promise<void> {
+  /** Connect would copy a large response several times in one turn, and so delay the heartbeats. */
+  protected override bypass(frame: Frame, written?: () => void): boolean {
+    const isLarge =
+      frame.kind === "answers" &&
+      frame.answers.some(({ message }) => message.length > WINDOW_BYTES);
+    if (isLarge) this.#writer.write(frame, written);
+    return isLarge;
+  }
+
+  async #receive(requests: AsyncIterable<WireFrame>): Promise<void> {
     const error = await receiveFrames(requests, this.#events, () => this.ended);
     if (this.ended) return;
     if (error === null) this.#events.onEnd();
