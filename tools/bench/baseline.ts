@@ -10,6 +10,7 @@ const CLUSTER_MODULE = "test/e2e/processes/cluster.ts";
 export interface Baseline {
   /** The name of the checkout's directory, which labels its results. */
   readonly name: string;
+  readonly directory: string;
   readonly commit: string;
   /** The checkout's own launcher, so that its nodes have their own bundle and V8 flags. */
   readonly startCluster: typeof clusterModule.startCluster;
@@ -33,7 +34,7 @@ export async function loadBaselines(directories: readonly string[]): Promise<Bas
     names.add(name);
     const url = pathToFileURL(join(directory, CLUSTER_MODULE));
     const { startCluster } = (await import(url.href)) as typeof clusterModule;
-    baselines.push({ name, commit: commitOf(directory), startCluster });
+    baselines.push({ name, directory, commit: commitOf(directory), startCluster });
   }
   return baselines;
 }

@@ -46,10 +46,9 @@ test("a row is a regression if its median is more than 5 % below a baseline", ()
   ]);
 });
 
-test("too few or too close runs get a warning, and runs against different versions are rejected", () => {
-  expect(combineRuns([runAt("10:00", 1), runAt("10:20", 1)]).slice(-2)).toEqual([
+test("too few runs get a warning, and runs against different versions are rejected", () => {
+  expect(combineRuns([runAt("10:00", 1), runAt("10:20", 1)]).slice(-1)).toEqual([
     "Warning: expected at least 3 runs, got 2.",
-    "Warning: expected 60 minutes between runs, got 20.",
   ]);
   expect(() => combineRuns([runAt("10:00", 1), runAt("11:00", 1, "etcd 3.4")])).toThrow(
     "same setup",

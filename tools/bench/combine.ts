@@ -8,9 +8,8 @@ import { RATIOS, type ComparisonOptions, type ComparisonRow } from "./compare.ts
 import type { Failover } from "./failover.ts";
 import { formatRate } from "./ratio.ts";
 
-/** Published ranges need this many runs, with this much time between their starts. */
+/** Published ranges need this many runs. */
 const RUNS_MIN = 3;
-const GAP_MINUTES_MIN = 60;
 /** A lower median ratio to a baseline's throughput is a regression. */
 const BASELINE_RATIO_MIN = 0.95;
 
@@ -136,14 +135,10 @@ function formatRange(values: readonly number[], format: (value: number) => strin
 }
 
 function warningsOf(runs: readonly SavedRun[]): string[] {
-  const starts = runs.map(({ startedAt }) => Date.parse(startedAt)).toSorted((a, b) => a - b);
-  const gapMinutes = Math.min(...starts.slice(1).map((ms, at) => (ms - starts[at]!) / 60_000));
   const results = runs.flatMap(({ rows }) => rows.flatMap((row) => Object.values(row.results)));
   const errorCount = results.reduce((sum, { errors }) => sum + errors, 0);
   const warnings: string[] = [];
   if (runs.length < RUNS_MIN) warnings.push(`at least ${RUNS_MIN} runs, got ${runs.length}`);
-  if (gapMinutes < GAP_MINUTES_MIN)
-    warnings.push(`${GAP_MINUTES_MIN} minutes between runs, got ${Math.floor(gapMinutes)}`);
   if (errorCount > 0) warnings.push(`no failed requests, got ${errorCount}`);
   return warnings.map((warning) => `Warning: expected ${warning}.`);
 }

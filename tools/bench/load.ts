@@ -6,7 +6,8 @@ import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 
-export type Operation = "put" | "get";
+/** `cas` is a compare-and-swap, and `lock` takes and releases a lock. Only the Go client sends these. */
+export type Operation = "put" | "get" | "cas" | "lock";
 
 export interface LoadOptions {
   /** Connections are distributed over these addresses round-robin. */
@@ -39,6 +40,11 @@ export interface LoadResult {
 const CLIENTS_PER_CONNECTION = 64;
 
 export async function runLoad(options: LoadOptions): Promise<LoadResult> {
+  if (options.operation !== "put" && options.operation !== "get") {
+    throw new Error(
+      `--operations: expected put or get without etcd's Go client, got ${options.operation}; install Go`,
+    );
+  }
   const { addresses, trust = credentials.createInsecure() } = options;
   const connections = Array.from(
     { length: Math.max(addresses.length, Math.ceil(options.clients / CLIENTS_PER_CONNECTION)) },

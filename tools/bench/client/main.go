@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
 )
 
@@ -33,9 +34,42 @@ type result struct {
 	P99Ms               float64 `json:"p99Ms"`
 }
 
+// compareAndSwap returns a function that updates a key as Kubernetes updates an object: the
+// transaction puts the value if the key has the expected revision, and reads the key otherwise.
+func compareAndSwap(etcdClient *clientv3.Client, key, value string) func(context.Context) error {
+	var revision int64
+	return func(ctx context.Context) error {
+		for {
+			response, err := etcdClient.Txn(ctx).
+				If(clientv3.Compare(clientv3.ModRevision(key), "=", revision)).
+				Then(clientv3.OpPut(key, value)).
+				Else(clientv3.OpGet(key)).
+				Commit()
+			if err != nil {
+				return err
+			}
+			if response.Succeeded {
+				revision = response.Header.Revision
+				return nil
+			}
+			revision = response.Responses[0].GetResponseRange().Kvs[0].ModRevision
+		}
+	}
+}
+
+// lockAndUnlock returns a function that takes and releases a mutex.
+func lockAndUnlock(mutex *concurrency.Mutex) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := mutex.Lock(ctx); err != nil {
+			return err
+		}
+		return mutex.Unlock(ctx)
+	}
+}
+
 func main() {
 	endpoints := flag.String("endpoints", "", "comma-separated server addresses")
-	operation := flag.String("operation", "put", "put or get")
+	operation := flag.String("operation", "put", "put, get, cas or lock")
 	clients := flag.Int("clients", 1, "number of concurrent workers")
 	workersPerClient := flag.Int("share", 64, "number of workers that share one etcd client")
 	duration := flag.Duration("duration", 4*time.Second, "duration of the load")
@@ -44,6 +78,7 @@ func main() {
 	flag.Parse()
 
 	etcdClients := make([]*clientv3.Client, (*clients+*workersPerClient-1)/(*workersPerClient))
+	sessions := make([]*concurrency.Session, len(etcdClients))
 	for i := range etcdClients {
 		etcdClient, err := clientv3.New(clientv3.Config{
 			Endpoints:   strings.Split(*endpoints, ","),
@@ -55,38 +90,72 @@ func main() {
 		}
 		defer etcdClient.Close()
 		etcdClients[i] = etcdClient
+		if *operation == "lock" {
+			if sessions[i], err = concurrency.NewSession(etcdClient); err != nil {
+				log.Fatalf("cannot grant a lease at %s: %v", *endpoints, err)
+			}
+			defer sessions[i].Close()
+		}
 	}
 	value := strings.Repeat("x", *valueBytes)
-	send := func(etcdClient *clientv3.Client, key string) error {
+	if *operation == "cas" {
+		// Without the keys of the previous round, each worker's first comparison succeeds too.
 		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 		defer cancel()
-		if *operation == "get" {
-			_, err := etcdClient.Get(ctx, key)
-			return err
+		if _, err := etcdClients[0].Delete(ctx, "cas-", clientv3.WithPrefix()); err != nil {
+			log.Fatalf("cannot delete at %s: %v", *endpoints, err)
 		}
-		_, err := etcdClient.Put(ctx, key, value)
-		return err
+	}
+	var next atomic.Int64
+	nextKey := func() string { return fmt.Sprintf("key-%08d", next.Add(stride)%int64(*keys)) }
+	workers := make([]func(context.Context) error, *clients)
+	for i := range workers {
+		etcdClient := etcdClients[i%len(etcdClients)]
+		// Each worker swaps or locks its own key, so that it never waits for another.
+		ownKey := fmt.Sprintf("%s-%08d", *operation, i)
+		switch *operation {
+		case "put":
+			workers[i] = func(ctx context.Context) error {
+				_, err := etcdClient.Put(ctx, nextKey(), value)
+				return err
+			}
+		case "get":
+			workers[i] = func(ctx context.Context) error {
+				_, err := etcdClient.Get(ctx, nextKey())
+				return err
+			}
+		case "cas":
+			workers[i] = compareAndSwap(etcdClient, ownKey, value)
+		case "lock":
+			workers[i] = lockAndUnlock(concurrency.NewMutex(sessions[i%len(sessions)], ownKey))
+		default:
+			log.Fatalf("expected the operation put, get, cas or lock, got %s", *operation)
+		}
+	}
+	send := func(worker int) error {
+		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		defer cancel()
+		return workers[worker](ctx)
 	}
 	// The first requests open the connections and are not measured.
-	for _, etcdClient := range etcdClients {
+	for i := range etcdClients {
 		for range strings.Split(*endpoints, ",") {
-			if err := send(etcdClient, "key-00000000"); err != nil {
+			if err := send(i); err != nil {
 				log.Fatalf("cannot %s at %s: %v", *operation, *endpoints, err)
 			}
 		}
 	}
 
-	var next, errors atomic.Int64
+	var group sync.WaitGroup
+	var errors atomic.Int64
 	var firstError string
 	latencies := make([][]time.Duration, *clients)
 	started := time.Now()
 	until := started.Add(*duration)
-	var group sync.WaitGroup
 	for i := range latencies {
 		group.Go(func() {
 			for sent := time.Now(); sent.Before(until); sent = time.Now() {
-				key := fmt.Sprintf("key-%08d", next.Add(stride)%int64(*keys))
-				if err := send(etcdClients[i%len(etcdClients)], key); err != nil {
+				if err := send(i); err != nil {
 					if errors.Add(1) == 1 {
 						firstError = err.Error()
 					}

@@ -12,6 +12,7 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@raftarium/supervisor";
 import { eventually } from "../../../test/e2e/processes/spawn.ts";
+import type { Baseline } from "../baseline.ts";
 import { cpuTimeUs } from "../node-stats.ts";
 import { formatRate, formatRatio, geometricMean, ratioOf, type Ratio } from "../ratio.ts";
 
@@ -46,6 +47,7 @@ type Log = (line: string) => void;
 export interface EmbeddedOptions {
   /** Compares with nodes that use Connect, instead of with hashicorp/raft. */
   readonly connect: boolean;
+  readonly baselines: readonly Baseline[];
   readonly clients: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
@@ -60,63 +62,97 @@ interface Round {
   readonly cpuUs: number;
 }
 
-const LABELS = {
+const LABELS: Readonly<Record<string, string>> = {
   raftariumBytes: "Raftarium, byte-level",
   raftarium: "Raftarium",
+  raftariumFollower: "Raftarium, follower",
   connect: "Raftarium, Connect",
   hashicorpTuned: "hashicorp/raft, tuned",
   hashicorp: "hashicorp/raft, default",
 };
-type Name = keyof typeof LABELS;
+const labelOf = (name: string): string => LABELS[name] ?? name;
+
+/** A cluster, and the role of the node that proposes. */
+interface Subject {
+  readonly name: string;
+  readonly cluster: Cluster;
+  readonly role: "leader" | "follower";
+}
+type Pair = readonly [ours: string, theirs: string];
 
 /** The pairs of clusters that are compared, the main one first. */
-const COMPARISONS: readonly (readonly [Name, Name])[] = [
+const COMPARISONS: readonly Pair[] = [
   ["raftarium", "hashicorpTuned"],
   ["raftariumBytes", "hashicorpTuned"],
   ["raftarium", "hashicorp"],
   ["raftarium", "raftariumBytes"],
   ["raftarium", "connect"],
+  ["raftariumFollower", "raftarium"],
 ];
 
-/** Compares the throughput of proposals at the leader, the only node where hashicorp/raft takes them. */
+/** Compares the throughput of proposals. hashicorp/raft takes them only at the leader. */
 export async function measureEmbedded(directory: string, options: EmbeddedOptions, log: Log) {
   const ours = await buildLibrary(directory);
   const theirs = options.connect ? null : await buildGo(directory, log);
-  const start = (command: readonly string[], variant: string): Promise<Cluster> =>
-    startWorkers([...command, variant], join(directory, variant));
-  await using raftariumBytes = await start(ours, "bytes");
-  await using raftarium = await start(ours, "defined");
-  await using connect = options.connect ? await start(ours, "connect") : null;
-  await using hashicorpTuned = theirs && (await start(theirs, "tuned"));
-  await using hashicorp = theirs && (await start(theirs, "default"));
-  const all = Object.entries({ raftariumBytes, raftarium, connect, hashicorpTuned, hashicorp });
-  const clusters = all.filter(([, cluster]) => cluster !== null) as [Name, Cluster][];
-  for (const [, cluster] of clusters) await runRound(cluster, 64, options.warmUpSeconds);
+  await using clusters = new AsyncDisposableStack();
+  const subjects: Subject[] = [];
+  const start = async (
+    name: string,
+    command: readonly string[],
+    role: Subject["role"] = "leader",
+  ): Promise<void> => {
+    const cluster = await startWorkers(command, join(directory, `cluster-${subjects.length}`));
+    subjects.push({ name, cluster: clusters.use(cluster), role });
+  };
+  await start("raftariumBytes", [...ours, "bytes"]);
+  await start("raftarium", [...ours, "defined"]);
+  await start("raftariumFollower", [...ours, "defined"], "follower");
+  if (options.connect) await start("connect", [...ours, "connect"]);
+  if (theirs !== null) {
+    await start("hashicorpTuned", [...theirs, "tuned"]);
+    await start("hashicorp", [...theirs, "default"]);
+  }
+  const pairs = [...COMPARISONS];
+  for (const { name, directory: checkout } of options.baselines) {
+    const command = [
+      ...(await buildLibrary(join(directory, "baselines", name), checkout)),
+      "defined",
+    ];
+    await start(`${name}, leader`, command);
+    await start(`${name}, follower`, command, "follower");
+    pairs.push(["raftarium", `${name}, leader`], ["raftariumFollower", `${name}, follower`]);
+  }
+  for (const subject of subjects) await runRound(subject, 64, options.warmUpSeconds);
   const rows = [];
   for (const inFlight of options.clients) {
-    const rounds = new Map(clusters.map(([name]) => [name, [] as Round[]]));
+    const rounds = new Map(subjects.map(({ name }) => [name, [] as Round[]]));
     for (let round = 0; round < options.rounds; round += 1) {
-      for (const [name, cluster] of round % 2 === 0 ? clusters : clusters.toReversed()) {
-        rounds.get(name)!.push(await runRound(cluster, inFlight, options.seconds));
+      for (const subject of round % 2 === 0 ? subjects : subjects.toReversed()) {
+        rounds.get(subject.name)!.push(await runRound(subject, inFlight, options.seconds));
       }
     }
-    rows.push(reportRow(inFlight, rounds, log));
+    rows.push(reportRow(inFlight, rounds, pairs, log));
   }
   return { rows };
 }
 
-function reportRow(inFlight: number, rounds: ReadonlyMap<Name, readonly Round[]>, log: Log) {
+function reportRow(
+  inFlight: number,
+  rounds: ReadonlyMap<string, readonly Round[]>,
+  pairs: readonly Pair[],
+  log: Log,
+) {
   log(`${inFlight} in flight`);
   const means = [...rounds].map(([name, each]) => [name, meanOf(each)] as const);
-  for (const [name, mean] of means) log(`  ${LABELS[name].padEnd(24)}${describe(mean)}`);
-  const measured = COMPARISONS.filter(([, theirs]) => rounds.has(theirs));
+  for (const [name, mean] of means) log(`  ${labelOf(name).padEnd(24)}${describe(mean)}`);
+  const measured = pairs.filter(([, theirs]) => rounds.has(theirs));
   const comparisons = measured.map(([ours, theirs]) => {
     const compare = (figure: keyof Round): Ratio =>
       ratioOf(valuesOf(rounds.get(ours)!, figure), valuesOf(rounds.get(theirs)!, figure));
-    const [throughput, p99] = [compare("perSecond"), compare("p99Ms")];
-    const ratios = `throughput ${formatRatio(throughput)}, p99 ${formatRatio(p99)}`;
-    log(`  ${LABELS[ours]} to ${LABELS[theirs]}: ${ratios}`);
-    return { ours, theirs, throughput, p99 };
+    const [throughput, p99, cpu] = [compare("perSecond"), compare("p99Ms"), compare("cpuUs")];
+    const ratios = `throughput ${formatRatio(throughput)}, p99 ${formatRatio(p99)}, CPU time ${formatRatio(cpu)}`;
+    log(`  ${labelOf(ours)} to ${labelOf(theirs)}: ${ratios}`);
+    return { ours, theirs, throughput, p99, cpu };
   });
   const ratio = comparisons.find(({ theirs }) => theirs === "hashicorp")?.throughput.value ?? null;
   return { inFlight, hashicorp: null, ...Object.fromEntries(means), ratio, comparisons };
@@ -148,8 +184,11 @@ export async function measureEmbeddedIdle(directory: string, log: Log) {
 }
 
 /** Builds the library as it is published. Its host program runs without V8 flags. */
-async function buildLibrary(directory: string): Promise<string[]> {
-  const builder = join(import.meta.dirname, "../../../apps/raftarium/pack/programs.ts");
+async function buildLibrary(
+  directory: string,
+  checkout = join(import.meta.dirname, "../../.."),
+): Promise<string[]> {
+  const builder = join(checkout, "apps/raftarium/pack/programs.ts");
   await execute(process.execPath, [builder, join(directory, "dist")]);
   writeFileSync(join(directory, "dist/package.json"), '{ "type": "module" }');
   const library = pathToFileURL(join(directory, "dist/lib/server.js")).href;
@@ -200,11 +239,16 @@ async function startWorkers([program = "", ...args]: readonly string[], director
   };
 }
 
-async function runRound(cluster: Cluster, inFlight: number, seconds: number): Promise<Round> {
+async function runRound(
+  { cluster, role }: Subject,
+  inFlight: number,
+  seconds: number,
+): Promise<Round> {
   const leader = await cluster.leader();
+  const proposer = role === "leader" ? leader : cluster.workers.find((each) => each !== leader)!;
   const cpuUs = (): number => cluster.workers.reduce((sum, { pid }) => sum + cpuTimeUs(pid), 0);
   const beforeUs = cpuUs();
-  const report = await leader.ask({ inFlight, seconds, commandBytes: COMMAND_BYTES });
+  const report = await proposer.ask({ inFlight, seconds, commandBytes: COMMAND_BYTES });
   const { count, errors, p50Ms = Number.NaN, p99Ms = Number.NaN } = report;
   if (errors > 0) throw new Error(`expected every proposal to succeed, but ${errors} failed`);
   return { perSecond: count / report.seconds, p50Ms, p99Ms, cpuUs: (cpuUs() - beforeUs) / count };
