@@ -1,5 +1,6 @@
 /**
  * Upgrades three hosts from an earlier commit to the working tree, one at a time, while all of them write.
+ * Each host sends puts, transactions and proposals to its own nodes, so the followers forward them.
  * `UPGRADE_FROM` lists the commits. By default, they are those of the releases since 0.3.0.
  */
 import { mkdtempSync, rmSync } from "node:fs";
@@ -60,7 +61,7 @@ class Deployment {
   /** Waits until both clusters have acknowledged further writes of every running host. */
   async waitForWrites(): Promise<void> {
     const waits = [...this.hosts].flatMap(([id, host]) =>
-      ["put", "proposed"].map((event) => {
+      ["put", "created", "proposed"].map((event) => {
         const goal = printed(host, event).length + WRITES_PER_STEP;
         return eventually(`keys ${event} by host ${id}`, () => {
           if (host.child.exitCode !== null) throw new Error(host.output().slice(-4000));
@@ -69,6 +70,26 @@ class Deployment {
       }),
     );
     await Promise.all(waits);
+  }
+
+  /** Lets each host lead both clusters in turn, so that each release forwards to the other. */
+  async rotateLeaders(): Promise<void> {
+    for (const id of IDS) {
+      for (const port of [this.#port, this.#port + IDS.length]) {
+        const post = (at: number, method: string, request: object): Promise<unknown> =>
+          fetch(`http://127.0.0.1:${port + at}/v3/maintenance/${method}`, {
+            method: "POST",
+            body: JSON.stringify(request),
+          }).then((response) => response.json());
+        await eventually(`host ${id} to lead`, async () => {
+          const leaderId = Number(((await post(id, "status", {})) as { leader?: string }).leader);
+          if (leaderId > 0 && leaderId !== id)
+            await post(leaderId, "transfer-leadership", { targetID: id });
+          return leaderId === id;
+        });
+      }
+      await this.waitForWrites();
+    }
   }
 
   /** Signals every host, and returns what each prints in response. */
@@ -114,6 +135,7 @@ test.for(COMMITS)(
 
     await deployment.replace(1, WORKING_TREE, "SIGTERM");
     await deployment.replace(2, WORKING_TREE, "SIGKILL");
+    await deployment.rotateLeaders();
     // A host can be rolled back until the last one is upgraded.
     await deployment.replace(1, old, "SIGTERM");
     await deployment.replace(3, WORKING_TREE, "SIGTERM");
@@ -128,8 +150,11 @@ test.for(COMMITS)(
     const keys = journal!.map(([key]) => key);
     expect(new Set(keys).size, "the number of distinct commands").toBe(keys.length);
     expect(deployment.lostKeys("proposed", keys)).toEqual([]);
-    for (const id of IDS)
-      expect(deployment.lostKeys("put", await deployment.storedKeys(id))).toEqual([]);
+    for (const id of IDS) {
+      const stored = await deployment.storedKeys(id);
+      for (const event of ["put", "created"])
+        expect(deployment.lostKeys(event, stored)).toEqual([]);
+    }
     expect(deployment.output.match(/(diverged|replicas differ|RAFTARIUM_).*/g)).toBeNull();
   },
 );

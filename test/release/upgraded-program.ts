@@ -44,6 +44,28 @@ async function writeKeys(event: string, write: (key: string) => Promise<boolean>
   }
 }
 
+/** Returns the JSON gateway's response, or null if the request failed. */
+async function post(method: string, request: object): Promise<unknown> {
+  const body = JSON.stringify(request);
+  const response = await fetch(`http://${store.address}/v3/kv/${method}`, { method: "POST", body });
+  const text = await response.text();
+  return response.ok ? JSON.parse(text) : null;
+}
+
+/** Creates a key with a compare-and-swap, whose comparison would fail if it were applied twice. */
+async function create(name: string): Promise<boolean> {
+  const key = btoa(name);
+  const response = (await post("txn", {
+    compare: [{ key, target: "MOD", mod_revision: 0 }],
+    success: [{ request_put: { key } }],
+    failure: [{ request_range: { key } }],
+  })) as { succeeded?: boolean } | null;
+  if (response === null) return false;
+  if (response.succeeded !== true)
+    throw new Error(`expected a new key, found ${JSON.stringify(response)}`);
+  return true;
+}
+
 const writers = Promise.all([
   writeKeys("proposed", (key) =>
     journal.propose(key).then(
@@ -54,12 +76,8 @@ const writers = Promise.all([
       },
     ),
   ),
-  writeKeys("put", async (key) => {
-    const body = JSON.stringify({ key: btoa(key) });
-    const response = await fetch(`http://${store.address}/v3/kv/put`, { method: "POST", body });
-    await response.text();
-    return response.ok;
-  }),
+  writeKeys("put", async (key) => (await post("put", { key: btoa(key) })) !== null),
+  writeKeys("created", create),
 ]);
 
 /** Runs a task after a signal, once the writes have ended. */
