@@ -2,6 +2,7 @@
 import type { ForwardedResponse, ForwardedRequest } from "@raftarium/protocol";
 import { describe, expect, test, vi } from "vitest";
 import type { ForwardedResponseSender, RequestToForward, TransportOptions } from "./index.ts";
+import { FRAME_BYTES_MAX } from "./exchange.ts";
 import { PAIRINGS } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { openAndSendHello } from "./testing/raw-client.ts";
@@ -77,6 +78,39 @@ describe.each(PAIRINGS)("$name", ({ startPeer }) => {
     ]);
   });
 
+  test("a response above the size limit of other frames arrives, and so does the next one", async () => {
+    const large = Buffer.alloc(FRAME_BYTES_MAX + 1, "raft!");
+    const [{ transport }] = await startFollowerAndLeader({
+      onRequest: (_source, forwarded, responder) =>
+        responder.add(echo(forwarded.id === 1 ? { ...forwarded, message: large } : forwarded)),
+    });
+    expect(transport.supports(2, "knowsLargeResponses")).toBe(true);
+    const responses: (ForwardedResponse | null)[] = [];
+    for (const text of ["one", "two"])
+      transport.forward(2, request(text), (response) => responses.push(response));
+    await expect.poll(() => responses.map((response) => response?.id)).toEqual([1, 2]);
+    expect(large.equals(responses[0]!.message)).toBe(true);
+  });
+
+  test("a response arrives even if the leader has been removed from the cluster since the request", async () => {
+    const [{ transport }, leader] = await startFollowerAndLeader({
+      onRequest: (_source, forwarded, responder) => responder.add(echo(forwarded)),
+    });
+    const response = new Promise((resolve) => transport.forward(2, request("one"), resolve));
+    transport.setPeers(new Map());
+    expect(await response).toMatchObject({ code: 0 });
+    await expect.poll(() => leader.streams.map(({ destroyed }) => destroyed)).toEqual([true]);
+  });
+
+  test("closing a transport ends the wait for a removed leader's response", async () => {
+    const [{ transport }] = await startFollowerAndLeader({ onRequest: () => {} });
+    const onResponse = vi.fn();
+    transport.forward(2, request("one"), onResponse);
+    transport.setPeers(new Map());
+    transport.close();
+    expect(onResponse.mock.calls).toEqual([[null]]);
+  });
+
   test("forwarding is declined for an older peer, an unknown peer or an oversized request", async () => {
     const [follower] = await startFollowerAndLeader({});
     const onResponse = vi.fn();
@@ -116,6 +150,22 @@ describe.each(PAIRINGS)("$name", ({ startPeer }) => {
     const responses: (ForwardedResponse | null)[] = [];
     follower.transport.forward(2, request("one"), (response) => responses.push(response));
     await expect.poll(() => responses).toMatchObject([{ code: 0 }]);
+  });
+
+  test("a node that shuts down first sends a backlog of large responses", async () => {
+    const message = new Uint8Array(2 ** 21);
+    const [follower, leader] = await startFollowerAndLeader({
+      onRequest: (_source, forwarded, responses) => {
+        responses.add(echo({ ...forwarded, message }));
+        if (forwarded.id === 2) leader.transport.close();
+      },
+    });
+    const sizes: (number | undefined)[] = [];
+    for (const text of ["one", "two"])
+      follower.transport.forward(2, request(text), (response) =>
+        sizes.push(response?.message.length),
+      );
+    await expect.poll(() => sizes).toEqual([message.length, message.length]);
   });
 
   test("a request forwarded to a node that is shutting down fails definitely, so it can be retried", async () => {
