@@ -48,6 +48,9 @@ export interface EarlierConfiguration {
   readonly throughIndex: LogIndex;
 }
 
+/** The `bug` of a node that runs an edited packages/raft. The edit may be harmless. */
+export const EDITED = "edited";
+
 /** A node's self-reported state (`NodeView`) combined with what its supervisor reports. */
 export interface ClusterNode extends NodeView, HostFaults {
   /**
@@ -67,7 +70,7 @@ export interface ClusterNode extends NodeView, HostFaults {
   readonly lastWords: string;
   /**
    * A description of the bug that was deliberately enabled in this node to demonstrate the
-   * checkers.
+   * checkers, or `EDITED`.
    */
   readonly bug?: string;
   /**

@@ -1,0 +1,23 @@
+/** Tracks which node processes were built from the current sources, under `pnpm dev`. */
+import { EDITED, type ClusterNode } from "@raftarium/observer";
+import { createStore } from "../base/store.ts";
+
+export interface Edits {
+  /** For each process id that the playground has started, whether the sources differ from its build. */
+  readonly isStaleByPid: Readonly<Record<number, boolean>>;
+}
+
+export const editsStore = createStore<Edits>({ isStaleByPid: {} });
+
+/**
+ * Returns true if the page's source code is not the code that a node ran.
+ *
+ * @param node the node in the view of the moment in question.
+ */
+export function isSourceNewer(
+  { isStaleByPid }: Edits,
+  { pid, bug }: Pick<ClusterNode, "pid" | "bug">,
+): boolean {
+  // An edited process that this playground did not start is from a recording, which lacks the edit.
+  return isStaleByPid[pid] ?? (pid !== 0 && bug === EDITED);
+}
