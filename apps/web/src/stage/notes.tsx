@@ -1,5 +1,6 @@
 /** Notices in the cluster drawing about the active tool and about events that were not drawn. */
 import { sharedBugOf } from "@raftarium/narration";
+import { EDITED } from "@raftarium/observer";
 import type { NodeGroup } from "@raftarium/scene";
 import { useEffect, useState, type ReactNode } from "react";
 import { uiStore } from "../state/ui.ts";
@@ -56,8 +57,8 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
     <div className="stage-notes">
       {bug === undefined ? null : (
         <p className="missing-rule">
-          <b>A rule is missing</b>
-          <span>: {bug}.</span>
+          <b>{bug === EDITED ? "The nodes run edited code" : "A rule is missing"}</b>
+          {bug === EDITED ? null : <span>: {bug}.</span>}
         </p>
       )}
       {groups.map(({ text, detail }, rank) => (
