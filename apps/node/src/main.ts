@@ -66,6 +66,9 @@ async function main(): Promise<number | null> {
     return null;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode;
+    // The playground shows the stack to a user whose edit prevents the start.
+    if (process.argv.includes("--playground"))
+      printLine(process.stderr, (error as Error).stack ?? "");
     printLine(process.stderr, (error as Error).message);
     return error instanceof ConfigError ? EXIT_USAGE : 1;
   }

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { PlaygroundOptions } from "./base/options.ts";
+import type { NodeBuilds } from "./local/node-builds.ts";
 
 /** Serves the web UI, and handles every other request that is not an RPC. */
 export interface WebUi {
@@ -27,8 +28,8 @@ export interface PlaygroundAssets {
    * given.
    */
   readonly buggyNode?: () => Promise<BuggyNode>;
-  /** Updates the node programs in place before a node restarts. Never rejects. */
-  readonly rebuild?: () => Promise<unknown>;
+  /** Follows the edits of the node program. Set only under `pnpm dev`. */
+  readonly builds?: NodeBuilds | undefined;
   /** Returns the web UI, given the port of the gateway that will serve it. */
   readonly page: (port: number) => Promise<WebUi>;
 }

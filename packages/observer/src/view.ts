@@ -51,6 +51,9 @@ export interface EarlierConfiguration {
 /** The `bug` of a node that runs an edited packages/raft. The edit may be harmless. */
 export const EDITED = "edited";
 
+/** The `cause` of a process that an exception or a failed assertion ended. */
+export const UNCAUGHT_ERROR_CAUSE = "exit 70";
+
 /** A node's self-reported state (`NodeView`) combined with what its supervisor reports. */
 export interface ClusterNode extends NodeView, HostFaults {
   /**

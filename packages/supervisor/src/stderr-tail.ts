@@ -21,6 +21,16 @@ export function readStderrTail(path: string, fromByte: number): string {
   return [...text.matchAll(FATAL)].at(-1)?.[1] ?? last;
 }
 
+/** Returns the stack trace in the last JSON line of a log, or else the last one in plain text. */
+export function readStack(path: string, fromByte: number): string | undefined {
+  const text = readTail(path, fromByte).trimEnd();
+  try {
+    return (JSON.parse(text.split("\n").at(-1)!) as { err?: { stack?: string } }).err?.stack;
+  } catch {
+    return text.match(/^.*(?:\n {4}at .*)+/gm)?.at(-1);
+  }
+}
+
 /**
  * Returns the message of a JSON log line, followed by the message of its error if it has one. Any
  * other line is returned unchanged.

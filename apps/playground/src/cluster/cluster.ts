@@ -6,6 +6,7 @@ import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/su
 import { createNodeConnections, type NodeConnections } from "./connections.ts";
 import type { AttachedHooks } from "./processes.ts";
 import { awaitNodeCall, failedPrecondition } from "../base/errors.ts";
+import { monitorResponsiveness } from "./responsiveness.ts";
 import { createClusterSettings } from "./settings.ts";
 import { createStepping } from "./stepping.ts";
 import { createStoreActions } from "./store-actions.ts";
@@ -13,8 +14,8 @@ import type { TimeOptions } from "./time-settings.ts";
 
 export interface ClusterOptions extends TimeOptions {
   readonly nodes: readonly NodeSpec[];
-  /** The node that runs with a known bug, if any. */
-  readonly buggy?: { readonly nodeId: number; readonly bug: string } | undefined;
+  /** Called at each change of a process. Returns its known bug or `EDITED`, if it has either. */
+  readonly bugOf?: (process: ProcessView) => string | undefined;
   /** Set if the nodes are attached. By default the playground starts them itself. */
   readonly attached?: AttachedHooks;
   /** True if the playground outlives its terminal. */
@@ -40,6 +41,13 @@ function superviseNodes(
   return createSupervisor({ onChange, niceness, sharesSession });
 }
 
+function reportHealth({ stream, bugOf }: ClusterOptions, view: ProcessView): void {
+  const { nodeId, incarnation, ...process } = view;
+  const bug = bugOf?.(view);
+  stream.setSilent(nodeId, process.health !== "running");
+  stream.emit(nodeId, incarnation, { kind: "health-changed", ...process, ...(bug && { bug }) });
+}
+
 export type ClusterController = ReturnType<typeof createClusterController>;
 
 /**
@@ -47,7 +55,7 @@ export type ClusterController = ReturnType<typeof createClusterController>;
  * is unknown.
  */
 export function createClusterController(options: ClusterOptions) {
-  const { nodes, stream, buggy, attached } = options;
+  const { nodes, stream, attached } = options;
   const supervisor = attached?.processes(onChange) ?? superviseNodes(options, onChange);
   // A resumed node reports its full state and then waits for its settings, so send them again.
   const connections = createNodeConnections(
@@ -58,21 +66,28 @@ export function createClusterController(options: ClusterOptions) {
   );
   const settings = createClusterSettings(supervisor, connections, options);
   for (const spec of nodes) supervisor.add(spec);
+  // Attached nodes have their own monitor, and a drill reports only the faults that it injects.
+  const stopMonitoring =
+    attached !== undefined || options.isUnattended === true
+      ? undefined
+      : monitorResponsiveness(
+          () => supervisor.views(),
+          (nodeId) => connections.to(nodeId)?.ping(),
+          (process) => reportHealth(options, process),
+        );
 
   function sendSettings(nodeId: number): void {
     settings.configure(nodeId).catch(() => {});
   }
 
-  function onChange({ nodeId, incarnation, ...process }: ProcessView): void {
-    const { health, pid } = process;
+  function onChange(process: ProcessView): void {
+    const { nodeId, health, pid } = process;
     if (health !== "running" && health !== "paused") connections.close(nodeId);
     // Send the settings, because the process may have been resumed externally. If `resume` resumed
     // it instead, the two sends are coalesced into one Configure call.
     else if (health === "running") sendSettings(nodeId);
-    stream.setSilent(nodeId, health !== "running");
     if (pid === 0) settings.ended(nodeId);
-    const bug = nodeId === buggy?.nodeId ? { bug: buggy.bug } : {};
-    stream.emit(nodeId, incarnation, { kind: "health-changed", ...process, ...bug });
+    reportHealth(options, process);
   }
 
   async function restart(nodeId: number): Promise<void> {
@@ -128,6 +143,7 @@ export function createClusterController(options: ClusterOptions) {
     process: (nodeId: number) => supervisor.view(nodeId),
     processes: () => supervisor.views(),
     async close(): Promise<void> {
+      stopMonitoring?.();
       for (const { nodeId } of supervisor.views()) connections.close(nodeId);
       await supervisor.close();
     },

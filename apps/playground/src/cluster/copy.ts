@@ -10,7 +10,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
 import { linkToWire } from "@raftarium/protocol";
 import type { CopyClusterResponseSchema, NodeCopySchema } from "@raftarium/protocol/playground";
-import { pickHostFaults } from "@raftarium/observer";
+import { EDITED, pickHostFaults } from "@raftarium/observer";
 import type { ClusterController } from "./cluster.ts";
 import { sleep } from "../base/clock.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
@@ -45,7 +45,8 @@ const STORAGE_FILE = /^(log-\d+|snapshot-\d+|durable|reserve)$/;
 /** Returns a consistent copy of the cluster. Rejects with the reason if none can be taken. */
 export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterCopy> {
   const { cluster, name, stream } = options;
-  const buggy = stream.view().nodes.find(({ bug }) => bug !== undefined);
+  // The simulation is built from the same sources, so it has an edit too.
+  const buggy = stream.view().nodes.find(({ bug }) => bug !== undefined && bug !== EDITED);
   if (buggy !== undefined) {
     const found = `node ${buggy.nodeId} was started with a bug that a simulation does not have`;
     throw copyError(`expected nodes without bugs, but ${found}`);

@@ -64,12 +64,14 @@ export function openNodeLink(
     createGrpcTransport({ ...transportOptions, defaultTimeoutMs: CONTROL_MS_MAX }),
   );
   const closed = new AbortController();
+  const observer = createClient(ObserverService, transport);
+  let hasReported = false;
 
   async function streamObservations(): Promise<void> {
-    const observer = createClient(ObserverService, transport);
     while (!closed.signal.aborted) {
       try {
         for await (const { observations } of observer.observe({}, { signal: closed.signal })) {
+          hasReported = true;
           onObservations(observations.map(observationFromWire));
         }
       } catch {
@@ -88,6 +90,12 @@ export function openNodeLink(
     control,
     /** The transport for calling the node's other services. */
     transport,
+    /** Resolves once the node responds, or at once if it has reported since the last ping. */
+    async ping(): Promise<void> {
+      // If the call fails because the process has exited, let the supervisor report that first.
+      if (!hasReported) await observer.getProcess({}).catch(() => sleep(REOPEN_MS));
+      hasReported = false;
+    },
     close() {
       closed.abort();
       sessionManager.close();

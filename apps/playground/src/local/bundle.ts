@@ -9,7 +9,7 @@ import { buildDirectory } from "../web-ui/build-directory.ts";
 import { isStale } from "../web-ui/stale.ts";
 
 /** The source directories of the node program. */
-const SOURCES = ["apps/node", "packages"];
+export const NODE_SOURCES = ["apps/node", "packages"];
 
 /**
  * Code prepended to the bundle. It defines the globals that CommonJS dependencies expect. If an
@@ -54,14 +54,20 @@ const PROGRAM = "raft-node.mjs";
 /**
  * Bundles apps/node of the repository at `root` if the bundle is stale, and returns the bundle's
  * path.
+ *
+ * @param isForced true to build in any case, because a restored file can be older than the bundle.
  */
-export async function bundleNode(root: string, dataDir: string | null): Promise<string> {
+export async function bundleNode(
+  root: string,
+  dataDir: string | null,
+  isForced = false,
+): Promise<string> {
   const defaultDirectory = join(root, "apps/node/dist");
-  if (!isStale(root, join(defaultDirectory, PROGRAM), SOURCES))
+  if (!isForced && !isStale(root, join(defaultDirectory, PROGRAM), NODE_SOURCES))
     return join(defaultDirectory, PROGRAM);
   const directory = buildDirectory(defaultDirectory, dataDir);
   const program = join(directory, PROGRAM);
-  if (!isStale(root, program, SOURCES)) return program;
+  if (!isForced && !isStale(root, program, NODE_SOURCES)) return program;
   await build(root, program, []);
   return program;
 }

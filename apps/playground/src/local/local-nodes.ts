@@ -1,10 +1,11 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
-import { leaderOf } from "@raftarium/observer";
+import { EDITED, leaderOf } from "@raftarium/observer";
 import { unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
 import type { StoredMember } from "./members-file.ts";
 import { createMembershipManager } from "./membership.ts";
+import { withOutput } from "./node-output.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { PlaygroundAssets, StartOptions } from "../assets.ts";
 import { replaceLostNodes } from "./replacement.ts";
@@ -46,19 +47,23 @@ export async function prepareLocalNodes(
   port: number,
 ): Promise<LocalNodes> {
   const { speed, isSpeedDefault, leaseReads, keepRunning, report } = options;
-  const { freshDir } = assets;
+  const { freshDir, builds } = assets;
   const [directory, program, buggy] = await Promise.all([
     prepareClusterDirectory({ ...options, port, anyPorts: options.port === 0, freshDir }),
     assets.nodeProgram(),
     assets.buggyNode?.(),
   ]);
   const specOf = (node: StoredMember) =>
-    directory.specOf(node, node.id === buggy?.nodeId ? buggy.program : program);
+    withOutput(
+      directory.specOf(node, node.id === buggy?.nodeId ? buggy.program : program),
+      builds,
+      report,
+    );
   return {
     path: directory.path,
     cleanUp: () => directory.cleanUp(),
     async clear() {
-      await assets.rebuild?.();
+      await builds?.refresh();
       const kept = await directory.clear();
       if (kept !== null) report(`The data of the previous cluster was moved to ${kept}`);
       return kept;
@@ -73,11 +78,15 @@ export async function prepareLocalNodes(
         leaseReads,
         keepRunning,
         isUnattended: options.isUnattended,
-        buggy,
+        bugOf(process) {
+          const isEdited = builds?.track(process) === true;
+          if (process.nodeId === buggy?.nodeId) return buggy.bug;
+          return isEdited ? EDITED : undefined;
+        },
       });
       let isClosed = false;
       const restart = async (nodeId: number): Promise<void> => {
-        if (assets.rebuild !== undefined) await assets.rebuild();
+        if (builds !== undefined) await builds.refresh();
         if (isClosed) throw unavailable(`cannot start node ${nodeId}: its cluster has ended`);
         await controller.restart(nodeId);
       };

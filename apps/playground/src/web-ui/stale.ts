@@ -15,25 +15,27 @@ const NOT_SOURCES = new Set(["node_modules", "dist"]);
 export function isStale(root: string, file: string, sources: readonly string[]): boolean {
   const builtMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
   if (builtMs === undefined || statSync(join(root, LOCK_FILE)).mtimeMs > builtMs) return true;
-  return sources.some((source) => hasNewer(join(root, source), builtMs));
+  return sources.some((source) => isEditedSince(root, source, builtMs));
 }
 
 /** Whether a source file in the directory `source` was modified after `timeMs`. */
 export function isEditedSince(root: string, source: string, timeMs: number): boolean {
-  try {
-    return hasNewer(join(root, source), timeMs);
-  } catch (error) {
-    // Editors and generators delete files while the directory is being read.
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
-    throw error;
-  }
+  return sourceFiles(join(root, source)).some(({ modifiedMs }) => modifiedMs > timeMs);
 }
 
-function hasNewer(directory: string, builtMs: number): boolean {
-  return readdirSync(directory, { withFileTypes: true }).some((entry) => {
-    const path = join(directory, entry.name);
-    if (entry.isDirectory()) return !NOT_SOURCES.has(entry.name) && hasNewer(path, builtMs);
-    // A hidden file is an editor's swap file or lock.
-    return !/^\.|\.test\./u.test(entry.name) && statSync(path).mtimeMs > builtMs;
-  });
+/** Lists the files below a directory, without tests and build output. */
+export function sourceFiles(directory: string): { path: string; modifiedMs: number }[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+      const path = join(directory, entry.name);
+      if (entry.isDirectory()) return NOT_SOURCES.has(entry.name) ? [] : sourceFiles(path);
+      // A hidden file is an editor's swap file or lock.
+      if (/^\.|\.test\./u.test(entry.name)) return [];
+      return { path, modifiedMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 };
+    });
+  } catch (error) {
+    // Editors and generators delete files while the directory is being read.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    throw error;
+  }
 }

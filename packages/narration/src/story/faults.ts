@@ -1,6 +1,13 @@
 /** Gives each fault, repair, deposed leader and violation a line, mostly in the event feed's words. */
-import { HOST_FAULTS, nodeById, isParticipating, mostUpToDateNode } from "@raftarium/observer";
+import {
+  HOST_FAULTS,
+  nodeById,
+  isParticipating,
+  mostUpToDateNode,
+  UNCAUGHT_ERROR_CAUSE,
+} from "@raftarium/observer";
 import type {
+  BodyOf,
   ClusterNode,
   ClusterView,
   Health,
@@ -44,6 +51,14 @@ function healthVerb(before: ClusterNode, health: Health): string | null {
       if (before.health === "silent") return "responds again";
       return before.health === "paused" ? "was resumed" : "restarted";
   }
+}
+
+/** Returns true if an error in a local node's own code ended it, instead of an injected fault. */
+function hasFailed(before: ClusterNode, { health, cause }: BodyOf<"health-changed">): boolean {
+  if (health !== "crashed" || before.pid === 0 || before.clockErrorUs !== undefined) return false;
+  // V8 aborts a process that runs out of memory.
+  if (cause === UNCAUGHT_ERROR_CAUSE || cause === "SIGABRT") return true;
+  return before.health === "starting" && cause === "exit 1";
 }
 
 /** Returns a line for a snapshot that keeps no trailing entries, unlike a periodic one. */
@@ -148,6 +163,10 @@ export class FaultLines {
     // The line of a removal already implies that the node stops.
     if (verb === null || (verb === "stopped" && isRemoved(view, nodeId))) return null;
     const role = node?.role === "leader" && node.health === "running" ? " as the leader" : "";
+    if (hasFailed(node!, body)) {
+      const title = richText`${strong(`Node ${nodeId} failed with an error`)}${role}`;
+      return { ...line, steps, title, caveat: body.lastWords };
+    }
     const title = richText`${strong(`Node ${nodeId} ${verb}`)}${role}`;
     const earlier = this.#restarts.get(nodeId);
     if (body.health === "starting") {

@@ -1,0 +1,138 @@
+/** Rebuilds the node program after each edit under `pnpm dev`, and tracks what each process runs. */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { EventEmitter } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ProcessView } from "@raftarium/supervisor";
+import { sourceFiles } from "../web-ui/stale.ts";
+import { NODE_SOURCES } from "./bundle.ts";
+
+const CORE = "packages/raft/src";
+
+interface Build {
+  /** A hash of the code, so that undoing an edit restores the version. */
+  readonly version: string;
+  readonly isCoreEdited: boolean;
+}
+
+/** The state that apps/web/src/state/edits.ts receives. */
+interface Edits {
+  readonly isStaleByPid: Readonly<Record<number, boolean>>;
+  readonly staleNodeIds: readonly number[];
+  readonly error: string | null;
+}
+
+/** Emits "change" when `edits` changes, and "fixed" when the sources compile again. */
+export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
+  readonly #root: string;
+  readonly #bundle: (isForced: boolean) => Promise<string>;
+  readonly #report: (text: string) => void;
+  readonly #byPid = new Map<number, Build>();
+  /** The build of each node's latest process. */
+  readonly #byNodeId = new Map<number, Build>();
+  #first: Build | undefined;
+  #latest: Build | undefined;
+  /** The hash of the first core in which Git found no change. */
+  #originalCore: string | undefined;
+  #modificationTimes = "";
+  #error: string | null = null;
+  #queue: Promise<void> = Promise.resolve();
+
+  /** @param bundle builds the node program, and returns its path. */
+  constructor(
+    root: string,
+    bundle: (isForced: boolean) => Promise<string>,
+    report: (text: string) => void,
+  ) {
+    super();
+    this.#root = root;
+    this.#bundle = bundle;
+    this.#report = report;
+  }
+
+  /** Builds the node program and returns its path. Rejects if the sources do not compile. */
+  async build(): Promise<string> {
+    this.#modificationTimes = modificationTimesIn(this.#root);
+    const files = sourceFiles(join(this.#root, CORE)).map(({ path }) => path);
+    const core = hashFiles(files.filter((path) => path.endsWith(".ts")));
+    if (this.#originalCore === undefined && !hasUncommittedCore(this.#root))
+      this.#originalCore = core;
+    const program = await this.#bundle(this.#latest !== undefined);
+    const version = core + hashFiles([program]);
+    this.#latest = { version, isCoreEdited: core !== this.#originalCore };
+    this.#first ??= this.#latest;
+    return program;
+  }
+
+  /** Updates the node program in place if a source has changed. Reports a compile error. */
+  refresh(): Promise<void> {
+    this.#queue = this.#queue.then(() => this.#rebuild());
+    return this.#queue;
+  }
+
+  /** Records the build of a starting process, and returns whether the node has an edited core. */
+  track({ nodeId, pid, health }: ProcessView): boolean {
+    if (health === "starting" && pid !== 0 && this.#latest !== undefined) {
+      this.#byPid.set(pid, this.#latest);
+      this.#byNodeId.set(nodeId, this.#latest);
+      this.emit("change");
+    }
+    return this.#byNodeId.get(nodeId)?.isCoreEdited === true;
+  }
+
+  edits(): Edits {
+    const isStale = ({ version }: Build): boolean =>
+      this.#error !== null || version !== this.#latest?.version;
+    return {
+      isStaleByPid: Object.fromEntries([...this.#byPid].map(([pid, each]) => [pid, isStale(each)])),
+      staleNodeIds: [...this.#byNodeId].filter(([, each]) => isStale(each)).map(([id]) => id),
+      error: this.#error,
+    };
+  }
+
+  /** Returns true if a node's latest process has an edit of any of its sources. */
+  hasEdit(nodeId: number): boolean {
+    const build = this.#byNodeId.get(nodeId);
+    return build?.isCoreEdited === true || build?.version !== this.#first?.version;
+  }
+
+  async #rebuild(): Promise<void> {
+    const [before, errorBefore] = [this.#latest, this.#error];
+    try {
+      if (before === undefined || modificationTimesIn(this.#root) === this.#modificationTimes)
+        return;
+      await this.build();
+      this.#error = null;
+      if (errorBefore !== null) this.emit("fixed");
+      if (before.version !== this.#latest?.version && this.edits().staleNodeIds.length > 0)
+        this.#report("The nodes run older code. Start over in the web UI, or restart them.");
+    } catch (error) {
+      this.#error = (error as Error).message;
+      if (this.#error === errorBefore) return;
+      this.#report(
+        `${this.#error}\nUntil you fix it, nodes start with the last code that compiled.`,
+      );
+    }
+    this.emit("change");
+  }
+}
+
+function modificationTimesIn(root: string): string {
+  const files = NODE_SOURCES.flatMap((source) => sourceFiles(join(root, source)));
+  return files.map(({ modifiedMs }) => modifiedMs).join();
+}
+
+function hashFiles(paths: readonly string[]): string {
+  const hash = createHash("sha256");
+  for (const path of paths.toSorted()) hash.update(readFileSync(path));
+  return hash.digest("hex");
+}
+
+/** Returns false if Git or the repository is missing. */
+function hasUncommittedCore(root: string): boolean {
+  if (!existsSync(join(root, ".git"))) return false;
+  const args = ["--no-optional-locks", "status", "--porcelain", "--untracked-files=no", CORE];
+  const { status, stdout } = spawnSync("git", args, { cwd: root });
+  return status === 0 && stdout.length > 0;
+}
