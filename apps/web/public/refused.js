@@ -5,8 +5,11 @@ function showMessage(message) {
   reason.style.cssText =
     "font: 1rem/1.6 system-ui; max-width: 40rem; margin: 4rem auto; padding: 0 1rem";
   reason.textContent = message;
-  document.body.replaceChildren(reason);
+  // React may still render into the root, so it is removed. Vite's overlay shows a compile error.
+  document.body.replaceChildren(reason, ...document.querySelectorAll("vite-error-overlay"));
 }
+
+const isDevelopment = () => document.querySelector("script[src='/@vite/client']") !== null;
 
 const DIRECTORY = new URL("./", location.href);
 const PREFIX_MESSAGE =
@@ -27,6 +30,8 @@ async function explainLoadFailure(script) {
   // response explains the fix.
   const response = await fetch("./", { method: "POST" }).catch(() => null);
   if (response !== null && response.status === 403) return response.text();
+  if (response !== null && isDevelopment())
+    return "Raftarium's code could not be loaded. Fix the error that the terminal shows, or reload the page.";
   return "Raftarium's code could not be loaded. Check the connection, and reload the page.";
 }
 
@@ -42,14 +47,18 @@ function warnOfOldBrowser() {
   dismiss.textContent = "Continue anyway";
   dismiss.addEventListener("click", () => warning.remove());
   warning.append(
-    "This browser is too old for Raftarium. Use at least Chrome or Edge 123, Firefox 124 or Safari 17.5. ",
+    "This browser is too old for Raftarium. Use at least Chrome or Edge 123, Firefox 125 or Safari 17.5. ",
     dismiss,
   );
   document.body.prepend(warning);
 }
 
 // These are the newest features that the web UI needs.
-if (!CSS.supports("color", "light-dark(red, red)") || !AbortSignal.any) {
+if (
+  !CSS.supports("color", "light-dark(red, red)") ||
+  !AbortSignal.any ||
+  !HTMLElement.prototype.showPopover
+) {
   addEventListener("DOMContentLoaded", warnOfOldBrowser);
 }
 
@@ -72,10 +81,17 @@ if (location.protocol === "file:") {
   // Script load errors do not bubble, so listen in the capture phase.
   addEventListener(
     "error",
-    ({ target }) => {
+    ({ target, filename, message }) => {
       // Extensions and translators add scripts of their own, whose failures do not matter.
       if (target.type === "module" && target.src.startsWith(`${origin}/`))
         void explainLoadFailure(target).then(showMessage);
+      // An edited module can throw while it loads, before the page can report errors itself.
+      else if (
+        isDevelopment() &&
+        filename?.startsWith(`${origin}/`) &&
+        document.querySelector("#root:empty")
+      )
+        showMessage(`${message} (in ${new URL(filename).pathname.replace("/@fs", "")})`);
     },
     true,
   );

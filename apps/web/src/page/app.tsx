@@ -23,12 +23,14 @@ const RunningAutopilot = lazyComponent(
 );
 const EnlargedLog = lazyComponent(() => import("../directed/enlarged-log.tsx"));
 const Walkthrough = lazyComponent(() => import("../walkthrough/walkthrough.tsx"));
+const EditNotice = import.meta.hot && lazyComponent(() => import("../shell/edit-notice.tsx"));
 
 export function App() {
   const line = useSelector(walkthroughStore, (state) => state.line);
   return (
     <>
       <Playground />
+      {EditNotice && <EditNotice />}
       {line === null ? null : <Walkthrough line={line} />}
     </>
   );

@@ -2,14 +2,12 @@
 import { showAllControls } from "../panels/first-screen.ts";
 import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { useServices, useStore } from "../state/hooks.ts";
-import { challengeNavigation } from "../state/challenge-navigation.ts";
-import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { seekTo } from "../state/seek.ts";
 import { chooseTheme, contrastQuery, openHelp, toggleHammer, uiStore } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { IS_STATIC_BUILD } from "../ui/real-cluster-link.tsx";
-import { startProcessesOver, startSimulationOver } from "./start-over.ts";
+import { startProcessesOver, startSimulationOver, useCanStartOver } from "./start-over.ts";
 
 interface Item extends MenuItem {
   readonly run: () => void;
@@ -34,16 +32,10 @@ function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[]
   return items.map((item) => ({ ...item, rare: true }));
 }
 
-/** Returns no item for attached nodes, recordings and copies, or for lessons and challenges. */
 function useStartOverItems(): readonly Item[] {
   const { timeline, simulation, source } = useServices();
   const { commands } = source;
-  const { nodes } = timeline.getState().view;
-  const isAttached = nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined);
-  const isOwn = simulation === null ? commands.startOver !== undefined : simulation.origin === null;
-  const isGuided =
-    lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge";
-  if (isAttached || !isOwn || isGuided) return [];
+  if (!useCanStartOver()) return [];
   const run = (): void =>
     void (simulation === null
       ? startProcessesOver(commands, timeline.recording().view())

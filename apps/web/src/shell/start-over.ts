@@ -5,6 +5,9 @@ import { isProgram } from "@raftarium/protocol/headers";
 import { electionRulesOf } from "../commands/reset-faults.ts";
 import { combineResults, type ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { useServices, useStore, useTimeline } from "../state/hooks.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { showNotice } from "../state/ui.ts";
 
@@ -31,6 +34,19 @@ function keptElections({ timing }: ClusterView, startsBasic = false): readonly C
   const rules = electionRulesOf(timing, startsBasic);
   const areInitial = rules.preVote === !startsBasic && rules.checkQuorum === !startsBasic;
   return areInitial ? [] : [{ kind: "timing", timing: { ...DEFAULT_TIMING, ...rules } }];
+}
+
+/** Returns false for attached nodes, recordings and copies, and for lessons and challenges. */
+export function useCanStartOver(): boolean {
+  const { simulation, source } = useServices();
+  const isAttached = useTimeline(({ view }) =>
+    view.nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined),
+  );
+  const isLesson = useStore(lessonNavigation).shown === "lesson";
+  const isChallenge = useStore(challengeNavigation).shown === "challenge";
+  const isOwn =
+    simulation === null ? source.commands.startOver !== undefined : simulation.origin === null;
+  return isOwn && !isAttached && !isLesson && !isChallenge;
 }
 
 /** Loads the page again afterward, which also ends its requests, its session and the autopilot. */

@@ -5,9 +5,16 @@ import { createStore } from "../base/store.ts";
 export interface Edits {
   /** For each process id that the playground has started, whether the sources differ from its build. */
   readonly isStaleByPid: Readonly<Record<number, boolean>>;
+  /** The nodes whose latest process is stale, even if it has ended. */
+  readonly staleNodeIds: readonly number[];
+  /** The compiler's message, or null if the nodes' sources compile. */
+  readonly error: string | null;
 }
 
-export const editsStore = createStore<Edits>({ isStaleByPid: {} });
+export const editsStore = createStore<Edits>({ isStaleByPid: {}, staleNodeIds: [], error: null });
+
+import.meta.hot?.on("raftarium:edits", editsStore.set);
+import.meta.hot?.send("raftarium:subscribe");
 
 /**
  * Returns true if the page's source code is not the code that a node ran.

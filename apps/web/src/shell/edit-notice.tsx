@@ -1,0 +1,35 @@
+/** Says that the nodes run older code than the sources under `pnpm dev`, and offers to start over. */
+import { useEffect } from "react";
+import { editsStore } from "../state/edits.ts";
+import { useServices, useStore, useTimeline } from "../state/hooks.ts";
+import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
+import { startProcessesOver, useCanStartOver } from "./start-over.ts";
+
+export default function EditNotice(): null {
+  const { timeline, source } = useServices();
+  const { commands } = source;
+  const { staleNodeIds, error } = useStore(editsStore);
+  const canStartOver = useCanStartOver();
+  const subject = useTimeline(() => {
+    const { nodes } = timeline.recording().view();
+    const { length } = nodes.filter(({ nodeId }) => staleNodeIds.includes(nodeId));
+    if (length === 0) return null;
+    return length === nodes.length ? "The nodes" : "Some nodes";
+  });
+  useEffect(() => {
+    // A simulation already runs the edit, and Vite's overlay shows a compile error.
+    if (subject === null || commands.startOver === undefined || error !== null) return;
+    const run = (): void => void startProcessesOver(commands, timeline.recording().view());
+    const text = `${subject} run older code.${canStartOver ? "" : " Restart them to run your edit."}`;
+    const dismiss = (): void => {
+      for (const notice of uiStore.get().notices)
+        if (notice.text === text) dismissNotice(notice.id);
+    };
+    showNotice(
+      text,
+      canStartOver ? { label: "Start over with your edit", run } : { label: "OK", run: dismiss },
+    );
+    return dismiss;
+  }, [subject, error, canStartOver, commands, timeline]);
+  return null;
+}
