@@ -67,9 +67,9 @@ describe("Reconnect", () => {
   test("'Reconnect' reconnects only the node's own links and keeps their delays", async () => {
     const received: string[] = [];
     const act: ClusterCommands["act"] = (done) => {
-      if (done.kind !== "link") throw new Error(`expected a link, got ${done.kind}`);
-      const { source, target, ...fault } = done.link;
-      received.push(`${source}>${target} cut ${fault.cut} delay ${fault.delayMs}`);
+      if (done.kind !== "links") throw new Error(`expected links, got ${done.kind}`);
+      for (const { source, target, ...fault } of done.links)
+        received.push(`${source}>${target} cut ${fault.cut} delay ${fault.delayMs}`);
       return Promise.resolve({ ok: true, message: "" });
     };
     const join = action(view(...alone, cut(1, 2)), 3, "Reconnect", { act });

@@ -36,7 +36,7 @@ export function learnerMovesOf(start: RunWithEndTime, end: RunWithEndTime): read
     const { atUs, action } = timed;
     waitUntil(atUs);
     const last = moves.at(-1);
-    // Reconnecting a node takes one action for each of its links, and they form a single move.
+    // A solution reconnects a node with one action for each link, and they form a single move.
     const continues = action.kind === "link" && last?.actions[0]?.action.kind === "link";
     if (continues) moves[moves.length - 1] = { ...last, actions: [...last.actions, timed] };
     else moves.push({ actions: [timed], fromUs: atUs, untilUs: atUs });
