@@ -3,7 +3,7 @@ import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import { clientLabel, type ClusterView } from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
 import { electionRulesOf } from "../commands/reset-faults.ts";
-import { combineResults, type ClusterCommands } from "../commands/types.ts";
+import type { ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
@@ -58,11 +58,11 @@ export async function startProcessesOver(
   const question = `${QUESTION} With --data-dir, the old data is kept in a folder there.`;
   if (!confirm(question + programsWarning(view))) return;
   showNotice("Starting over…");
-  let result = await commands.startOver();
-  if (result.ok)
-    result = await combineResults(keptElections(view).map((action) => commands.act(action)));
-  if (result.ok) location.replace(location.pathname);
-  else showNotice(result.message);
+  const result = await commands.startOver();
+  if (!result.ok) return showNotice(result.message);
+  // The setting is stored even if this call fails because an edited node does not respond.
+  await Promise.all(keptElections(view).map((action) => commands.act(action)));
+  location.replace(location.pathname);
 }
 
 /** Opens the same seed and options, without the actions and the initial logs. */
