@@ -187,3 +187,13 @@ test("a campaign that ends without a victory keeps the reason that the voter rep
     "Node 3 asked for PreVotes; node 2 refused, because it still had a leader.",
   );
 });
+
+test("a node that an exception ended is told apart from a crashed one, and shows the message", () => {
+  const lastWords = "oops is not defined";
+  const { story, view, titlesAt } = storyOf(
+    [2, { ...killed, lastWords }],
+    [3, { ...killed, lastWords, cause: "exit 70" }],
+  );
+  expect(titlesAt(-1)).toEqual(["Node 2 crashed", "Node 3 failed with an error"]);
+  expect(story.linesAt(view).map(({ caveat }) => caveat)).toEqual([undefined, lastWords]);
+});

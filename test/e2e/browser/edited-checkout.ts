@@ -1,0 +1,127 @@
+/** Runs `pnpm dev` in a copy of the sources without Git, and follows "Change the algorithm" in it. */
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join } from "node:path";
+import type { Locator, Page } from "playwright-core";
+import { beforeAll, expect } from "vitest";
+import { filesMatching } from "../../support/files.ts";
+import { root } from "../docs/markdown.ts";
+import { playgroundOf, type Playground } from "../processes/playground.ts";
+import { startChildProcess } from "../processes/spawn.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
+
+export const CORE = "packages/raft/src/core.ts";
+export const GUIDE = readFileSync(join(root, "docs/guides/change-the-algorithm.md"), "utf8");
+export const EDITS = [...GUIDE.matchAll(/^```diff\n-(.*)\n\+(.*)\n```$/gm)];
+
+export let checkout: string;
+export let playground: Playground;
+export let page: Page;
+
+function copySources(): string {
+  const copy = realpathSync(mkdtempSync(join(tmpdir(), "raftarium-edited-")));
+  for (const file of filesMatching("*", "{apps,packages,tools}/**"))
+    cpSync(join(root, file), join(copy, file));
+  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
+  // The links between the packages are relative, so they lead to the copies.
+  for (const manifest of filesMatching("{apps,packages}/*/package.json")) {
+    const modules = join(dirname(manifest), "node_modules");
+    if (!existsSync(join(root, modules))) continue;
+    const filter = (path: string): boolean => !/^\.|^@fontsource/.test(basename(path));
+    cpSync(join(root, modules), join(copy, modules), {
+      recursive: true,
+      verbatimSymlinks: true,
+      filter,
+    });
+  }
+  // Vite serves no font from outside the workspace.
+  const fonts = "apps/web/node_modules/@fontsource-variable";
+  cpSync(join(root, fonts), join(copy, fonts), {
+    recursive: true,
+    dereference: true,
+    filter: () => true,
+  });
+  return copy;
+}
+
+export function useEditedCheckout(): void {
+  beforeAll(async () => {
+    checkout = copySources();
+    const args = ["apps/playground/src/main.ts", "--dev", "--nodes=3", "--port=0"];
+    // The test runner's NODE_ENV would select React's development build.
+    const { NODE_ENV: _mode, ...env } = process.env;
+    playground = await playgroundOf(startChildProcess(process.execPath, args, checkout, env, true));
+    return () => playground.close();
+  });
+  beforeAll(async () => {
+    const browser = await launchBrowser();
+    ({ page } = await openPage(browser, playground.url, { width: 1280, height: 720 }));
+    page.on("dialog", (dialog) => void dialog.accept());
+    await button("Faults and settings").click();
+    await page.getByRole("combobox", { name: "Elections" }).selectOption("as in the paper");
+    await button("Faults and settings").click();
+    await region("What happened").getByText("as in the paper").waitFor();
+    return () => browser.close();
+  });
+}
+
+export const button = (name: string | RegExp): Locator =>
+  page.getByRole("button", { name, exact: true }).first();
+export const region = (name: string): Locator => page.getByRole("region", { name, exact: true });
+
+/** Saves the original file with one replacement, or without any. */
+export function save(file: string, before = "", after = ""): void {
+  const original = readFileSync(join(root, file), "utf8");
+  expect(original).toContain(before);
+  writeFileSync(join(checkout, file), original.replace(before, after));
+}
+
+export async function startOverWithEdit(): Promise<void> {
+  const offer = button("Start over with your edit");
+  await offer.waitFor();
+  await Promise.all([page.waitForEvent("load"), offer.click()]);
+}
+
+/** Runs the edit of one of the guide's experiments, and returns the new line and the leader's id. */
+export async function beginExperiment(number: number): Promise<{ line: string; leaderId: string }> {
+  const [, before = "", line = ""] = EDITS[number - 1]!;
+  const reloaded = page.waitForEvent("load");
+  save(CORE, before, line);
+  await reloaded;
+  await startOverWithEdit();
+  await page.getByText("The nodes run edited code").waitFor();
+  return { line: line.trim(), leaderId: (await playground.leader()).id };
+}
+
+export async function choose(nodeId: string, ...items: readonly string[]): Promise<void> {
+  await button(new RegExp(`^Node ${nodeId},`)).click();
+  for (const name of items) await page.getByRole("menuitem", { name, exact: true }).click();
+}
+
+export async function put(): Promise<void> {
+  await button("Put").click();
+  await region("Result").getByText("Committed", { exact: true }).waitFor();
+}
+
+/** Expects the violation that the guide names, and that "Why?" leads to the step and the edit. */
+export async function expectCause(invariant: string, step: RegExp, line: string): Promise<void> {
+  expect(GUIDE).toContain(`**${invariant}**`);
+  await region("What happened").getByText(`Invariant violated: ${invariant}`).first().waitFor();
+  await button("Why?").click();
+  const walkthrough = region("Walkthrough");
+  await walkthrough.getByText("Broken rule").first().waitFor();
+  expect(await walkthrough.locator("[aria-current=step]").textContent()).toMatch(step);
+  await walkthrough.getByRole("button", { name: "Code", exact: true }).click();
+  const listing = walkthrough.locator("pre").filter({ hasText: line });
+  await listing.getByText(line).waitFor();
+  expect(await listing.locator("mark").count()).toBe(0);
+  await button("Back to live").click();
+}

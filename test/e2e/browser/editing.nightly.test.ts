@@ -1,0 +1,100 @@
+/** Follows the rest of "Change the algorithm" on real processes, and makes mistakes while editing. */
+import { expect, test } from "vitest";
+import { startChildProcess } from "../processes/spawn.ts";
+import {
+  beginExperiment,
+  button,
+  checkout,
+  choose,
+  CORE,
+  EDITS,
+  expectCause,
+  GUIDE,
+  page,
+  playground,
+  put,
+  region,
+  save,
+  startOverWithEdit,
+  useEditedCheckout,
+} from "./edited-checkout.ts";
+
+useEditedCheckout();
+
+const ELECTION = "packages/raft/src/election.ts";
+const WIN = 'core.role = "leader";';
+
+const setEndpoint = (nodeId: string) =>
+  page.getByRole("combobox", { name: "Endpoint" }).selectOption(nodeId);
+const leader = () => button(/^Node \d, leader, term \d+, running/);
+
+async function runBeforeWinning(code: string): Promise<void> {
+  const reloaded = page.waitForEvent("load");
+  save(ELECTION, WIN, code + WIN);
+  await reloaded;
+  await startOverWithEdit();
+}
+
+test.for([CORE, "packages/server/src/process.ts"])(
+  "a syntax error in %s is shown with its line until it is undone",
+  async (file) => {
+    const overlay = page.locator("vite-error-overlay");
+    save(file, "", "\nif (true {\n");
+    await overlay.getByText(`${file}:2:`).first().waitFor();
+    expect(await page.getByText("Check the connection").count()).toBe(0);
+    save(file);
+    await overlay.waitFor({ state: "detached" });
+    await leader().waitFor();
+  },
+);
+
+test("an exception while the core loads is shown until it is undone", async () => {
+  save(CORE, "", "oops;");
+  await page.getByText(/oops is not defined.*core\.ts/).waitFor();
+  save(CORE);
+  await leader().waitFor();
+});
+
+test("an exception and an endless loop are shown, and undoing them is enough", async () => {
+  await runBeforeWinning("oops;");
+  await region("What happened").getByText("oops is not defined").first().waitFor();
+  expect(playground.running.output()).toMatch(/\[node \d\] +at becomeLeader/);
+  await runBeforeWinning("for (;;);");
+  await region("What happened").getByText("stopped responding").first().waitFor();
+  await runBeforeWinning("");
+  await leader().waitFor();
+  expect(await page.getByText("edited code").count()).toBe(0);
+});
+
+test("after an edit that commits without a majority, Why? shows the commit and the edit", async () => {
+  const { line, leaderId } = await beginExperiment(2);
+  await choose(leaderId, "Isolate");
+  await playground.leader([leaderId]);
+  await setEndpoint(leaderId);
+  await button("Put").click();
+  await expectCause("state-machine safety", /commit/, line);
+});
+
+test("after an edit that reads without a confirmation, Why? shows the read and the edit", async () => {
+  const { line, leaderId } = await beginExperiment(3);
+  await choose(leaderId, "Isolate");
+  await setEndpoint((await playground.leader([leaderId])).id);
+  await put();
+  await setEndpoint(leaderId);
+  await button("Get").click();
+  await expectCause("linearizability", /confirm|read/, line);
+});
+
+test.for([1, 2, 3])("the guide's simulation finds the bug of experiment %i", async (number) => {
+  await page.goto("about:blank");
+  const [, before, after] = EDITS[number - 1]!;
+  save(CORE, before, after);
+  const args = / simulate (--.*)/.exec(GUIDE)![1]!.split(" ");
+  const simulation = startChildProcess(
+    process.execPath,
+    ["apps/simulate/src/main.ts", ...args],
+    checkout,
+  );
+  expect(await simulation.ended).toBe(1);
+  expect(simulation.output()).toMatch(/--seed \d+/);
+});
