@@ -23,7 +23,7 @@ describe("thesis §6.4.1 lease reads", () => {
     }
     node.raft.setObserving(true);
     expect(observations(read(node, 3), "read-confirmed")).toEqual([
-      { kind: "read-confirmed", index: 1, readCount: 1, acknowledgedBy: [] },
+      { kind: "read-confirmed", index: 1, readCount: 1, acknowledgedBy: [], byLease: true },
     ]);
   });
 

@@ -101,7 +101,14 @@ export type CoreObservation = Readonly<
       offset: number;
       done: boolean;
     }
-  | { kind: "read-confirmed"; index: LogIndex; readCount: number; acknowledgedBy: NodeIds }
+  | {
+      kind: "read-confirmed";
+      index: LogIndex;
+      readCount: number;
+      acknowledgedBy: NodeIds;
+      /** True if the leader relied on its lease. Omitted by versions up to 0.7.0. */
+      byLease?: boolean;
+    }
   | { kind: "transfer-changed"; targetId: NodeId | null; phase: TransferPhase }
   | {
       kind: "configuration-changed";
