@@ -215,7 +215,9 @@ export class Fold {
       const reporter = nodeId === 0 ? {} : { reporter: { nodeId, incarnation } };
       const violation = { invariant, explanation, atUs, ...reporter };
       if (isKnownViolation(this.#view, explanation, atUs)) return;
-      this.#view.violations = [...this.#view.violations, violation].slice(-VIOLATIONS_IN_VIEW_MAX);
+      const all = [...this.#view.violations, violation];
+      // The first violation stays, because it is the closest to the cause.
+      this.#view.violations = all.length > VIOLATIONS_IN_VIEW_MAX ? all.toSpliced(1, 1) : all;
     } else if (body.kind === "gap") {
       this.#view.lostCount += body.droppedCount;
     } else if (body.kind === "messages-omitted") {

@@ -203,6 +203,16 @@ export interface ReadConfirmation {
   readonly atUs: number;
   /** The nodes that confirmed the leadership. Omitted if the leader did not wait for a quorum. */
   readonly quorum?: readonly NodeId[];
+  readonly byLease?: boolean;
+}
+
+/** Returns true if a leader that did not wait for a quorum relied on its lease. */
+export function isLeaseRead(
+  { byLease }: Pick<ReadConfirmation, "byLease">,
+  leader: ClusterNode | undefined,
+): boolean {
+  // Older versions do not report it. A correct leader skips the quorum only with a lease.
+  return byLease ?? leader?.bug === undefined;
 }
 
 /** A client's request, as the nodes report it. */
@@ -412,19 +422,34 @@ export function termAt(node: ClusterNode, index: LogIndex): Term | null {
   return entryAt(node, index)?.term ?? (hasSnapshotTerm ? node.snapshotTerm : null);
 }
 
+/** Returns true if a node's log ends before an index, or is seen to have another term there. */
+export function lacksEntry(node: ClusterNode, index: LogIndex, term: Term): boolean {
+  return node.lastIndex < index || (termAt(node, index) ?? term) !== term;
+}
+
 /** Returns the term of the node's last entry, or undefined if the view does not show it. */
 export function lastTermOf(node: ClusterNode): Term | undefined {
   return termAt(node, node.lastIndex) ?? undefined;
 }
 
 /**
- * Returns the latest violation that still holds. A node's divergence ends when the node restarts or
+ * Returns the cluster's first violation, because later ones are usually its consequences at nodes
+ * that did nothing wrong. Without one, it returns a node's own report.
+ */
+export function currentViolationOf(view: ClusterView): ViolationView | undefined {
+  return (
+    view.violations.find(({ reporter }) => reporter === undefined) ?? currentDivergenceOf(view)
+  );
+}
+
+/**
+ * Returns the latest report of a node that still holds. A divergence ends when the node restarts or
  * is removed, because a restarted node that still differs reports it again.
  */
-export function currentViolationOf({ violations, nodes }: ClusterView): ViolationView | undefined {
+export function currentDivergenceOf({ violations, nodes }: ClusterView): ViolationView | undefined {
   return violations.findLast(
     ({ reporter }) =>
-      reporter === undefined ||
+      reporter !== undefined &&
       nodes.some(
         (node) => node.nodeId === reporter.nodeId && node.incarnation <= reporter.incarnation,
       ),
