@@ -4,7 +4,7 @@ import {
   byHostFaultChange,
   isSetTo,
   type HostFaultKind,
-  currentViolationOf,
+  currentDivergenceOf,
   isKnownViolation,
   linksByKey,
   setsOnlyElections,
@@ -14,7 +14,7 @@ import { describeLinkChanges } from "./describe-links.ts";
 import { feedEvent, sharedEvent, type FeedEvent } from "./feed-event.ts";
 import type { ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong } from "./spans.ts";
-import { EXCLUDED_NODE_DESCRIPTIONS, speedText } from "./format.ts";
+import { capitalized, EXCLUDED_NODE_DESCRIPTIONS, speedText } from "./format.ts";
 import { invariantName } from "./invariant-names.ts";
 
 type HostFaultChange = {
@@ -144,12 +144,12 @@ export const clusterDescribers: ObservationDescribers = {
   },
   "invariant-violated"({ body: { invariant, explanation, hasEnded }, timeUs, view }) {
     // Every node reports the same tie, and later its end.
-    const isOpen = currentViolationOf(view)?.explanation === explanation;
+    const isOpen = currentDivergenceOf(view)?.explanation === explanation;
     if (hasEnded === true)
       return isOpen ? feedEvent(null, richText`A difference between the replicas has ended`) : null;
     if ((isOpen && invariant === "determinism") || isKnownViolation(view, explanation, timeUs))
       return null;
-    const words = richText`${strong(`Invariant violated: ${invariantName(invariant)}. `)}${explanation}`;
+    const words = richText`${strong(`Invariant violated: ${invariantName(invariant)}. `)}${capitalized(explanation)}`;
     return feedEvent(null, words, { tone: "broken" });
   },
   gap() {

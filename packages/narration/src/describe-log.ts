@@ -3,6 +3,7 @@ import {
   committedIndex,
   voterSetsAt,
   entryAt,
+  isLeaseRead,
   isMembershipCommitted,
   leaderOf,
   type ClusterNode,
@@ -165,7 +166,8 @@ export const logDescribers: ObservationDescribers = {
     const words = richText`${verb} InstallSnapshot to node ${peerId}, through index ${snapshotIndex}`;
     return feedEvent(nodeId, words, { isBarrier: false });
   },
-  "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, node, view }) {
+  "read-confirmed"({ nodeId, body, node, view }) {
+    const { readCount, acknowledgedBy } = body;
     if (isOnlyRenewing(view)) return null;
     const by = acknowledgedBy.length;
     const [voters = []] = voterSetsAt(view, Infinity);
@@ -175,8 +177,7 @@ export const logDescribers: ObservationDescribers = {
       : by === 0
         ? " by its leader lease, which relies on clocks"
         : ` with ${by} ${by === 1 ? "follower" : "followers"} (ReadIndex)`;
-    // A node with a bug may serve reads without holding a lease.
-    const isUnconfirmed = by === 0 && !isAlone && node?.bug !== undefined;
+    const isUnconfirmed = by === 0 && !isAlone && !isLeaseRead(body, node);
     const words = (count: number) => {
       const reads = count === 1 ? "a linearizable read" : `${count} linearizable reads`;
       return isUnconfirmed

@@ -2,6 +2,7 @@
 import {
   activeHostFaults,
   voterSetsAt,
+  EDITED,
   hasProcess,
   nodesStoringEntry,
   isExcluded,
@@ -42,13 +43,18 @@ export function formatExclusion(node: ClusterNode): string | null {
   return expectedAt === undefined ? null : formatUnexpectedAddress(expectedAt);
 }
 
-/** Returns the bug that all nodes share because the cluster lacks a rule of Raft, if there is one. */
-export function sharedBugOf({ nodes }: ClusterView): string | undefined {
-  return nodes.every(({ bug }) => bug !== undefined) ? nodes[0]?.bug : undefined;
+/** Returns true if a node was started with a known bug. A user's edit may be harmless. */
+export function hasDeliberateBug({ bug }: ClusterNode): boolean {
+  return bug !== undefined && bug !== EDITED;
 }
 
-function hasOwnBug({ bug }: ClusterNode, view: ClusterView | undefined): boolean {
-  return bug !== undefined && (view === undefined || sharedBugOf(view) === undefined);
+/** Returns the bug that all nodes share because the cluster lacks a rule of Raft, if there is one. */
+export function sharedBugOf({ nodes }: ClusterView): string | undefined {
+  return nodes.every(hasDeliberateBug) ? nodes[0]?.bug : undefined;
+}
+
+function hasOwnBug(node: ClusterNode, view: ClusterView | undefined): boolean {
+  return hasDeliberateBug(node) && (view === undefined || sharedBugOf(view) === undefined);
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   entryAt,
   isCampaigning,
   isParticipating,
+  lacksEntry,
   leaderOf,
   nodeById,
   severityOf,
@@ -166,9 +167,17 @@ export function nodeOutcomesOf(view: ClusterView, pageKey?: string): readonly No
       };
       const value = key === undefined ? undefined : appliedValueOf(node, key);
       if (key === undefined || value === undefined) return outcome;
-      const newest = appliedValueOf(nodeWithHighest(view, "appliedIndex"), key);
+      const furthest = nodeWithHighest(view, "appliedIndex");
+      const newest = appliedValueOf(furthest, key);
+      // If two nodes have applied different entries, neither value is an older one.
+      const applied = entryAt(node, node.appliedIndex);
+      const hasDiverged =
+        view.violations.length > 0 &&
+        applied !== undefined &&
+        lacksEntry(furthest, applied.index, applied.term);
       // A follower that is about to learn of a commit is not called stale.
       const isStale =
+        !hasDiverged &&
         newest !== undefined &&
         newest !== value &&
         (behindCount > 0 || !hasLeaderContact(view, node));

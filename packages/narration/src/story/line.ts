@@ -11,6 +11,8 @@ export type ReplaySubject = { readonly fromUs: number; readonly toUs?: number } 
   | { kind: "step-down"; nodeId: NodeId }
   | { kind: "catch-up"; nodeId: NodeId; index: LogIndex }
   | { kind: "membership"; index: LogIndex }
+  /** A single decision, which the node reported at `toUs`. */
+  | { kind: "broken-rule"; nodeId: NodeId; toUs: number }
 >;
 
 export interface StoryLine {

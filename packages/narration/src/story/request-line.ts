@@ -7,11 +7,13 @@ import {
   nodesStoringEntry,
   proposalsOf,
   writeOutcomeOf,
+  isLeaseRead,
   isMajority,
   isQuorum,
   votersOf,
   canBeOverwritten,
   isDueForResend,
+  lacksEntry,
   leaderOf,
   nodeById,
   type ClusterView,
@@ -110,7 +112,8 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
     ).join(" "),
     caveat: sentences(
       outcome === "read" ? formatStaleRead(request) : request && formatReordering(view, request),
-    ).join(""),
+      committed && formatLoss(view, committed),
+    ).join(" "),
     ...(request && { replay: { kind: "request", request, fromUs: momentsUs[0]!, ...end } }),
   };
 }
@@ -175,8 +178,9 @@ function readSteps(
     return [`Node ${nodeId} responded from its own copy, because the read is serializable`];
   if (confirmation === undefined) return [`Node ${nodeId} responded`];
   const { leaderId, quorum } = confirmation;
-  const lease =
-    nodeById(view, leaderId)?.bug === undefined ? ", because it holds a leader lease" : "";
+  const lease = isLeaseRead(confirmation, nodeById(view, leaderId))
+    ? ", because it holds a leader lease"
+    : "";
   return [
     leaderId !== nodeId &&
       `Node ${nodeId} asked the leader, node ${leaderId}, for its commit index`,
@@ -311,6 +315,15 @@ function formatWait(
     return `The leader waits until ${diagnosis.count.needed} of ${diagnosis.count.of} have acknowledged it`;
   }
   return formatDiagnosis(diagnosis, null);
+}
+
+/** Says that a later leader lacks a committed write, which takes a broken rule. */
+function formatLoss(view: ClusterView, { index, term, commit }: ProposalView): string | null {
+  const leader = leaderOf(view);
+  // Without a violation, a busy leader has merely not reported the entry yet.
+  if (view.violations.length === 0 || leader === undefined) return null;
+  if (leader.term <= (commit?.term ?? term) || !lacksEntry(leader, index, term)) return null;
+  return `The write is lost: node ${leader.nodeId} leads term ${leader.term} without it`;
 }
 
 function formatStaleRead(request: RequestView | undefined): string | null {
