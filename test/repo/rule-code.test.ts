@@ -2,8 +2,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { readSource } from "../../apps/web/bin/extract-function.ts";
 import { extractRuleCode } from "../../apps/web/bin/rule-code.ts";
-import { RAFT_RULES, type RuleCode } from "../../packages/lessons/src/rules/index.ts";
+import {
+  functionsOf,
+  RAFT_RULES,
+  type RuleCode,
+  type RuleName,
+} from "../../packages/lessons/src/rules/index.ts";
 import { DECISION_CODE } from "../../packages/lessons/src/walkthrough/code.ts";
 
 const { rules, decisions } = extractRuleCode();
@@ -34,9 +40,32 @@ test.each(Object.keys(DECISION_CODE))(
   (name) => {
     expect(decisions[name], "update packages/lessons/src/walkthrough/code.ts").toBeDefined();
     for (const code of decisions[name]!) {
+      expect(code.isEdited, "update packages/lessons/src/walkthrough/code.ts").toBeUndefined();
       expectWholeFunction(code);
       expect(code.rows[0]!.text).toMatch(/^\/\*\*/u);
       expect(code.rows.some(({ markLength, isFolded }) => markLength && !isFolded)).toBe(true);
     }
   },
 );
+
+test("an edited function is shown without marks, and without the functions that it may not call", () => {
+  const path = "packages/raft/src/core.ts";
+  const edited = readSource(path)
+    .replace(/ {2}isUpToDate\(.*\n/u, "$&    return true;\n")
+    .replace(/this\.quorum\(this\.log\.durableIndex.*/u, "this.log.durableIndex;");
+  const listings = extractRuleCode(new Map([[path, readSource(path)]]), (each) =>
+    each === path ? edited : readSource(each),
+  );
+  const shown = (rule: RuleName, code: string, isBroken: boolean): string[] =>
+    functionsOf(listings, rule, { code, isBroken }).map(
+      ({ isEdited, rows }) =>
+        `${isEdited ? "edited" : "original"}${rows.some(({ markLength }) => markLength) ? ", marked" : ""}`,
+    );
+  expect(shown("one-vote", "grant-vote", false)).toEqual(["original, marked", "edited"]);
+  expect(shown("commit-majority", "commit", true)).toEqual(["original, marked", "edited"]);
+  expect(shown("consistency-check", "store", false)).toEqual([
+    "original, marked",
+    "original, marked",
+  ]);
+  expect(shown("consistency-check", "store", true)).toEqual(["original", "original"]);
+});

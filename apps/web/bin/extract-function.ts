@@ -57,10 +57,9 @@ function folded(rows: readonly CodeRow[]): readonly CodeRow[] {
   );
 }
 
-/** Returns undefined unless the file has the function, and each mark begins exactly one line. */
-export function extractFunction(location: CodeLocation): RuleCode | undefined {
-  const { path, marks } = location;
-  const source = readFileSync(join(ROOT, path), "utf8");
+export const readSource = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+
+function wholeFunction(location: CodeLocation, source: string): RuleCode | undefined {
   const [line, lastLine] = linesOf(location, source);
   if (line === undefined) return undefined;
   const lines = source.split(/\r?\n/u);
@@ -71,17 +70,36 @@ export function extractFunction(location: CodeLocation): RuleCode | undefined {
       .slice(start, lastLine)
       .map((text, at) => ({ text: text.slice(indent), line: start + at + 1 })),
   );
+  return { path: location.path, line, rows };
+}
+
+const textOf = (code: RuleCode | undefined): string | undefined =>
+  code?.rows.map(({ text }) => text).join("\n");
+
+/**
+ * Returns undefined if the source lacks the function. The function counts as edited if it differs
+ * from that in `original`, or if a mark does not begin exactly one line.
+ */
+export function extractFunction(
+  location: CodeLocation,
+  source: string = readSource(location.path),
+  original: string = source,
+): RuleCode | undefined {
+  const whole = wholeFunction(location, source);
+  if (whole === undefined) return undefined;
+  const edited: RuleCode = { ...whole, isEdited: true };
+  if (source !== original && textOf(whole) !== textOf(wholeFunction(location, original)))
+    return edited;
+  const { marks } = location;
+  const rows = [...whole.rows];
   for (const mark of marks) {
     const prefix = mark.replace(/…$/u, "");
     const [row, another] = rows.filter(({ text }) => text.trimStart().startsWith(prefix));
-    if (row === undefined || another !== undefined) return undefined;
+    if (row === undefined || another !== undefined) return edited;
     const isPartial = prefix !== mark || /^if \(.*\)$/u.test(mark);
     const markLength = isPartial ? row.text.indexOf(prefix) + prefix.length : row.text.length;
     rows[rows.indexOf(row)] = { ...row, markLength };
   }
-  return {
-    path,
-    line,
-    rows: marks.length === 0 || lastLine! - line < UNFOLDED_LINES_MAX ? rows : folded(rows),
-  };
+  const isShort = rows.at(-1)!.line - whole.line < UNFOLDED_LINES_MAX;
+  return { ...whole, rows: marks.length === 0 || isShort ? rows : folded(rows) };
 }

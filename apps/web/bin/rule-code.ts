@@ -1,6 +1,8 @@
 /** A Vite plugin that gives the web UI the source code behind each rule and each decision. */
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { RuleCode, RuleName } from "@raftarium/lessons/rules";
+import type { Listings, RuleName } from "@raftarium/lessons/rules";
 import {
   core,
   DECISION_CODE,
@@ -9,7 +11,7 @@ import {
   type CodeLocation,
 } from "@raftarium/lessons/walkthrough/code";
 import type { Plugin } from "vite";
-import { extractFunction, ROOT } from "./extract-function.ts";
+import { extractFunction, readSource, ROOT } from "./extract-function.ts";
 
 const MODULE_ID = "virtual:rule-code";
 
@@ -53,33 +55,51 @@ const FUNCTIONS: Readonly<Record<RuleName, CodeLocation>> = {
   transfer: core("election", "handleTimeoutNow"),
 };
 
-type Listings = Record<string, readonly RuleCode[]>;
+const PATHS: ReadonlySet<string> = new Set(
+  [...Object.values(FUNCTIONS), ...Object.values(DECISION_CODE).flat()].map(({ path }) => path),
+);
 
-/** Leaves out the code that it cannot find, so that a learner's edit does not fail a build. */
-function extractAll(
-  table: Readonly<Record<string, CodeLocation | readonly CodeLocation[]>>,
-): Listings {
-  const listings: Listings = {};
-  for (const [name, locations] of Object.entries(table)) {
-    const functions = [locations].flat().map((each) => extractFunction(each));
-    if (functions.every((each) => each !== undefined)) listings[name] = functions;
-  }
-  return listings;
+/** Returns a file as it is in Git's last commit, or as it is now if there is no such commit. */
+function readOriginal(path: string): string {
+  if (!existsSync(join(ROOT, ".git"))) return readSource(path);
+  const { status, stdout } = spawnSync("git", ["show", `HEAD:${path}`], { cwd: ROOT });
+  return status === 0 ? stdout.toString() : readSource(path);
 }
 
-export function extractRuleCode(): Record<"rules" | "decisions", Listings> {
+/**
+ * Leaves out the code that it cannot find, so that a learner's edit does not fail a build.
+ *
+ * @param originals the unedited text of the files, by path.
+ */
+export function extractRuleCode(
+  originals?: ReadonlyMap<string, string>,
+  read: (path: string) => string = readSource,
+): Record<"rules" | "decisions", Listings> {
+  const extractAll = (table: Record<string, CodeLocation | readonly CodeLocation[]>): Listings => {
+    const listings: Listings = {};
+    for (const [name, locations] of Object.entries(table)) {
+      const functions = [locations]
+        .flat()
+        .map((each) => extractFunction(each, read(each.path), originals?.get(each.path)));
+      if (functions.every((each) => each !== undefined)) listings[name] = functions;
+    }
+    return listings;
+  };
   return { rules: extractAll(FUNCTIONS), decisions: extractAll(DECISION_CODE) };
 }
 
 export function ruleCodePlugin(): Plugin {
+  const originals = new Map<string, string>();
   return {
     name: "rule-code",
+    configureServer() {
+      for (const path of PATHS) originals.set(path, readOriginal(path));
+    },
     resolveId: (id) => (id === MODULE_ID ? `\0${MODULE_ID}` : null),
     load(id) {
       if (id !== `\0${MODULE_ID}`) return null;
-      for (const { path } of [...Object.values(FUNCTIONS), ...Object.values(DECISION_CODE).flat()])
-        this.addWatchFile(join(ROOT, path));
-      return `export default ${JSON.stringify(extractRuleCode())};`;
+      for (const path of PATHS) this.addWatchFile(join(ROOT, path));
+      return `export default ${JSON.stringify(extractRuleCode(originals))};`;
     },
   };
 }

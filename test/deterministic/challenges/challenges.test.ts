@@ -25,7 +25,8 @@ const SAVED_BY: Readonly<Record<RemovableRule, RegExp>> = {
   "one-vote": /^Node 3 rejects node [12]: it has already voted for node [12] in term 1\.$/,
   "persist-vote": /^Node 3 rejects node 2: it restarted with votedFor = 1 for term 1 /,
   "stale-replies": /^Node 1 ignores the vote of node 3: it is from term 1, .* now in term 2\.$/,
-  "up-to-date": /^Node [12] rejects node 3: .* its own ends at index 3 and node 3's at index 2\.$/,
+  "up-to-date":
+    /^Node [12] rejects node 3: its own log ends at index 3 and node 3's only at index 2,/,
   "terms-first": /^Node [23] rejects node 1: its last entry has term 2, .*\(5 entries against 4\)/,
   "consistency-check": /^Node 1 rejects: at prevLogIndex 3 it has term 1, not 2\.$/,
   "truncate-on-conflict": /^Node 2 already has entry 3\. Nothing conflicts, so it keeps entry 4\.$/,

@@ -157,3 +157,24 @@ test("a phone shows the stage, the sentence, the terms, the marked code and the 
   expect(await stage.getByText("term 1").first().isVisible()).toBe(true);
   expect(consoleErrors).toEqual([]);
 });
+
+test("Why? opens the step that broke a removed rule, and gets the focus back", async () => {
+  await page.goto(`${site.url}?simulate=42&without=commit-majority`);
+  await button(/^Node \d, leader/).waitFor();
+  expect(await button("Why?").count()).toBe(0);
+  await button("Put").click();
+  await button("Why?").press("Enter");
+  expect(await currentStep()).toContain("commits entry 3. This breaks a rule.");
+  await walkthrough().getByText("This step led to a violation: commit durability.").waitFor();
+  await page.keyboard.press("Escape");
+  expect(await page.locator(":focus").innerText()).toBe("Why?");
+  await page.waitForFunction("history.state === null");
+});
+
+test("Why? shows the moment of a violation that no step explains", async () => {
+  await page.goto(`${site.url}?simulate=42&without=persist-vote`);
+  await button("Why?").click();
+  await page.getByText("No recorded step that broke a rule").waitFor();
+  await page.locator(".past-mark").waitFor();
+  expect(consoleErrors).toEqual([]);
+});

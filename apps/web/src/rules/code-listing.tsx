@@ -1,15 +1,21 @@
 /** Shows the functions of a rule or a decision, as the build has extracted them from the source. */
-import type { CodeRow, RuleCode, RuleName } from "@raftarium/lessons/rules";
-import type { CodeName } from "@raftarium/lessons/walkthrough";
+import { functionsOf, type CodeRow, type RuleCode, type RuleName } from "@raftarium/lessons/rules";
+import type { WalkthroughStep } from "@raftarium/lessons/walkthrough";
+import { hasDeliberateBug } from "@raftarium/narration";
+import type { ClusterNode } from "@raftarium/observer";
 import { useLayoutEffect, useRef, useState } from "react";
 import CODE from "virtual:rule-code";
-import { useTimeline } from "../state/hooks.ts";
+import { editsStore, isSourceNewer } from "../state/edits.ts";
+import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
 
 export interface CodeListingProps {
   readonly rule: RuleName;
   /** Selects the code of one decision under the rule, with its marked lines. */
-  readonly decision?: CodeName;
+  readonly step?: Pick<WalkthroughStep, "code" | "isBroken"> & {
+    /** The deciding nodes, as they were at the step. */
+    readonly nodes: readonly ClusterNode[];
+  };
 }
 
 /** Returns the sign for the folded rows before a row, with the braces that close in them. */
@@ -23,11 +29,12 @@ function foldBefore(rows: readonly CodeRow[], at: number): string | undefined {
   return `  ⋯${" }".repeat(Math.max(0, code.split("}").length - code.split("{").length))}`;
 }
 
-function Listing({ path, line, rows }: RuleCode) {
+function Listing({ path, line, rows, isEdited }: RuleCode) {
   const [isWhole, setWhole] = useState(false);
   return (
-    <div className="listing">
+    <div className="listing" data-edited={isEdited}>
       <code translate="no">{`${path}:${line}`}</code>
+      {isEdited ? <b> edited</b> : null}
       {rows.some(({ isFolded }) => isFolded) ? (
         <TextButton aria-expanded={isWhole} onClick={() => setWhole(!isWhole)}>
           {isWhole ? "Fewer lines" : "Whole function"}
@@ -50,21 +57,30 @@ function Listing({ path, line, rows }: RuleCode) {
   );
 }
 
-export default function CodeListing({ rule, decision }: CodeListingProps) {
+export default function CodeListing({ rule, step }: CodeListingProps) {
   const element = useRef<HTMLDivElement>(null);
-  const isVariant = useTimeline(({ view }) => view.nodes.some(({ bug }) => bug !== undefined));
-  // If the marks do not all fit, the first one takes precedence.
+  const edits = useStore(editsStore);
+  const isVariant = useTimeline(({ view }) => view.nodes.some(hasDeliberateBug));
+  const isNewer = useTimeline(({ view }) =>
+    (step?.nodes ?? view.nodes).some((node) => isSourceNewer(edits, node)),
+  );
+  // If they do not all fit, an edited function takes precedence, and then the first mark.
   useLayoutEffect(() => {
-    const marks = [...(element.current?.querySelectorAll("mark") ?? [])];
-    for (const mark of marks.toReversed()) mark.scrollIntoView({ block: "nearest" });
-  }, []);
-  const functions = decision === undefined ? CODE.rules[rule] : CODE.decisions[decision];
-  if (functions === undefined) {
-    const table = decision
-      ? "packages/lessons/src/walkthrough/code.ts"
-      : "apps/web/bin/rule-code.ts";
-    return <p>The code was changed or moved. Update {table}.</p>;
-  }
+    const parts = ["[data-edited]", "mark"].flatMap((selector) => [
+      ...(element.current?.querySelectorAll(selector) ?? []),
+    ]);
+    for (const part of parts.toReversed()) part.scrollIntoView({ block: "nearest" });
+  }, [isNewer]);
+  if (isNewer)
+    return (
+      <p>
+        {step ? "This step ran" : "The nodes run"} older code. The source has changed since then, so
+        it is not shown.
+      </p>
+    );
+  const functions = functionsOf(CODE, rule, step);
+  if (functions.length === 0)
+    return <p>The function was renamed or moved, so it cannot be shown.</p>;
   return (
     <div ref={element} className="listings" role="group" aria-label="Source" tabIndex={0}>
       {/* A variant of Raft may have replaced the functions that the first one calls. */}

@@ -20,7 +20,7 @@ export function RuleCode({ isOpen, onToggle, ...listing }: RuleCodeProps) {
       <button type="button" aria-expanded={isOpen} onClick={onToggle}>
         Code
       </button>
-      {isOpen ? <CodeListing key={listing.decision} {...listing} /> : null}
+      {isOpen ? <CodeListing key={listing.step?.code} {...listing} /> : null}
     </div>
   );
 }

@@ -1,7 +1,7 @@
 /** Declares the module that bin/rule-code.ts generates. */
 declare module "virtual:rule-code" {
-  import type { RuleCode } from "@raftarium/lessons/rules";
+  import type { Listings } from "@raftarium/lessons/rules";
 
-  const code: Record<"rules" | "decisions", Record<string, readonly RuleCode[]>>;
+  const code: Record<"rules" | "decisions", Listings>;
   export default code;
 }

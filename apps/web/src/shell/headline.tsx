@@ -4,10 +4,40 @@
  */
 import { headlineOf, clusterSummaryOf, richText, spansToText } from "@raftarium/narration";
 import { currentViolationOf, type ClusterView } from "@raftarium/observer";
-import { useRef, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import { directionStore, useDirectedView, withoutSymbols } from "../state/direction.ts";
-import { isJsonEqual, useStore, useTimeline } from "../state/hooks.ts";
+import { isJsonEqual, useServices, useStore, useTimeline } from "../state/hooks.ts";
+import { showError } from "../state/ui.ts";
+import { Button } from "../ui/button.tsx";
 import { RichText } from "../ui/rich-text.tsx";
+
+const WHY_ID = "why";
+
+function WhyButton() {
+  const { timeline } = useServices();
+  const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
+  const [isSearching, setSearching] = useState(false);
+  useEffect(() => {
+    if (!isSearching || isLoadingHistory) return undefined;
+    const search = new AbortController();
+    void import("../walkthrough/open-cause.ts")
+      .then(({ openCause }) => openCause(timeline, WHY_ID, search.signal))
+      .catch((error: unknown) => search.signal.aborted || showError(error))
+      .finally(() => setSearching(false));
+    return () => search.abort();
+  }, [timeline, isSearching, isLoadingHistory]);
+  return (
+    <Button
+      className="primary why-button"
+      data-line={WHY_ID}
+      aria-disabled={isSearching}
+      title="Opens the decision that broke a rule"
+      onClick={() => setSearching(true)}
+    >
+      Why?
+    </Button>
+  );
+}
 
 export function Headline() {
   const lost = useTimeline((state) =>
@@ -40,22 +70,25 @@ export function Headline() {
   };
   const close = () => setWhole(false);
   return (
-    <div className="sentence-place" onPointerEnter={open} onPointerLeave={close}>
-      <p
-        ref={line}
-        className={broken ? "sentence broken" : "sentence"}
-        data-whole={whole ? "" : undefined}
-        tabIndex={0}
-        onFocus={open}
-        onBlur={close}
-      >
-        {isPast ? <i className="past-mark">Viewing the past. </i> : null}
-        {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
-      </p>
-      <p className="visually-hidden" role="status">
-        {isPast ? "Viewing the past. " : ""}
-        {lost === "" ? spansToText(spans) : lost}
-      </p>
-    </div>
+    <>
+      <div className="sentence-place" onPointerEnter={open} onPointerLeave={close}>
+        <p
+          ref={line}
+          className={broken ? "sentence broken" : "sentence"}
+          data-whole={whole ? "" : undefined}
+          tabIndex={0}
+          onFocus={open}
+          onBlur={close}
+        >
+          {isPast ? <i className="past-mark">Viewing the past. </i> : null}
+          {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
+        </p>
+        <p className="visually-hidden" role="status">
+          {isPast ? "Viewing the past. " : ""}
+          {lost === "" ? spansToText(spans) : lost}
+        </p>
+      </div>
+      {broken && lost === "" ? <WhyButton /> : null}
+    </>
   );
 }

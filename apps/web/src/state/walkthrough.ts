@@ -1,4 +1,5 @@
 /** Holds the line whose walkthrough is open. The walkthrough itself loads lazily. */
+import type { Cause } from "@raftarium/lessons/walkthrough";
 import type { ReplaySubject } from "@raftarium/narration";
 import { createStore } from "../base/store.ts";
 
@@ -8,6 +9,8 @@ export interface ReplayedLine {
   readonly title: string;
   readonly note: string;
   readonly subject: ReplaySubject;
+  /** The step at which the walkthrough opens, and to which the note then belongs. */
+  readonly cause?: Cause;
 }
 
 interface WalkthroughState {

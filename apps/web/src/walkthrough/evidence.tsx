@@ -2,6 +2,7 @@
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import type { Comparison, Operand, WalkthroughStep } from "@raftarium/lessons/walkthrough";
+import { hasDeliberateBug } from "@raftarium/narration";
 import { MarkLabel } from "../directed/mark-label.tsx";
 import { RuleCode } from "../rules/rule-code.tsx";
 import { useStore } from "../state/hooks.ts";
@@ -62,7 +63,7 @@ function Values({ comparisons }: Pick<WalkthroughStep, "comparisons">) {
   );
 }
 
-export function Evidence({ rule, code, comparisons, decisions }: WalkthroughStep) {
+export function Evidence({ rule, code, comparisons, decisions, isBroken, view }: WalkthroughStep) {
   const { isCodeOpen } = useStore(walkthroughStore);
   if (rule === undefined)
     return (
@@ -72,7 +73,8 @@ export function Evidence({ rule, code, comparisons, decisions }: WalkthroughStep
     );
   const { title, text, source } = RAFT_RULES[rule];
   const challenge = CHALLENGES.find(({ missingRule }) => missingRule === rule);
-  const isBroken = decisions.some(({ violation }) => violation !== undefined);
+  const nodes = view.nodes.filter((node) => decisions.some(({ nodeId }) => nodeId === node.nodeId));
+  const hasCode = code !== undefined || (isBroken && !nodes.some(hasDeliberateBug));
   const toggle = () => walkthroughStore.change({ isCodeOpen: !isCodeOpen });
   return (
     <>
@@ -90,8 +92,13 @@ export function Evidence({ rule, code, comparisons, decisions }: WalkthroughStep
           </a>
         )}
       </div>
-      {code === undefined ? null : (
-        <RuleCode rule={rule} decision={code} isOpen={isCodeOpen} onToggle={toggle} />
+      {hasCode && (
+        <RuleCode
+          rule={rule}
+          step={{ code, isBroken, nodes }}
+          isOpen={isCodeOpen}
+          onToggle={toggle}
+        />
       )}
     </>
   );

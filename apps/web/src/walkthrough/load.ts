@@ -1,7 +1,9 @@
-/** Builds a line's walkthrough from the chunks of the recording that cover it. */
-import { WalkthroughBuilder, type Walkthrough } from "@raftarium/lessons/walkthrough";
+/** Reads a line's walkthrough, or a violation's cause, from the chunks of the recording. */
+import { CauseFinder, WalkthroughBuilder } from "@raftarium/lessons/walkthrough";
+import type { Cause, Walkthrough } from "@raftarium/lessons/walkthrough";
 import type { ReplaySubject } from "@raftarium/narration";
-import { decompressChunk } from "@raftarium/recording";
+import type { Chunk, ViolationView } from "@raftarium/observer";
+import { decompressChunk, type StoredChunk } from "@raftarium/recording";
 import { wait } from "../base/wait.ts";
 import type { Timeline } from "../state/timeline.ts";
 
@@ -19,6 +21,34 @@ export function lastStepUs({ fromUs, toUs }: ReplaySubject): number | undefined 
   return toUs === undefined ? undefined : toUs + Math.min(MARGIN_US + toUs - fromUs, MARGIN_US_MAX);
 }
 
+/** Yields the complete chunks, and lets the page render between them. */
+async function* readChunks(
+  stored: readonly StoredChunk[],
+  signal: AbortSignal,
+): AsyncGenerator<Chunk> {
+  for (const { chunk, packed } of stored) {
+    // The state at the end of a downsampled chunk is incomplete.
+    if (packed?.summary.thinnedTimes !== undefined) continue;
+    yield chunk ?? (await decompressChunk(packed!));
+    await wait(0);
+    signal.throwIfAborted();
+  }
+}
+
+export async function loadCause(
+  timeline: Timeline,
+  violation: ViolationView,
+  signal: AbortSignal,
+): Promise<Cause | null> {
+  const stored = timeline.recording().between(0, violation.atUs + MARGIN_US);
+  let finder: CauseFinder | undefined;
+  for await (const { keyframe, observations } of readChunks(stored.slice(-CHUNKS_MAX), signal)) {
+    finder ??= new CauseFinder(violation, keyframe);
+    for (const each of observations) finder.take(each);
+  }
+  return finder?.finish() ?? null;
+}
+
 export async function loadWalkthrough(
   timeline: Timeline,
   subject: ReplaySubject,
@@ -33,14 +63,9 @@ export async function loadWalkthrough(
   if (stored.slice(1).some(({ packed }) => packed?.summary.thinnedTimes !== undefined))
     return { steps: [], missing: ["The messages of this period were discarded to save memory."] };
   let builder: WalkthroughBuilder | undefined;
-  for (const { chunk, packed } of stored.slice(0, CHUNKS_MAX)) {
-    const { keyframe, observations } = chunk ?? (await decompressChunk(packed!));
-    // The state at the end of a downsampled chunk is incomplete.
-    if (packed?.summary.thinnedTimes !== undefined) continue;
+  for await (const { keyframe, observations } of readChunks(stored.slice(0, CHUNKS_MAX), signal)) {
     builder ??= new WalkthroughBuilder(subject, keyframe);
     for (const each of observations) if (each.timeUs <= shownUs) builder.take(each);
-    await wait(0);
-    signal.throwIfAborted();
   }
   const { steps, missing } = builder!.finish();
   const rest = "The run is too long to search to its end, so later steps may be missing.";

@@ -23,9 +23,10 @@ export interface StepControls {
   readonly togglePlay: () => void;
 }
 
-export function useSteps(count: number, onEscape: () => void): StepControls {
-  const [wanted, setPosition] = useState(0);
-  const position = Math.max(0, Math.min(count - 1, wanted));
+/** @param initial the position until the user moves. */
+export function useSteps(count: number, initial: number, onEscape: () => void): StepControls {
+  const [wanted, setPosition] = useState<number | null>(null);
+  const position = Math.max(0, Math.min(count - 1, wanted ?? initial));
   const [wantsPlay, setWantsPlay] = useState(false);
   const isPlaying = wantsPlay && position < count - 1;
   const goTo = (next: number): void => {

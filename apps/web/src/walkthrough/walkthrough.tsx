@@ -2,6 +2,7 @@
  * Steps through the decisions behind one line of the story. It covers the page and draws its own
  * stage, so the timeline and the panels stay as the user left them.
  */
+import { positionOf } from "@raftarium/lessons/walkthrough";
 import type { Walkthrough as Steps, WalkthroughStep } from "@raftarium/lessons/walkthrough";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { messageOf } from "../commands/types.ts";
@@ -113,10 +114,14 @@ function StepList({ steps, position, goTo }: StepsProps) {
   }, [position]);
   return (
     <ol ref={list} className="scrolls" aria-label="Steps">
-      {steps.map(({ title }, at) => (
+      {steps.map(({ title, isBroken }, at) => (
         <li key={at} aria-current={at === position ? "step" : undefined}>
           <button type="button" tabIndex={at === position ? 0 : -1} onClick={() => goTo(at)}>
-            <span>{at + 1}.</span> <span>{markLiterals(title)}</span>
+            <span>{at + 1}.</span>{" "}
+            <span>
+              {markLiterals(title)}
+              {isBroken ? <b className="broken"> This breaks a rule.</b> : null}
+            </span>
           </button>
         </li>
       ))}
@@ -129,13 +134,18 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
   const { steps = [], missing = [] } = loaded ?? {};
   const { isCodeOpen } = useStore(walkthroughStore);
   const [inspectedId, inspect] = useState<number | null>(null);
-  const controls = useSteps(steps.length, inspectedId === null ? close : () => inspect(null));
+  const causeAt = line.cause && positionOf(line.cause, steps);
+  const controls = useSteps(
+    steps.length,
+    causeAt ?? 0,
+    inspectedId === null ? close : () => inspect(null),
+  );
   useEffect(() => () => focusLine(line.id), [line.id]);
   const step = steps[controls.position];
   const placeholder =
     loaded === null ? "Reading the recording…" : "No decision is recorded for this line.";
-  const isAtEnd = controls.position >= steps.length - 1;
-  const notes = [step?.meanwhile, step?.note, isAtEnd && line.note].filter(Boolean).join(" ");
+  const hasLineNote = controls.position === (causeAt ?? Math.max(0, steps.length - 1));
+  const notes = [step?.meanwhile, step?.note, hasLineNote && line.note].filter(Boolean).join(" ");
   return (
     <main className="walkthrough">
       <section aria-label="Walkthrough" data-code={isCodeOpen ? "" : undefined}>

@@ -19,6 +19,32 @@ export interface RuleCode {
   readonly path: string;
   readonly line: number;
   readonly rows: readonly CodeRow[];
+  /** True if the user has changed the function. It then has no marks, because any line may not run. */
+  readonly isEdited?: true;
+}
+
+/** The functions of each rule, or of each kind of decision with the callers first. */
+export type Listings = Record<string, readonly RuleCode[]>;
+
+/** Returns the functions to show for a rule, or for one step under it. */
+export function functionsOf(
+  { rules, decisions }: Record<"rules" | "decisions", Listings>,
+  rule: RuleName,
+  step?: { readonly code: string | undefined; readonly isBroken: boolean },
+): readonly RuleCode[] {
+  const ofRule = rules[rule] ?? [];
+  if (step?.code === undefined) return ofRule;
+  const functions = decisions[step.code] ?? [];
+  const editedAt = functions.findIndex(({ isEdited }) => isEdited);
+  // An edited function may no longer call those after it.
+  if (editedAt >= 0) return functions.filter(({ isEdited }, at) => at < editedAt || isEdited);
+  if (!step.isBroken) return functions;
+  // The edit that broke the rule is elsewhere, so the path through these functions is unknown.
+  const unmarked = functions.map((each) => ({
+    ...each,
+    rows: each.rows.map(({ text, line }) => ({ text, line })),
+  }));
+  return [...unmarked, ...ofRule.filter(({ isEdited }) => isEdited)];
 }
 
 /** One function implements both of these rules, so a variant that lacks either replaces it. */

@@ -41,7 +41,7 @@ function staleLogOf({
   if (lastTerm === null || term > lastTerm || (term === lastTerm && index >= lastIndex))
     return null;
   if (term === lastTerm) {
-    const text = `both logs end in term ${term}, but its own ends at index ${lastIndex} and node ${senderId}'s at index ${index}`;
+    const text = `its own log ends at index ${lastIndex} and node ${senderId}'s only at index ${index}, both in term ${term}`;
     return { rules: ["up-to-date"], text };
   }
   const text = `its last entry has term ${lastTerm}, and node ${senderId}'s has only term ${term}`;
@@ -73,11 +73,11 @@ function explainPreVote(request: ReceivedRequest, isGranted: boolean): RuleVerdi
   const { senderId, message, receiver } = request;
   const node = `Node ${receiver.nodeId}`;
   if (isGranted) {
-    return ruleVerdict(
-      "notable",
-      "pre-vote",
-      `${node} would vote for node ${senderId} in term ${message.term}.`,
-    );
+    const vote = `${node} would vote for node ${senderId}`;
+    const flaw = staleLogOf(request);
+    return flaw === null
+      ? ruleVerdict("notable", "pre-vote", `${vote} in term ${message.term}.`)
+      : ruleVerdict("violated", flaw.rules, `${vote}, although ${flaw.text}.`);
   }
   const refusal = `${node} would not vote for node ${senderId}`;
   const why = refusalOf(request);

@@ -1,8 +1,10 @@
 /** Explains the observations for which the node's previous state is enough to identify the rule. */
 import { formatNodes } from "@raftarium/narration";
 import {
+  EDITED,
   formatList,
   votersText,
+  isLeaseRead,
   isMajority,
   majorityOf,
   termAt,
@@ -17,6 +19,8 @@ import { formatEntries, ruleVerdict, type RuleVerdict } from "./decision.ts";
 export function explainChange(body: ObservationBody, before: ClusterNode): RuleVerdict | null {
   const node = `Node ${before.nodeId}`;
   const isLeader = before.role === "leader";
+  // That a leader will wait for a majority is a prediction, which an edit can make false.
+  const willWait = isLeader && before.bug !== EDITED;
   switch (body.kind) {
     case "role-changed":
       return explainRole(body, before);
@@ -40,7 +44,7 @@ export function explainChange(body: ObservationBody, before: ClusterNode): RuleV
     case "durable-advanced": {
       const { durableIndex: index } = body;
       const isNew = index > Math.max(before.durableIndex, before.commitIndex);
-      if (!isLeader || !isNew || isMajority(holdersAt(before, index), before.configuration.voters))
+      if (!willWait || !isNew || isMajority(holdersAt(before, index), before.configuration.voters))
         return null;
       const text = `${node} has entry ${index} on its own disk, but does not commit it before ${quorumOf(before)} nodes have it.`;
       return ruleVerdict("prevented", "commit-majority", text);
@@ -63,7 +67,7 @@ export function explainChange(body: ObservationBody, before: ClusterNode): RuleV
             `${node} applies ${formatEntries(before.appliedIndex + 1, body.appliedIndex)}.`,
           );
     case "request-started":
-      return isLeader && !body.write && body.serializable !== true
+      return willWait && !body.write && body.serializable !== true
         ? explainWaitingRead(before)
         : null;
     case "read-confirmed":
@@ -229,10 +233,8 @@ function explainWaitingRead(leader: ClusterNode): RuleVerdict | null {
   return ruleVerdict("prevented", "confirm-reads", text);
 }
 
-function explainRead(
-  { index, acknowledgedBy }: BodyOf<"read-confirmed">,
-  leader: ClusterNode,
-): RuleVerdict {
+function explainRead(body: BodyOf<"read-confirmed">, leader: ClusterNode): RuleVerdict {
+  const { index, acknowledgedBy } = body;
   const serves = `Node ${leader.nodeId} serves a read at index ${index}`;
   const confirmers = [...new Set([leader.nodeId, ...acknowledgedBy])];
   if (isMajority(confirmers, leader.configuration.voters)) {
@@ -242,13 +244,8 @@ function explainRead(
       `${serves}: its leadership is confirmed by ${votersText(confirmers, leader.nodeId)}.`,
     );
   }
-  // A correct leader skips the confirmation only while it holds a lease.
-  return leader.bug === undefined
-    ? ruleVerdict(
-        "notable",
-        "confirm-reads",
-        `${serves}: a majority confirmed its leadership moments ago.`,
-      )
+  return isLeaseRead(body, leader)
+    ? ruleVerdict("notable", "confirm-reads", `${serves}: it relies on its leader lease.`)
     : ruleVerdict(
         "violated",
         "confirm-reads",

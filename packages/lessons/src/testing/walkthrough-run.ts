@@ -2,7 +2,13 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { Story, reportedAccountOf, requestLineOf, spansToText } from "@raftarium/narration";
 import type { StoryLine } from "@raftarium/narration";
-import { createChunker, proposalsOf, type Chunk, type Observation } from "@raftarium/observer";
+import {
+  createChunker,
+  proposalsOf,
+  type Chunk,
+  type ClusterView,
+  type Observation,
+} from "@raftarium/observer";
 import type { SimulatedRun } from "@raftarium/simulator/cluster";
 import { SessionDriver, createRng } from "@raftarium/simulator/testing";
 import { WalkthroughBuilder, type Walkthrough } from "../walkthrough/index.ts";
@@ -39,6 +45,14 @@ export class WalkthroughRun {
 
   get leaderId(): number | null {
     return this.#driver.session.cluster!.leaderId;
+  }
+
+  get view(): ClusterView {
+    return this.#chunker.view();
+  }
+
+  get observations(): readonly Observation[] {
+    return [...this.#chunks, this.#chunker.current()].flatMap(({ observations }) => observations);
   }
 
   /** The node whose core took the latest step. */

@@ -4,6 +4,7 @@ import { hasProcess, nodeById, type ClusterView, type Observation } from "@rafta
 import type { NodeId } from "@raftarium/raft";
 import { RuleTracer } from "../rules/tracer.ts";
 import { catchUpSelector } from "./catch-up.ts";
+import { causeSelector } from "./cause.ts";
 import type { Selector, StepMessage, TimedDecision } from "./decision.ts";
 import { ElectionSelector } from "./election.ts";
 import { stepsOf, type WalkthroughStep } from "./join.ts";
@@ -44,6 +45,8 @@ function selectorOf(subject: ReplaySubject): Selector {
       return catchUpSelector(subject.nodeId, subject.index, subject.toUs ?? Infinity);
     case "membership":
       return new MembershipSelector(subject.index);
+    case "broken-rule":
+      return causeSelector(subject);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Defines one node's decision in a walkthrough, and the evidence for it. */
-import { tallyOf, type Mark } from "@raftarium/narration";
+import { hasDeliberateBug, tallyOf, type Mark } from "@raftarium/narration";
 import {
   canDeliver,
   hasProcess,
@@ -109,7 +109,8 @@ export function decided(moment: Moment, decision: Decision | null): TimedDecisio
   const broken = verdict?.effect === "violated" && {
     rule: verdict.rules[0],
     violation: verdict.text,
-    code: undefined,
+    // A deliberate bug is not in the source, whereas an edit is.
+    code: hasDeliberateBug(moment.before) ? undefined : decision.code,
   };
   return [{ fromUs: moment.request?.atUs ?? atUs, ...decision, ...broken, nodeId, atUs, view }];
 }

@@ -149,10 +149,10 @@ export class ElectionSelector implements Selector {
         if (source === nodeId || target === nodeId) connected.add(source).add(target);
     }
     const isContested = [...this.#contenders].filter((id) => connected.has(id)).length > 1;
-    return delivered.filter(({ nodeId, messages, mark, rule }) => {
+    return delivered.filter(({ nodeId, messages, mark, rule, violation }) => {
       // Rivals multiply the answers to PreVotes, which each candidate's next step counts anyway.
       const isPreVote = messages?.[0]?.message.kind === "pre-vote";
-      const isRoutine = isPreVote && (mark.tone === "yes" || rule === "one-vote");
+      const isRoutine = isPreVote && !violation && (mark.tone === "yes" || rule === "one-vote");
       return connected.has(nodeId) && !(isContested && isRoutine);
     });
   }

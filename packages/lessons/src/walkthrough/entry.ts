@@ -106,10 +106,12 @@ export class FollowedEntry {
     const isNew = progress.matchIndex >= index && !peers.includes(progress.peerId);
     if (before.term !== this.term || !isNew) return null;
     const holders = [...peers, progress.peerId, ...(before.durableIndex >= index ? [nodeId] : [])];
+    // Changed code may wait for something other than a majority.
+    const isCorrect = before.bug === undefined;
     return {
       ...copiesOf(moment, index, holders),
-      action: `cannot commit entry ${index} yet`,
-      reason: ", because it does not know of a majority that has stored it",
+      action: `${isCorrect ? "cannot commit" : "has not committed"} entry ${index} yet`,
+      reason: isCorrect ? ", because it does not know of a majority that has stored it" : "",
       rule: "commit-majority",
       code: "await-majority",
       series: `copies ${index}`,
@@ -160,7 +162,7 @@ export class FollowedEntry {
       action: `commits ${later}${entry}`,
       reason:
         term === this.term
-          ? `, as soon as it knows that ${majority} stored ${later === "" ? "it" : "both"}`
+          ? `, ${before.bug === undefined ? "as soon as it" : "and"} knows that ${majority} stored ${later === "" ? "it" : "both"}`
           : loss,
       rule: isJoint ? "joint-consensus" : "commit-majority",
       comparisons: [...copies.comparisons, own],

@@ -4,6 +4,7 @@
  * decisions from the traced observations, and join.ts turns them into steps.
  */
 export { WalkthroughBuilder, type Walkthrough } from "./builder.ts";
+export { CauseFinder, linesAround, positionOf, type Cause } from "./cause.ts";
 export type { CodeName } from "./code.ts";
 export type { Comparison, Operand, StepMessage } from "./decision.ts";
 export type { WalkthroughStep } from "./join.ts";

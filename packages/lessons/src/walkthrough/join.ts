@@ -14,6 +14,8 @@ export interface WalkthroughStep {
   /** Names other changes since the previous step, or is empty. */
   readonly meanwhile: string;
   readonly rule: RuleName | undefined;
+  /** True if the node did what the rule forbids. */
+  readonly isBroken: boolean;
   /** The code that every node of the step ran. */
   readonly code: CodeName | undefined;
   readonly note: string | undefined;
@@ -144,6 +146,7 @@ export function stepsOf(
       sentence: violation ?? `${subject} ${inflect(action + reason)}.`,
       meanwhile: at === 0 ? "" : meanwhile.format(all[at - 1]!.at(-1)!.view, group),
       rule,
+      isBroken: violation !== undefined,
       code,
       note: group[0]!.note,
       comparisons: merged(group.flatMap(({ comparisons = [] }) => comparisons)),

@@ -184,7 +184,7 @@ export class FollowedRead {
     } as const;
     if (isLease) {
       const reason =
-        ", its commitIndex, because its lease from a majority shows that it still leads";
+        ", its commitIndex, because it relies on its leader lease instead of asking a majority";
       return { ...common, reason, mark: mark("holds a lease", "yes") };
     }
     if (isByRequest) {
@@ -259,6 +259,6 @@ export function compareApplied(
     operand("lastApplied", appliedIndex, nodeId),
     operand("read index", index),
   ];
-  const comparison = check(left, right, appliedIndex >= index, ["up to date", "behind"]);
+  const comparison = check(left, right, appliedIndex >= index, ["applied", "behind"]);
   return { rule: "read-index", comparisons: [comparison], entries: [{ nodeId, index }] };
 }

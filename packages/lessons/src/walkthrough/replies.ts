@@ -98,12 +98,12 @@ function compareVote({ senderId, message, receiver }: ReceivedRequest): Comparis
 function grant(request: ReceivedRequest): Decision {
   const { senderId, message } = request;
   const logs = compareLogs(request);
-  const isCurrent = `node ${senderId}'s log is at least as up-to-date as {its|their} own`;
+  const isCurrent = "log is at least as up-to-date as {its|their} own";
   if (message.kind === "pre-vote") {
     return {
       ...logs,
       action: `would vote for node ${senderId}`,
-      reason: `, because ${isCurrent}`,
+      reason: `, whose ${isCurrent}`,
       note: "A PreVote changes neither currentTerm nor votedFor.",
       rule: "up-to-date",
       code: "grant-pre-vote",
@@ -113,7 +113,7 @@ function grant(request: ReceivedRequest): Decision {
   return {
     ...logs,
     action: `vote{s|} for node ${senderId} in term ${message.term}`,
-    reason: `: {it has|they have} adopted that term and cast no other vote in it, and ${isCurrent}`,
+    reason: `: {it has|they have} adopted that term and cast no other vote in it, and node ${senderId}'s ${isCurrent}`,
     rule: "one-vote",
     code: "grant-vote",
     mark: mark(`voted for node ${senderId}`, "yes"),

@@ -241,7 +241,7 @@ export class RequestSelector implements Selector {
       ...common,
       ...(isKnown && compareApplied(moment, index)),
       action,
-      reason: " from its own store, which has every write that was committed before the read",
+      reason: " from its own store, because it has applied the log up to the read index",
       rule: "read-index",
       code: "serve-read",
     };

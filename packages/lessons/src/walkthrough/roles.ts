@@ -56,7 +56,7 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
         ...common,
         action: `time{s|} out again and ${begins}`,
         reason:
-          ": {its|their} last attempt reached no majority before {its random timer|their random timers} ran out",
+          ": {its|their} last attempt reached no majority before {its election timer|their election timers} ran out",
         code: timeout,
       };
     case "leader-handed-over":
@@ -90,7 +90,7 @@ function formatTimeouts({ nodeId, before, view }: Moment, ticks: number): string
     role === "follower" && timer !== null ? `${lengthOf(timer.timeoutTicks)} at node ${id}` : [],
   );
   if (others.length === 0) return undefined;
-  return `The random election timeout was ${lengthOf(ticks)} ${tickMs > 0 ? "ms of cluster time" : "ticks"} at node ${nodeId}, against ${formatList(others)}.`;
+  return `The election timeout was ${lengthOf(ticks)} ${tickMs > 0 ? "ms of cluster time" : "ticks"} at node ${nodeId}, against ${formatList(others)}.`;
 }
 
 function kindOfCampaign({ before }: Moment): "vote" | "pre-vote" {
