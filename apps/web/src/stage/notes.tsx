@@ -53,12 +53,22 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
   // In a Raft variant that lacks a rule, every node reports the bug, so this also works for a
   // recording.
   const bug = useTimeline(({ view }) => sharedBugOf(view));
+  const edited = useTimeline(({ view: { nodes } }) => {
+    const { length } = nodes.filter((node) => node.bug === EDITED);
+    if (length === 0) return null;
+    return length === nodes.length ? "The nodes" : "Some nodes";
+  });
   return (
     <div className="stage-notes">
       {bug === undefined ? null : (
         <p className="missing-rule">
-          <b>{bug === EDITED ? "The nodes run edited code" : "A rule is missing"}</b>
-          {bug === EDITED ? null : <span>: {bug}.</span>}
+          <b>A rule is missing</b>
+          <span>: {bug}.</span>
+        </p>
+      )}
+      {edited === null ? null : (
+        <p className="missing-rule">
+          <b>{edited} run edited code</b>
         </p>
       )}
       {groups.map(({ text, detail }, rank) => (
