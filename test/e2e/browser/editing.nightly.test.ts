@@ -85,6 +85,25 @@ test("after an edit that reads without a confirmation, Why? shows the read and t
   await expectCause("linearizability", /confirm|read/, line);
 });
 
+test("a harmless edit prints its output, and What if still works", async () => {
+  save(CORE);
+  await runBeforeWinning('console.log("I won");');
+  await leader().waitFor();
+  expect(playground.running.output()).toMatch(/^\[node \d\] I won$/m);
+  await button("Freeze").click();
+  await button("What if…").click();
+  await page.getByText("Simulated from your cluster").waitFor();
+  save(ELECTION);
+});
+
+test("a lesson on the real cluster says to restart the nodes", async () => {
+  await page.goto("about:blank");
+  save(CORE, "", "// An edit.\n");
+  await page.goto(`${playground.url}/?lesson=a-write&real`);
+  await page.getByText("Restart them to run your edit").waitFor();
+  expect(await button("Start over with your edit").count()).toBe(0);
+});
+
 test.for([1, 2, 3])("the guide's simulation finds the bug of experiment %i", async (number) => {
   await page.goto("about:blank");
   const [, before, after] = EDITS[number - 1]!;
