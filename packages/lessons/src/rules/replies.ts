@@ -74,7 +74,8 @@ function explainPreVote(request: ReceivedRequest, isGranted: boolean): RuleVerdi
   const node = `Node ${receiver.nodeId}`;
   if (isGranted) {
     const vote = `${node} would vote for node ${senderId}`;
-    const flaw = staleLogOf(request);
+    // PreVotes repeat in one term, so a correct node's late reply may belong to an earlier one.
+    const flaw = receiver.bug === undefined ? null : staleLogOf(request);
     return flaw === null
       ? ruleVerdict("notable", "pre-vote", `${vote} in term ${message.term}.`)
       : ruleVerdict("violated", flaw.rules, `${vote}, although ${flaw.text}.`);

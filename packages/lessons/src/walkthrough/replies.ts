@@ -103,7 +103,7 @@ function grant(request: ReceivedRequest): Decision {
     return {
       ...logs,
       action: `would vote for node ${senderId}`,
-      reason: `, whose ${isCurrent}`,
+      reason: logs.comparisons.some(({ tone }) => tone === "no") ? "" : `, whose ${isCurrent}`,
       note: "A PreVote changes neither currentTerm nor votedFor.",
       rule: "up-to-date",
       code: "grant-pre-vote",
