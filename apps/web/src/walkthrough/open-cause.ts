@@ -24,7 +24,7 @@ export async function openCause(
   for (const violation of firstOfEach) {
     const cause = await loadCause(timeline, violation, signal);
     if (cause === null) continue;
-    const note = `This step led to a violation: ${invariantName(violation.invariant)}. ${capitalized(violation.explanation)}`;
+    const note = `This step led to a violation: ${invariantName(violation.invariant)}. ${capitalized(violation.explanation).replace(/\.?$/u, ".")}`;
     for (const line of linesAround(cause, timeline.recording().story, view)) {
       const { steps } = await loadWalkthrough(timeline, line.subject, signal);
       if (positionOf(cause, steps) >= 0)
