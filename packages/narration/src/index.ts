@@ -2,7 +2,7 @@
 
 export { createFeed, type FeedLine } from "./feed.ts";
 export { Story, type StoryDigest } from "./story/story.ts";
-export type { ReplaySubject, StoryLine } from "./story/line.ts";
+export { sentences, type ReplaySubject, type StoryLine } from "./story/line.ts";
 export * from "./story/request-line.ts";
 export { describeObservation } from "./describe.ts";
 export { commandText, requestText } from "./describe-requests.ts";

@@ -70,7 +70,7 @@ export default function CodeListing({ rule, step }: CodeListingProps) {
       ...(element.current?.querySelectorAll(selector) ?? []),
     ]);
     for (const part of parts.toReversed()) part.scrollIntoView({ block: "nearest" });
-  }, [isNewer]);
+  }, []);
   if (isNewer)
     return (
       <p>

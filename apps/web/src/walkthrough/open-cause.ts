@@ -1,6 +1,6 @@
 /** Opens the walkthrough at the decision behind a violation, or else shows the violation's moment. */
 import { linesAround, positionOf } from "@raftarium/lessons/walkthrough";
-import { capitalized, invariantName } from "@raftarium/narration";
+import { capitalized, invariantName, sentences } from "@raftarium/narration";
 import { currentViolationOf } from "@raftarium/observer";
 import { seekTo } from "../state/seek.ts";
 import type { Timeline } from "../state/timeline.ts";
@@ -24,7 +24,10 @@ export async function openCause(
   for (const violation of firstOfEach) {
     const cause = await loadCause(timeline, violation, signal);
     if (cause === null) continue;
-    const note = `This step led to a violation: ${invariantName(violation.invariant)}. ${capitalized(violation.explanation).replace(/\.?$/u, ".")}`;
+    const note = sentences(
+      `This step led to a violation: ${invariantName(violation.invariant)}`,
+      capitalized(violation.explanation),
+    ).join(" ");
     for (const line of linesAround(cause, timeline.recording().story, view)) {
       const { steps } = await loadWalkthrough(timeline, line.subject, signal);
       if (positionOf(cause, steps) >= 0)
