@@ -3,14 +3,27 @@
  * is JavaScript, because stripping types would slow down every start.
  */
 import { Console } from "node:console";
+import { writeSync } from "node:fs";
 import { Writable } from "node:stream";
 
-/** The node applies the limit itself, because an endless loop would fill its own write buffer. */
+/** The limit keeps a flood from slowing down the playground and filling the log file. */
 const CHARACTERS_PER_SECOND_MAX = 20_000;
 const DROPPED = `… (output beyond ${CHARACTERS_PER_SECOND_MAX} characters a second is dropped)\n`;
 
 let remaining = 0;
 let refillMs = 0;
+
+/** Waits while the pipe is full. `process.stdout` would buffer, and never flush in an endless loop. */
+function writeAll(descriptor, text) {
+  for (let rest = Buffer.from(text); rest.length > 0;) {
+    try {
+      rest = rest.subarray(writeSync(descriptor, rest));
+    } catch (error) {
+      if (error.code !== "EAGAIN") return;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    }
+  }
+}
 
 function limited(...targets) {
   return new Writable({
@@ -22,7 +35,7 @@ function limited(...targets) {
       }
       if (remaining >= 0) {
         const kept = text.length > remaining ? text.slice(0, remaining) + DROPPED : text;
-        for (const target of targets) target.write(kept);
+        for (const target of targets) writeAll(target.fd, kept);
         remaining -= text.length;
       }
       done();

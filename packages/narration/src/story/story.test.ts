@@ -191,9 +191,11 @@ test("a campaign that ends without a victory keeps the reason that the voter rep
 test("a node that an exception ended is told apart from a crashed one, and shows the message", () => {
   const lastWords = "oops is not defined";
   const { story, view, titlesAt } = storyOf(
+    [2, health("running", { pid: 2 })],
+    [3, health("running", { pid: 3 })],
     [2, { ...killed, lastWords }],
     [3, { ...killed, lastWords, cause: "exit 70" }],
   );
-  expect(titlesAt(-1)).toEqual(["Node 2 crashed", "Node 3 failed with an error"]);
-  expect(story.linesAt(view).map(({ caveat }) => caveat)).toEqual([undefined, lastWords]);
+  expect(titlesAt(-1)).toEqual(["Node 3 failed with an error", "Node 2 crashed"]);
+  expect(story.linesAt(view).map(({ caveat }) => caveat)).toEqual([lastWords, undefined]);
 });
