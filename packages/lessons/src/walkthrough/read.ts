@@ -210,7 +210,7 @@ function roundOf({ nodeId, before, readRound }: Moment, waiting: Waiting): Decis
   waiting.hasStarted = true;
   waiting.roundIndex = before.commitIndex;
   return {
-    action: "checks that it still leads",
+    action: "asks whether it still leads",
     reason: `: it notes its commitIndex ${before.commitIndex} and sends heartbeats, because a newer leader could have committed writes that it has not seen`,
     rule: "confirm-reads",
     code: "start-read-round",
