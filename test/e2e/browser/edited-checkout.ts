@@ -35,11 +35,10 @@ function copySources(): string {
   for (const manifest of filesMatching("{apps,packages}/*/package.json")) {
     const modules = join(dirname(manifest), "node_modules");
     if (!existsSync(join(root, modules))) continue;
-    const filter = (path: string): boolean => !/^\.|^@fontsource/.test(basename(path));
     cpSync(join(root, modules), join(copy, modules), {
       recursive: true,
       verbatimSymlinks: true,
-      filter,
+      filter: (path) => !/^\.|^@fontsource/.test(basename(path)),
     });
   }
   // Vite serves no font from outside the workspace.
@@ -98,6 +97,9 @@ export async function beginExperiment(number: number): Promise<{ line: string; l
   await reloaded;
   await startOverWithEdit();
   await page.getByText("The nodes run edited code").waitFor();
+  const lastIndexes = async () =>
+    (await playground.nodes()).map(({ lastIndex = 0 }) => Number(lastIndex));
+  await expect.poll(async () => Math.min(...(await lastIndexes()))).toBeGreaterThanOrEqual(2);
   return { line: line.trim(), leaderId: (await playground.leader()).id };
 }
 

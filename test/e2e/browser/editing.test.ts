@@ -1,10 +1,11 @@
 /** Follows the first experiment of "Change the algorithm" on real processes. */
-import { test } from "vitest";
+import { expect, test } from "vitest";
 import {
   beginExperiment,
   button,
   choose,
   expectCause,
+  playground,
   put,
   useEditedCheckout,
 } from "./edited-checkout.ts";
@@ -19,7 +20,10 @@ test("after an edit that grants votes to any log, Why? shows the vote and the ed
   await button("Freeze").click();
   await button("Unfreeze").waitFor();
   await choose(followerId, "Reconnect");
+  const term = async () => (await playground.nodes()).find(({ id }) => id === followerId)?.term;
+  const termBefore = await term();
   await choose(followerId, "More actions", "Time out now");
+  await expect.poll(term).not.toBe(termBefore);
   await button("Unfreeze").click();
   await expectCause("leader completeness", /vote/, line);
 });
