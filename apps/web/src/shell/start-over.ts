@@ -3,8 +3,11 @@ import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import { clientLabel, type ClusterView } from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
 import { electionRulesOf } from "../commands/reset-faults.ts";
-import { combineResults, type ClusterCommands } from "../commands/types.ts";
+import type { ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { useServices, useStore, useTimeline } from "../state/hooks.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { showNotice } from "../state/ui.ts";
 
@@ -33,6 +36,19 @@ function keptElections({ timing }: ClusterView, startsBasic = false): readonly C
   return areInitial ? [] : [{ kind: "timing", timing: { ...DEFAULT_TIMING, ...rules } }];
 }
 
+/** Returns false for attached nodes, recordings and copies, and for lessons and challenges. */
+export function useCanStartOver(): boolean {
+  const { simulation, source } = useServices();
+  const isAttached = useTimeline(({ view }) =>
+    view.nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined),
+  );
+  const isLesson = useStore(lessonNavigation).shown === "lesson";
+  const isChallenge = useStore(challengeNavigation).shown === "challenge";
+  const isOwn =
+    simulation === null ? source.commands.startOver !== undefined : simulation.origin === null;
+  return isOwn && !isAttached && !isLesson && !isChallenge;
+}
+
 /** Loads the page again afterward, which also ends its requests, its session and the autopilot. */
 export async function startProcessesOver(
   commands: ClusterCommands,
@@ -42,11 +58,11 @@ export async function startProcessesOver(
   const question = `${QUESTION} With --data-dir, the old data is kept in a folder there.`;
   if (!confirm(question + programsWarning(view))) return;
   showNotice("Starting over…");
-  let result = await commands.startOver();
-  if (result.ok)
-    result = await combineResults(keptElections(view).map((action) => commands.act(action)));
-  if (result.ok) location.replace(location.pathname);
-  else showNotice(result.message);
+  const result = await commands.startOver();
+  if (!result.ok) return showNotice(result.message);
+  // The setting is stored even if this call fails because an edited node does not respond.
+  await Promise.all(keptElections(view).map((action) => commands.act(action)));
+  location.replace(location.pathname);
 }
 
 /** Opens the same seed and options, without the actions and the initial logs. */
