@@ -1,4 +1,4 @@
-/** Tests a custom state machine that throws on unexpected input from clients. */
+/** Tests the service of a custom state machine with unexpected input and large results. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { Replica } from "@raftarium/node";
@@ -135,4 +135,18 @@ test("a proposal waits during a tie, and gets the tie's error when it expires", 
   expect(done).not.toHaveBeenCalled();
   requests.close();
   expect(done.mock.lastCall?.[0]).toBe(tie);
+});
+
+test("proposals leave the peer stream once a result has exceeded 1 MiB", () => {
+  const machine = throwingMachine;
+  const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
+  const write = vi.fn<WritePath["write"]>();
+  const hosted = { machine, replica, commandBytesMax: 10 };
+  const service = stateMachineService(hosted as never, null as never, { write } as never);
+  const sharesStream = [2 ** 20, 2 ** 20 + 1, 1].map((resultBytes, at) => {
+    replica.replicated.apply(new Uint8Array(resultBytes).fill(97), at + 1);
+    service.propose({ ...CALL, request: { command: Uint8Array.of(1) } } as never, () => undefined);
+    return write.mock.lastCall![0].mayShareStream!();
+  });
+  expect(sharesStream).toEqual([true, false, false]);
 });

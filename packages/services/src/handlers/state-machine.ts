@@ -6,7 +6,7 @@ import { Status, toRpcError, type ServiceHandlers, type RpcError } from "@raftar
 import type { Steps } from "@raftarium/node";
 import { decodeValue, formatValue } from "@raftarium/node/machine";
 import { StateMachineService } from "@raftarium/protocol/machine";
-import { decodedText } from "@raftarium/bytes";
+import { decodedText, knob } from "@raftarium/bytes";
 import { failed } from "../base/errors.ts";
 import { differenceText } from "../replica/reports.ts";
 import type { HostedCustom } from "../rpc/host.ts";
@@ -37,19 +37,32 @@ export function tieErrorOf({ node, replica }: HostedCustom): RpcError | null {
     : null;
 }
 
+/**
+ * After a larger result, proposals are forwarded in their own calls. On the peer stream, such a result
+ * cannot be canceled, and delays the responses to the follower's other requests.
+ */
+const STREAM_RESULT_BYTES_MAX = knob("forwarding.streamResultBytesMax", 1024 * 1024, [8, 64]);
+
 export function stateMachineService(
   { machine, isDefined, commandBytesMax, replica, node }: HostedCustom,
   reads: ReadPath,
   writes: WritePath,
 ): ServiceHandlers<typeof StateMachineService> {
+  // Every node computes every result, so a follower learns of a large one whoever proposed it.
+  let hasLargeResults = false;
+  replica.listeners.add({
+    onCommand(_index, _command, result: Uint8Array | undefined) {
+      hasLargeResults ||= (result?.length ?? 0) > STREAM_RESULT_BYTES_MAX.value;
+    },
+  });
+  const mayShareStream = (): boolean => !hasLargeResults;
   const proposal = (command: Uint8Array): WriteOperation<Propose["output"], Uint8Array> => ({
     method: StateMachineService.method.propose,
     kind: "command",
     encode: () => command,
     describe: () => ({ description: machine.describe(command) }),
     mayHaveLargeResponse: true,
-    // A result is rarely large, and a separate call costs several times as much as a command.
-    mayShareStream: () => true,
+    mayShareStream,
     toResponse: ({ result, index, term }) => ({
       result,
       index: BigInt(index),
