@@ -216,7 +216,6 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
       /^Entry (\d+) was committed$/,
       (_, __, [at]) => committed.some(({ index }) => index === Number(at)),
     ],
-    [/^Nodes? (.*) stored it too, but the commit did not wait/, hasStored(committed)],
     [
       /^It is stored (?:only )?on nodes? (.*)$/,
       (_, __, found) =>

@@ -23,13 +23,7 @@ import {
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { requestText } from "../describe-requests.ts";
 import { formatDiagnosis } from "../format-diagnosis.ts";
-import {
-  capitalized,
-  formatNodes,
-  formatSubject,
-  formatVoterCounts,
-  stripEtcdPrefix,
-} from "../format.ts";
+import { capitalized, formatNodes, formatVoterCounts, stripEtcdPrefix } from "../format.ts";
 import { displayedProgramName } from "../programs.ts";
 import { strong } from "../spans.ts";
 import { sentences, type Sentences, type StoryLine } from "./line.ts";
@@ -159,7 +153,7 @@ function stepsOf(view: ClusterView, request: RequestView): Sentences {
     return [
       `Node ${leaderId} appended it ${at === 0 ? "" : "again "}as entry ${index} in term ${term}`,
       fate === "overwritten" && `A newer leader committed another entry at index ${index}`,
-      ...(proposal === committed ? commitSteps(view, proposal) : []),
+      ...(proposal === committed ? commitSteps(proposal) : []),
     ];
   });
   // Only the last forwarding is known. It precedes the last entry if it led to that entry.
@@ -187,22 +181,19 @@ function readSteps(
   ];
 }
 
-function commitSteps(view: ClusterView, proposal: ProposalView): Sentences {
+function commitSteps(proposal: ProposalView): Sentences {
   const { index, term, commit, committedWithIndex } = proposal;
   if (commit === undefined) return [`Entry ${index} was committed`];
   const { leaderId, acknowledgedBy, voters, votersOutgoing } = commit;
   const count = formatVoterCounts(acknowledgedBy, [voters, votersOutgoing]);
   // In a challenge, a leader may commit without a majority.
   const holders = isQuorum(acknowledgedBy, commit) ? "A majority" : `Only ${count}`;
-  const later = nodesStoringEntry(view, index, term).filter((id) => !acknowledgedBy.includes(id));
   return [
     acknowledgedBy.length > 0 &&
       `${holders} stored it: ${formatNodes(acknowledgedBy.toSorted((a, b) => a - b))}`,
     committedWithIndex !== undefined
       ? `Node ${leaderId} committed it by committing entry ${committedWithIndex}, from its own term ${commit.term}`
       : `Node ${leaderId} committed it${commit.term === term ? "" : ` as the leader of term ${commit.term}`}`,
-    later.length > 0 &&
-      `${formatSubject(later)} stored it too, but the commit did not wait for ${later.length === 1 ? "its acknowledgment" : "their acknowledgments"}`,
   ];
 }
 
