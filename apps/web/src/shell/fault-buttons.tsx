@@ -5,7 +5,6 @@ import { resetAllActions } from "../commands/reset-faults.ts";
 import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { CrashLeaderButton } from "../ui/crash-leader.tsx";
-import { reportResult } from "../ui/notices.tsx";
 
 function Partition() {
   const commands = useCommands();
@@ -18,7 +17,7 @@ function Partition() {
       reason={commands.unavailable ?? (isAlone ? "A partition needs at least two nodes." : null)}
       onClick={() => {
         const groups = splitWithLeaderInMinority(timeline.getState().view);
-        reportResult(commands.act({ kind: "partition", groups }));
+        return commands.act({ kind: "partition", groups });
       }}
     />
   );
@@ -36,7 +35,7 @@ function HealAll() {
       reason={commands.unavailable ?? (faulty ? null : "There is nothing to heal.")}
       onClick={() => {
         const { view } = timeline.getState();
-        reportResult(combineResults(resetAllActions(view).map((action) => commands.act(action))));
+        return combineResults(resetAllActions(view).map((action) => commands.act(action)));
       }}
     />
   );

@@ -78,7 +78,8 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
           data-control={`${verb} node ${nodeId}`}
           data-verb={verb}
           aria-label={`${verb} node ${nodeId}`}
-          onClick={toggle}
+          // A double click would repeat the command or undo it.
+          onClick={({ detail: clickCount }) => clickCount < 2 && toggle()}
         >
           <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
             <path d="M6 1v5M3.2 3a4.4 4.4 0 1 0 5.6 0" />

@@ -2,7 +2,6 @@
 import { leaderOf } from "@raftarium/observer";
 import { useCommands, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "./action-button.tsx";
-import { reportResult } from "./notices.tsx";
 
 export function CrashLeaderButton({ label = "Crash the leader" }: { readonly label?: string }) {
   const commands = useCommands();
@@ -13,7 +12,7 @@ export function CrashLeaderButton({ label = "Crash the leader" }: { readonly lab
       title={`Kills the process of node ${leaderId}; the others choose another leader`}
       reason={commands.unavailable ?? (leaderId === null ? "There is no leader." : null)}
       onClick={() =>
-        leaderId !== null && reportResult(commands.act({ kind: "crash", nodeId: leaderId }))
+        leaderId === null ? undefined : commands.act({ kind: "crash", nodeId: leaderId })
       }
     />
   );

@@ -6,6 +6,7 @@ import { useCommands } from "../../state/hooks.ts";
 import type { TrackedRequest } from "../../state/page-requests.ts";
 import { Button } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
+import { useCommandClick } from "../../ui/use-command-click.ts";
 import { remedyFor } from "./remedy.ts";
 
 export interface RequestProps {
@@ -17,6 +18,7 @@ export interface RequestProps {
 
 export default function RemedyButton({ line, view, tracked }: RequestProps) {
   const commands = useCommands();
+  const click = useCommandClick();
   const request = view.requests.get(line.id);
   // A node may still hold a request after its client has given up.
   const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
@@ -37,5 +39,5 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
     ) : null;
   }
   const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
-  return <Button onClick={() => reportResult(repair())}>{remedy.label}</Button>;
+  return <Button onClick={(event) => click(event, repair)}>{remedy.label}</Button>;
 }
