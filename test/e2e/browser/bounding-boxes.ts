@@ -1,5 +1,5 @@
 /** Measures the bounding boxes of elements in the web UI and detects overlaps. */
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 
 export interface Box {
   readonly name: string;
@@ -57,4 +57,12 @@ export function findOverlaps(boxes: readonly Box[]): string[] {
     }
   });
   return found;
+}
+
+/** Returns true if the center of an element is neither scrolled out of view nor covered. */
+export function isInView(locator: Locator): Promise<boolean> {
+  return locator.evaluate((element) => {
+    const { x, y, width, height } = element.getBoundingClientRect();
+    return element.contains(element.ownerDocument.elementFromPoint(x + width / 2, y + height / 2));
+  });
 }

@@ -52,17 +52,6 @@ describe("panels on a simulated cluster", () => {
     expect(await story().getByRole("listitem").count(), "four requests and one election").toBe(5);
   });
 
-  test("the invitation to get stays after the leader's crash, until the get", async () => {
-    await sendRequest("Put", "fruit", "pear");
-    await expectResult(/^✓ Committed/);
-    await page.getByRole("button", { name: "Crash the leader" }).click();
-    await page.getByText(/^Now press Get/).waitFor();
-    await sendRequest("Get", "fruit");
-    await expectResult(/^✓ Read fruit = pear/);
-    expect(await eventFeedText()).not.toContain("press Get");
-    await page.getByRole("button", { name: "Heal all" }).click();
-  });
-
   test("typing replaces a field's text after Tab, and extends it after a click", async () => {
     const key = clientForm().getByRole("textbox", { name: "Key" });
     const value = clientForm().getByRole("textbox", { name: "Value" });

@@ -1,6 +1,7 @@
 /** One line of 'What happened': its outcome, which expands to its steps and a replay. */
-import type { ReplaySubject, StoryLine } from "@raftarium/narration";
+import type { ReplaySubject, Story, StoryLine } from "@raftarium/narration";
 import { useEffect, useId, useRef, useState, type ReactNode } from "react";
+import { useServices } from "../../state/hooks.ts";
 import { walkthroughStore } from "../../state/walkthrough.ts";
 import { Button } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
@@ -21,15 +22,26 @@ interface StoryItemProps {
   readonly children?: ReactNode;
 }
 
+/** The ids of the lines that the user expanded. A request is remounted when it leaves the Result. */
+const expandedIds = new WeakMap<Story, Set<string>>();
+
 export function StoryItem({ line, detail, title, figures = null, children }: StoryItemProps) {
   const titleId = useId();
+  const { story } = useServices().timeline.recording();
+  const [wasExpanded] = useState(() => expandedIds.get(story)?.has(line.id) === true);
   const [choice, setChoice] = useState<boolean | null>(null);
   const item = useRef<HTMLLIElement>(null);
   // The steps of a line at the bottom of the list would otherwise open out of sight.
   useEffect(() => {
     if (choice === true) item.current?.scrollIntoView({ block: "nearest" });
   }, [choice]);
-  const isOpen = choice ?? detail === "steps";
+  const isOpen = choice ?? (wasExpanded || detail === "steps");
+  const toggle = (): void => {
+    const ids = expandedIds.get(story) ?? new Set();
+    if (isOpen) ids.delete(line.id);
+    else expandedIds.set(story, ids.add(line.id));
+    setChoice(!isOpen);
+  };
   const { steps, summary, note = "", replay } = line;
   const openWalkthrough = (subject: ReplaySubject): void => {
     const shown = document.getElementById(titleId)?.textContent ?? "";
@@ -51,7 +63,7 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
             aria-label="Details"
             aria-describedby={titleId}
             aria-expanded={isOpen}
-            onClick={() => setChoice(!isOpen)}
+            onClick={toggle}
           />
         )}
       </div>

@@ -1,7 +1,7 @@
 /** 'What happened': the latest result, and then one line for each other thing, newest first. */
 import { reportedAccountOf, requestLineOf, newestFirst } from "@raftarium/narration";
 import type { RequestLine, Story, StoryLine } from "@raftarium/narration";
-import { customMachineOf, isFromWebUi, leaderOf, type ClusterView } from "@raftarium/observer";
+import { customMachineOf, isFromWebUi } from "@raftarium/observer";
 import { memo, useEffect, useRef, useState } from "react";
 import {
   useCommands,
@@ -10,6 +10,7 @@ import {
   useStore,
   useTimeline,
 } from "../../state/hooks.ts";
+import { uiStore } from "../../state/ui.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { ROVING_FOCUS } from "../../ui/roving-focus.ts";
 import { accountOf } from "../client/client-model.ts";
@@ -18,7 +19,9 @@ import { RequestItem } from "../client/request-item.tsx";
 import { withSavedValue } from "../client/saved-reads.ts";
 import { refusalStore } from "../client/use-requests.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
+import { invitationOf } from "./invitation.ts";
 import { ListSwitch } from "./list-switch.tsx";
+import { eventDetailOf, isSuperseded, requestDetailOf } from "./story-detail.ts";
 import { StoryItem } from "./story-item.tsx";
 
 /** The number of lines that are shown until the user asks for earlier ones. */
@@ -41,22 +44,6 @@ function requestLinesOf(
   ];
 }
 
-/** Suggests the next step of the first experiment: after a put, crash the leader, and then get. */
-function invitationOf(view: ClusterView, lines: readonly StoryLine[]): string | null {
-  const [fault, ...others] = lines.filter(({ topic }) => topic === "fault");
-  const leaderId = leaderOf(view)?.nodeId;
-  const get = "press Get: did the write survive? Replay explains each step.";
-  if (fault === undefined)
-    return leaderId === undefined
-      ? null
-      : `Now click node ${leaderId}, the leader, and crash it. Then ${get}`;
-  const isCrash = others.length === 0 && view.nodes.some(({ health }) => health === "crashed");
-  const hasMovedOn = lines.some(
-    ({ id, atUs }) => isFromWebUi({ requestId: id }) && atUs >= fault.atUs,
-  );
-  return isCrash && !hasMovedOn ? `Now ${get}` : null;
-}
-
 export function StoryPanel() {
   const { story } = useServices().timeline.recording();
   const shown = useSentRequests();
@@ -74,23 +61,39 @@ export function StoryPanel() {
     // A new result is at the top, from which the user may have scrolled away.
     if (resultKey !== undefined) scroller.current?.scrollTo(0, 0);
   }, [resultKey]);
+  const events = story.linesAt(view);
+  // A fault with a walkthrough is a leader's own decision to step down, and not the user's action.
+  const faultId = events.find(({ topic, replay }) => topic === "fault" && !replay)?.id;
+  useEffect(() => {
+    const isManual = isLive && uiStore.get().autopilotSeed === null;
+    if (faultId !== undefined && isManual) scroller.current?.scrollTo(0, 0);
+  }, [faultId, isLive]);
   const requests = requestLinesOf(story, shown);
+  const result = requests.find(({ id }) => id === resultKey);
+  const isResultBrief = isPhone || (result !== undefined && isSuperseded(result, events));
   const lastWrite = requests.find(({ write }) => write);
-  // The user's last write stays on top, because the stage shows its outcome.
+  const lastWaiting = requests.find(({ outcome }) => outcome === "waiting");
+  // The stage shows the outcome of the user's last write, and a waiting request is still current.
   const isPinned = (line: StoryLine): boolean =>
-    line === lastWrite && isFromWebUi({ requestId: line.id });
-  const all: readonly (StoryLine | RequestLine)[] = [...requests, ...story.linesAt(view)];
+    (line === lastWrite || line === lastWaiting) && isFromWebUi({ requestId: line.id });
+  const all: readonly (StoryLine | RequestLine)[] = [...requests, ...events];
+  const [newest] = all.toSorted(newestFirst);
   const lines = all
     .filter(({ id }) => id !== resultKey)
     .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || newestFirst(a, b));
-  const pinned = [resultKey && "request", lines.some(isPinned) && "write"].filter(Boolean);
+  const pinned = [
+    resultKey && "request",
+    ...lines.filter(isPinned).map((line) => (line === lastWrite ? "write" : "waiting request")),
+  ].filter(Boolean);
   const pinnedLabel =
     pinned.length > 0 && !isPhone ? (
       <p className="pinned">Pinned: your latest {pinned.join(" and ")}</p>
     ) : null;
-  const lastVictory = lines.find(({ summary }) => summary !== undefined);
   const invitation =
-    canAct && !isLoadingHistory && lastWrite?.outcome === "committed" && invitationOf(view, all);
+    canAct &&
+    !isLoadingHistory &&
+    lastWrite?.outcome === "committed" &&
+    invitationOf(view, requests, events);
   return (
     <section className="panel story-panel" aria-labelledby="story-title">
       <h2 className="visually-hidden" id="story-title">
@@ -98,7 +101,7 @@ export function StoryPanel() {
       </h2>
       <div className="scrolls" ref={scroller}>
         {resultKey === undefined ? null : pinnedLabel}
-        <Result {...shown} detail={isPhone ? "summary" : "steps"}>
+        <Result {...shown} detail={isResultBrief ? "summary" : "steps"}>
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
               {customMachineOf(view) === undefined ? "Press Put" : "Propose a command"}, and watch
@@ -119,14 +122,10 @@ export function StoryPanel() {
                   line={line}
                   view={view}
                   tracked={sent.find(({ requestId }) => requestId === line.id)}
-                  detail={line === lastWrite ? "steps" : "title"}
+                  detail={requestDetailOf(line, lastWrite, newest, events)}
                 />
               ) : (
-                <MemoizedItem
-                  key={line.id}
-                  line={line}
-                  detail={line === lastVictory || line.topic === "campaign" ? "summary" : "title"}
-                />
+                <MemoizedItem key={line.id} line={line} detail={eventDetailOf(line, events)} />
               ),
             )}
         </ol>

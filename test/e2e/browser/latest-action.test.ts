@@ -1,0 +1,69 @@
+/** Tests that a laptop's screen shows the result of the latest action, on a simulated cluster. */
+import type { Locator, Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { isInView } from "./bounding-boxes.ts";
+import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+
+const openPage = setUpSitePages();
+let page: Page;
+
+const press = (name: string) => buttonOf(page, name).click();
+const setSpeed = (speed: string) => page.getByLabel("Speed").selectOption(speed);
+const line = (hasText: string | RegExp): Locator =>
+  page.locator(".story-line", { has: page.locator(".story-title", { hasText }) }).first();
+const expectReplayInView = (title: string | RegExp) =>
+  expect.poll(() => isInView(line(title).getByRole("button", { name: "Replay" }))).toBe(true);
+
+async function startWithPut(): Promise<void> {
+  page = await openPage({ viewport: { width: 1280, height: 720 } });
+  await page.goto("?simulate=7");
+  await setSpeed("0.5");
+  await leaderOf(page).waitFor();
+  await press("Put");
+  await expectReplayInView("Committed");
+}
+
+test("the invitation leads through a failover, and old requests make room for the next one", async () => {
+  await startWithPut();
+  await page.getByText(/^Now click node \d, the leader/).waitFor();
+  await press("Freeze");
+  await press("Crash the leader");
+  await page.getByText(/^Watch the rings/).waitFor();
+  await press("Unfreeze");
+  await page.getByText(/^Now press Get/).waitFor();
+  await press("Get");
+  await page.getByText(/^Now press the election's Replay/).waitFor();
+  await expectReplayInView("Read");
+  await expectReplayInView("won term");
+  await press("Partition");
+  await line("without a majority").waitFor();
+  await expect.poll(() => page.locator('[data-topic="election"]').count()).toBe(3);
+  await expectReplayInView("won term");
+  expect(await page.locator(".invitation, .story-line .steps").count()).toBe(0);
+});
+
+test("a write's line ignores a later node, and stays open once the user has expanded it", async () => {
+  await startWithPut();
+  const steps = line("Committed").locator(".steps");
+  const text = await steps.innerText();
+  await press("Add node");
+  await expectReplayInView("became a voter");
+  await line("Committed").getByRole("button", { name: "Details", expanded: false }).click();
+  await press("Get");
+  await expectReplayInView("Read");
+  expect(await steps.allInnerTexts()).toEqual([text]);
+});
+
+test("a waiting read stays in view, and a double click sends one command", async () => {
+  await startWithPut();
+  for (const name of ["Freeze", "Get"]) await press(name);
+  await buttonOf(page, "Crash the leader").dblclick();
+  await line("crashed").waitFor();
+  await buttonOf(page, "Heal all").evaluate((button) => {
+    button.click();
+    button.click();
+  });
+  await line("restarted").waitFor();
+  expect(await page.locator(".notice").allInnerTexts()).toEqual([]);
+  expect(await isInView(buttonOf(page, "Stop waiting"))).toBe(true);
+});
