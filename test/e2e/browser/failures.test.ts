@@ -54,3 +54,20 @@ test("an old browser gets a warning, and a put that throws there does not keep w
   await page.getByText(/AbortSignal\.any.*try another browser/).waitFor();
   await resultOf(page).getByText("Unknown").first().waitFor();
 });
+
+test("the page reports its own unhandled rejection, but not those of a browser extension", async () => {
+  const page = await openPage();
+  await page.goto("?simulate=42&nodes=1");
+  await leaderOf(page).waitFor();
+  const session = await page.context().newCDPSession(page);
+  for (const [reason, url] of [
+    ['new Error("locked wallet")', "chrome-extension://abc/inpage.js"],
+    ["{ code: 4001 }", "chrome-extension://abc/inpage.js"],
+    ['new Error("own defect")', new URL("own.js", page.url()).href],
+  ]) {
+    const expression = `setTimeout(() => Promise.reject(${reason}))\n//# sourceURL=${url}`;
+    await session.send("Runtime.evaluate", { expression });
+  }
+  await page.getByText("own defect").waitFor();
+  expect(await page.locator(".notice").count()).toBe(1);
+});

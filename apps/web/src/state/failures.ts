@@ -10,10 +10,22 @@ export function showFailure(error: unknown): void {
   showNotice(message, { label: "Reload", run: () => location.reload() });
 }
 
+/** Matches the URL of a browser extension's script. Safari masks it. */
+const EXTENSION_URL = /(?:-extension|webkit-masked-url):\/\//;
+
+/** Returns true if an error's stack has frames of an extension, and none of this page. */
+function isFromExtension({ stack = "", message }: Error): boolean {
+  const frames = stack.replace(message, "");
+  return EXTENSION_URL.test(frames) && !frames.includes(`${location.origin}/`);
+}
+
+function showIfOwn(error: unknown): void {
+  // The page throws only `Error` objects. An event has none if it comes from another origin's script
+  // or from a ResizeObserver.
+  if (error instanceof Error && !isFromExtension(error)) showFailure(error);
+}
+
 export function showUncaughtErrors(): void {
-  addEventListener("unhandledrejection", ({ reason }) => showFailure(reason));
-  addEventListener("error", ({ error }) => {
-    // The event has no error if it comes from another origin's script or from a ResizeObserver.
-    if (error instanceof Error) showFailure(error);
-  });
+  addEventListener("unhandledrejection", ({ reason }) => showIfOwn(reason));
+  addEventListener("error", ({ error }) => showIfOwn(error));
 }
