@@ -1,11 +1,12 @@
 /** Tests for when the animation loop draws frames and when it idles. */
 import { EMPTY_VIEW } from "@raftarium/observer";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { createAnimationLoop } from "./loop.ts";
 import type { Timeline } from "./timeline.ts";
 
-// Without a window, D3's timer falls back to setTimeout, which the fake timers control.
-beforeAll(() => {
+// Without a window, D3's timer falls back to setTimeout, which the fake timers control. D3 keeps
+// the clock that it finds when it is imported.
+vi.hoisted(() => {
   vi.useFakeTimers({
     toFake: ["setTimeout", "clearTimeout", "setInterval", "Date", "performance"],
   });
@@ -21,9 +22,12 @@ function startLoop() {
   vi.stubGlobal("addEventListener", (name: string, act: () => void) => listeners.set(name, act));
   let emitInput = (): void => {};
   let view = EMPTY_VIEW;
+  const state = { playing: false, activityCount: 0 };
+  vi.stubGlobal("document", { hidden: false });
   const timeline = {
     frame: () => ({ view, timeUs: 0, flightUs: 0 }),
-    getState: () => ({ playing: false }),
+    getState: () => state,
+    activityCount: () => state.activityCount,
     onInput: (listener: () => void) => (emitInput = listener),
   } as unknown as Timeline;
   const loop = createAnimationLoop(timeline);
@@ -36,6 +40,7 @@ function startLoop() {
   });
   return {
     loop,
+    state,
     listeners,
     emitInput: () => emitInput(),
     show: () => (view = { ...EMPTY_VIEW }),
@@ -82,4 +87,25 @@ test("an idle animation loop draws one frame when the cluster view for a past ti
   page.framesIn(5000);
   page.show();
   expect(page.framesIn(3000)).toBe(1);
+});
+
+test("a minute of heartbeats lowers the frame rate, until input, activity or playback restores it", () => {
+  const page = startLoop();
+  for (const attend of [
+    () => page.listeners.get("keydown")!(),
+    () => (page.state.activityCount += 1),
+    () => (page.state.playing = true),
+  ]) {
+    page.framesIn(55_000);
+    expect(page.framesIn(1000)).toBeGreaterThan(50);
+    page.framesIn(5000);
+    page.emitInput();
+    page.loop.invalidate();
+    expect(page.framesIn(1000)).toBe(20);
+    attend();
+    page.emitInput();
+    expect(page.framesIn(1000)).toBeGreaterThan(50);
+  }
+  page.framesIn(70_000);
+  expect(page.framesIn(1000)).toBeGreaterThan(50);
 });

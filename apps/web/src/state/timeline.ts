@@ -6,7 +6,12 @@
  * lags behind, by `BATCH_US`.
  */
 import { memoizeLast } from "@raftarium/bytes";
-import { alignWithLeader, type ClusterView, type Observation } from "@raftarium/observer";
+import {
+  alignWithLeader,
+  type ClusterView,
+  type Observation,
+  type ObservationKind,
+} from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
 import { createPlayer, type Player, type PlayerPosition } from "./player.ts";
@@ -35,6 +40,17 @@ const DEFAULT_LATENCY_US = 200_000;
 const FADE_US = 2_000_000;
 /** Loading the history is abandoned if more than this many observations arrive in the meantime. */
 const BUFFERED_OBSERVATIONS_MAX = 50_000;
+/** The observations of a cluster that only exchanges heartbeats. Any other work also causes others. */
+const ROUTINE_KINDS = new Set<ObservationKind>([
+  "message-sent",
+  "message-arriving",
+  "message-received",
+  "message-dropped",
+  "messages-omitted",
+  "connection-changed",
+  "timer-changed",
+  "progress-changed",
+]);
 
 /** The observations received so far, and the estimated clock of their source. */
 class IncomingStream {
@@ -45,6 +61,7 @@ class IncomingStream {
    */
   since: Observation[] | null = null;
   ended = false;
+  activityCount = 0;
   onPush = (): void => {};
   #clock = createClusterClock();
   #shownUs = 0;
@@ -67,6 +84,7 @@ class IncomingStream {
       this.#clock.observe(observation.timeUs, atMs);
       this.recording.append(observation);
       this.since?.push(observation);
+      if (!ROUTINE_KINDS.has(observation.body.kind)) this.activityCount += 1;
     }
     if (this.since !== null && this.since.length > BUFFERED_OBSERVATIONS_MAX) this.since = null;
     this.onPush();
@@ -185,6 +203,8 @@ export function createTimeline() {
     },
     /** Returns the current recording. */
     recording: () => incoming.recording,
+    /** Returns a number that grows with every request, fault or election, but not with heartbeats. */
+    activityCount: () => incoming.activityCount,
     setConnection: (connection: SourceConnectionStatus) => notifier.notify({ connection }),
     /** Advances to local time `atMs` and returns the frame to draw. */
     frame(atMs: number): TimelineFrame {
