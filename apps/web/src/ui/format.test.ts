@@ -12,7 +12,9 @@ test("elapsed time is formatted as minutes, seconds and tenths, and is never neg
   expect(formatClock(0)).toBe("00:00.0");
   expect(formatClock(84_850_000)).toBe("01:24.8");
   expect(formatClock(59_999_999)).toBe("00:59.9");
-  expect(formatClock(6_000_000_000)).toBe("100:00.0");
+  expect(formatClock(6_000_000_000)).toBe("1:40:00.0");
+  expect(formatClock(3_599_999_999)).toBe("59:59.9");
+  expect(formatClock(3_600_000_000)).toBe("1:00:00.0");
   expect(formatClock(-5_000_000)).toBe("00:00.0");
 });
 

@@ -1,14 +1,17 @@
 /** Formats times, durations, sizes and ranges for display. */
 
-/**
- * Formats elapsed time as minutes, seconds and tenths, such as "01:24.8". Negative values are shown
- * as zero.
- */
+/** Formats the part of a clock before its seconds, such as "01", or "8:03" after the first hour. */
+export function formatClockMinutes(minutes: number): string {
+  const withinHour = String(minutes % 60).padStart(2, "0");
+  return minutes < 60 ? withinHour : `${Math.floor(minutes / 60)}:${withinHour}`;
+}
+
+/** Formats elapsed time, such as "01:24.8" or "8:03:54.8". Negative values are shown as zero. */
 export function formatClock(us: number): string {
   const tenths = Math.max(0, Math.floor(us / 100_000));
   const minutes = Math.floor(tenths / 600);
   const seconds = ((tenths % 600) / 10).toFixed(1).padStart(4, "0");
-  return `${String(minutes).padStart(2, "0")}:${seconds}`;
+  return `${formatClockMinutes(minutes)}:${seconds}`;
 }
 
 /** Formats an approximate age, such as "14 s", "3 min" or "2 h". */

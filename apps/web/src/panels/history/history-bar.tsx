@@ -13,7 +13,8 @@ import { createStore } from "../../base/store.ts";
 import { formatClock } from "../../ui/format.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
-import { TimelineBarDrawing, type TimelineBarScale } from "./history-painting.tsx";
+import { TimelineBarDrawing } from "./history-painting.tsx";
+import { historyScaleOf } from "./history-scale.ts";
 
 /**
  * The minimum time span of the timeline bar, so that the first few seconds of a run do not fill the
@@ -26,8 +27,6 @@ const REPAINT_US = 500_000;
 
 const Branches = lazyComponent(() => import("../branches/branches.tsx"));
 const NO_BRANCHES = createStore({ branches: [] });
-
-const clamp = (fraction: number): number => Math.min(1, Math.max(0, fraction));
 
 /** Returns the timeline bar's scale, playback state and seek functions. */
 function useTape(width: number) {
@@ -44,9 +43,9 @@ function useTape(width: number) {
   const { nowUs, firstUs } = timeline.getState();
   const fromUs = Math.max(startUs, firstUs);
   const toUs = Math.max(nowUs, fromUs + (recorded ? 1 : SPAN_US_MIN));
-  // d3's scales would add 7 kB of color and number formatting to the first load.
-  const x = (us: number) => width * clamp(toUs === fromUs ? 0.5 : (us - fromUs) / (toUs - fromUs));
-  const scale: TimelineBarScale = { fromUs, nowUs, toUs, width, x };
+  const { fractionOf, timeAt, isCompressed } = historyScaleOf(fromUs, toUs);
+  const x = (us: number) => width * fractionOf(us);
+  const scale = { fromUs, nowUs, toUs, width, x, timeAt, isCompressed };
   const show = (us: number) => seekTo(timeline, us);
   const toggle = () => {
     if (live) return show(nowUs - 1);
@@ -138,9 +137,7 @@ export function TimelineBar() {
   };
   const scrub = (event: PointerEvent<HTMLDivElement>) => {
     const box = event.currentTarget.getBoundingClientRect();
-    show(
-      scale.fromUs + clamp((event.clientX - box.left) / box.width) * (scale.toUs - scale.fromUs),
-    );
+    show(scale.timeAt((event.clientX - box.left) / box.width));
   };
   const seconds = (us: number) => Math.max(0, Math.round((us - scale.fromUs) / 1_000_000));
   return (
@@ -176,6 +173,7 @@ export function TimelineBar() {
             cursor={scale.x(shownUs)}
             outages={outages}
           />
+          {scale.isCompressed ? <span className="scale-break">last 5 min</span> : null}
         </div>
         {recorded ? (
           <time className="tape-clock">{formatClock(scale.nowUs - startUs)}</time>

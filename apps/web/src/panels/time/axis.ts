@@ -1,6 +1,7 @@
 /** Positions the time diagram's axis labels and event markers by updating the DOM directly. */
 import type { TimeWindow } from "@raftarium/scene/time";
 import { scaleLinear } from "d3";
+import { formatClockMinutes } from "../../ui/format.ts";
 
 /** The target distance between axis labels, in pixels. */
 const TICK_SPACING = 110;
@@ -10,7 +11,7 @@ function formatTick(seconds: number, stepSeconds: number): string {
   const digits = stepSeconds >= 1 ? 0 : Math.min(6, Math.ceil(-Math.log10(stepSeconds) - 1e-9));
   const minutes = Math.floor(seconds / 60 + 1e-9);
   const rest = Math.max(0, seconds - minutes * 60).toFixed(digits);
-  return `${String(minutes).padStart(2, "0")}:${rest.padStart(digits === 0 ? 2 : digits + 3, "0")}`;
+  return `${formatClockMinutes(minutes)}:${rest.padStart(digits === 0 ? 2 : digits + 3, "0")}`;
 }
 
 function moveTo(element: HTMLElement, x: number): void {
