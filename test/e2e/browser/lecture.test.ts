@@ -18,7 +18,8 @@ test("a stale leader stays under the paper's elections, and then catches up by s
   const staleId = await displayedLeaderId();
   await press("Faults and settings");
   await page.getByRole("combobox", { name: "Elections" }).selectOption("as in the paper");
-  await press("Faults and settings");
+  await page.getByRole("combobox", { name: "Elections" }).press("Escape");
+  expect(await page.locator(":focus").innerText()).toBe("Faults and settings");
   await lines().getByText("without PreVote and CheckQuorum, as in the paper").waitFor();
   await press("Partition");
   await page.getByText(`Node ${staleId} still believes that it leads`).first().waitFor();
@@ -31,7 +32,9 @@ test("a stale leader stays under the paper's elections, and then catches up by s
   expect(await nodeButton(staleId, "leader").count()).toBe(1);
   await press("Heal all");
   await lines()
-    .getByText(/caught up to entry \d+ by snapshot/)
+    .getByRole("listitem")
+    .filter({ hasText: /caught up to entry \d+ by snapshot/ })
+    .getByRole("button", { name: "Replay" })
     .waitFor();
 });
 
