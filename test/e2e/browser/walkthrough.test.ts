@@ -147,6 +147,22 @@ test("the browser's Back button closes the walkthrough without a reload, and no 
   expect(await page.evaluate("[performance.timeOrigin, history.state]")).toEqual([originMs, null]);
 });
 
+test("a window at 200% zoom fits the controls and the values, and a closed state returns the focus", async () => {
+  await result().getByRole("button", { name: "Replay" }).click();
+  await button(/commits entry 3/).click();
+  await page.setViewportSize({ width: 640, height: 360 });
+  for (const part of [".step-controls", ".step-side"])
+    expect(await page.locator(part).evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
+  await button(/^Node 2,/).click();
+  await button("Close the node's state").press("Enter");
+  expect(
+    await button(/^Node 2,/)
+      .and(page.locator(":focus"))
+      .count(),
+  ).toBe(1);
+  await button("Back to live").click();
+});
+
 test("a phone shows the stage, the sentence, the terms, the marked code and the controls together", async () => {
   await page.setViewportSize({ width: 390, height: 664 });
   await result().getByRole("button", { name: "Replay" }).click();

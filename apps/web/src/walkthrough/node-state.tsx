@@ -1,6 +1,7 @@
 /** Shows what one node knew just after a step, under the names of Figure 2 of the paper. */
 import { formatMembers, formatNodeStatus } from "@raftarium/narration";
 import { hasProcess, type ClusterNode } from "@raftarium/observer";
+import { useLayoutEffect, useRef } from "react";
 import { Fact, Followers } from "../panels/inspector/node-inspector.tsx";
 import { CloseButton } from "../ui/button.tsx";
 import { formatIndexRange } from "../ui/format.ts";
@@ -13,8 +14,17 @@ interface NodeStateProps {
 export function NodeState({ node, onClose }: NodeStateProps) {
   const { nodeId, term, votedFor, firstIndex, lastIndex, commitIndex, appliedIndex } = node;
   const volatile = (value: number) => (hasProcess(node) ? value : `was ${value}`);
+  const section = useRef<HTMLElement>(null);
+  // If the state closes while it has the focus, the focus returns to its node.
+  useLayoutEffect(() => {
+    const element = section.current!;
+    const opener = element.parentElement!.querySelector<HTMLElement>('[aria-expanded="true"]');
+    return () => {
+      if (element.contains(document.activeElement)) opener?.focus();
+    };
+  }, [nodeId]);
   return (
-    <section className="node-state scrolls" aria-label={`State of node ${nodeId}`}>
+    <section ref={section} className="node-state scrolls" aria-label={`State of node ${nodeId}`}>
       <header>
         <h2>{`Node ${nodeId}, ${formatNodeStatus(node)}`}</h2>
         <CloseButton aria-label="Close the node's state" onClick={onClose} />
