@@ -262,6 +262,15 @@ describe("walls", () => {
     expect(stageOf(view, SIZE).walls.map((wall) => wall.key)).toEqual(["alone-4"]);
   });
 
+  test("on a phone, the barrier of an isolated node passes between it and its neighbors", () => {
+    const view = fiveWith(...[1, 2, 3, 5].flatMap((other) => both(4, other)));
+    const { walls, nodes, layout } = stageOf(view, { width: 390, height: 275 });
+    const distances = walls[0]!.dots.flatMap((dot) =>
+      nodes.map(({ x, y }) => Math.hypot(x - dot.x, y - dot.y)),
+    );
+    expect(Math.min(...distances)).toBeGreaterThan(layout.timerRadius + 2);
+  });
+
   test("a partition into two groups is drawn as one barrier, which stops all messages between the groups", () => {
     const view = fiveWith(...[1, 2].flatMap((a) => [3, 4, 5].flatMap((b) => both(a, b))));
     const stage = stageOf(view, SIZE);

@@ -34,13 +34,22 @@ function partitionWall(layout: Layout, key: string, allDots: readonly Point[]): 
   return { key, dots, label: dots[0] === undefined ? null : { ...dots[0], text: "cut off" } };
 }
 
+/** Reduces the radius of an isolated node's wall until it passes in front of the nearest node. */
+function isolationRadius(layout: Layout, nodeId: NodeId, radiusMax: number): number {
+  const position = layout.positions.get(nodeId)!;
+  const others = [...layout.positions.values()].filter((other) => other !== position);
+  const distance = Math.min(...others.map((other) => vectorBetween(position, other).length));
+  return Math.min(radiusMax, Math.max(distance / 2, distance - layout.timerRadius - DOT_GAP));
+}
+
 /**
  * Returns the arc-shaped barrier in front of an isolated node. It spans the directions to all other
  * nodes.
  */
-function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark | null {
+function isolationWall(layout: Layout, nodeId: NodeId, radiusMax: number): WallMark | null {
   const position = layout.positions.get(nodeId);
   if (position === undefined) return null;
+  const radius = isolationRadius(layout, nodeId, radiusMax);
   const middle = Math.atan2(layout.center.y - position.y, layout.center.x - position.x);
   let half = 0.5;
   for (const other of layout.positions.values()) {
@@ -162,8 +171,9 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
         // A message from the isolated node is drawn stopping at the same distance from that node as
         // a message to it.
         const inwards = isolatedId === target ? lane : laneOf(layout, target, source);
+        const wallRadius = isolationRadius(layout, isolatedId, radius);
         const near =
-          inwards && fractionEnteringCircle(inwards, layout.positions.get(isolatedId)!, radius);
+          inwards && fractionEnteringCircle(inwards, layout.positions.get(isolatedId)!, wallRadius);
         stops.set(key, near === null ? 0.5 : isolatedId === target ? near : 1 - near);
         continue;
       }
