@@ -1,18 +1,20 @@
 /** Selects the decisions with which a leader repairs one follower's log. */
-import type { BodyOf } from "@raftarium/observer";
+import { nodeById, type BodyOf, type Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { decided, mark, operand } from "./decision.ts";
-import type { Decision, Moment, Selector } from "./decision.ts";
+import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
 import { applyDecision } from "./apply.ts";
 import { replyDecision } from "./replies.ts";
 import { roleDecision } from "./roles.ts";
 
 export function catchUpSelector(followerId: NodeId, index: LogIndex, toUs: number): Selector {
+  let previousAppliedIndex = 0;
   return {
     take(moment) {
       // A follower may apply entries before its disk has them and it replies.
       if ((moment.request?.atUs ?? moment.timeUs) > toUs) return [];
       const applied = moment.nodeId === followerId ? applyDecision(moment, index) : null;
+      if (applied) previousAppliedIndex = moment.before.appliedIndex;
       const decision = applied ? { ...applied, isOutcome: true } : repairOf(moment, followerId);
       return decided(moment, decision);
     },
@@ -22,12 +24,51 @@ export function catchUpSelector(followerId: NodeId, index: LogIndex, toUs: numbe
         ({ isOutcome, rule }) => isOutcome && rule === "install-snapshot",
       );
       const at = decisions.findLastIndex(({ code }) => code === "install-snapshot");
-      if (restore === undefined || at < 0) return decisions;
+      if (restore === undefined || at < 0) return withApplyLast(decisions, previousAppliedIndex);
       const earlier = decisions.slice(0, at).filter((each) => each !== restore);
       // The restore confirms the installation, even if other messages are missing.
       return [...earlier, { ...decisions[at]!, view: restore.view, isInferred: false }];
     },
   };
+}
+
+/**
+ * Moves the step that applies the entries behind the one that stores them, which is known only from
+ * the follower's later reply. The steps that it passes show the previous lastApplied.
+ */
+function withApplyLast(
+  decisions: readonly TimedDecision[],
+  appliedIndex: LogIndex,
+): readonly TimedDecision[] {
+  const at = decisions.findLastIndex(({ rule }) => rule === "apply");
+  const apply = decisions[at];
+  if (apply === undefined) return decisions;
+  const passed = decisions.slice(at + 1).map((each) => {
+    const nodes = each.view.nodes.map((node) =>
+      node.nodeId === apply.nodeId ? { ...node, appliedIndex } : node,
+    );
+    return { ...each, view: { ...each.view, nodes } };
+  });
+  const { view, atUs } = decisions.at(-1)!;
+  return [...decisions.slice(0, at), ...passed, { ...apply, view, atUs }];
+}
+
+/** Shows a restore from the step that installs its snapshot on, because a node replies before it. */
+export function settleRestore(
+  decisions: readonly TimedDecision[],
+  { nodeId, body }: Observation,
+): void {
+  if (body.kind !== "restored") return;
+  const at = decisions.findLastIndex(
+    (each) => each.nodeId === nodeId && each.code === "install-snapshot",
+  );
+  if (at < 0) return;
+  for (const { view } of decisions.slice(at)) {
+    const node = nodeById(view, nodeId);
+    // Each decision has its own copy of the nodes.
+    if (node?.snapshotIndex === body.snapshotIndex && node.appliedIndex < body.snapshotIndex)
+      Object.assign(node, { appliedIndex: body.snapshotIndex });
+  }
 }
 
 /** Returns the decision if the follower or its leader works on the follower's log at this moment. */
