@@ -3,7 +3,7 @@ import { formatNodes, type ReplaySubject } from "@raftarium/narration";
 import { hasProcess, nodeById, type ClusterView, type Observation } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { RuleTracer } from "../rules/tracer.ts";
-import { catchUpSelector } from "./catch-up.ts";
+import { catchUpSelector, settleRestore } from "./catch-up.ts";
 import type { Selector, StepMessage, TimedDecision } from "./decision.ts";
 import { ElectionSelector } from "./election.ts";
 import { stepsOf, type WalkthroughStep } from "./join.ts";
@@ -77,6 +77,7 @@ export class WalkthroughBuilder {
     const traced = this.#tracer.trace(observation);
     this.#meanwhile.take(observation, traced?.before, this.#tracer.view);
     this.#settleProgress(observation);
+    settleRestore(this.#decisions, observation);
     const { inbox, readRound, completeUs } = this.#noteTraffic(observation);
     const lostCount = traced?.view.lostCount ?? this.#lostCount;
     const isGap = body.kind === "messages-omitted" || lostCount > this.#lostCount;
