@@ -48,8 +48,9 @@ test("the space-time diagram navigates between events and messages by keyboard a
 
     const box = await diagram.boundingBox();
     if (box === null) throw new Error("expected a diagram");
+    const messageTime = await slider.getAttribute("aria-valuetext");
     await page.mouse.click(box.x + 30, box.y + box.height - 30);
-    await expect.poll(() => slider.getAttribute("aria-valuetext")).not.toBe(pauseTime);
+    await expect.poll(() => slider.getAttribute("aria-valuetext")).not.toBe(messageTime);
 
     // Selecting an entry in the event feed also seeks to that event.
     await slider.press("End");
