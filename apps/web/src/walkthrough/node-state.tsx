@@ -15,14 +15,17 @@ export function NodeState({ node, onClose }: NodeStateProps) {
   const { nodeId, term, votedFor, firstIndex, lastIndex, commitIndex, appliedIndex } = node;
   const volatile = (value: number) => (hasProcess(node) ? value : `was ${value}`);
   const section = useRef<HTMLElement>(null);
+  const nodeButton = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    nodeButton.current = section.current!.parentElement!.querySelector('[aria-expanded="true"]');
+  });
   // If the state closes while it has the focus, the focus returns to its node.
   useLayoutEffect(() => {
     const element = section.current!;
-    const opener = element.parentElement!.querySelector<HTMLElement>('[aria-expanded="true"]');
     return () => {
-      if (element.contains(document.activeElement)) opener?.focus();
+      if (element.contains(document.activeElement)) nodeButton.current?.focus();
     };
-  }, [nodeId]);
+  }, []);
   return (
     <section ref={section} className="node-state scrolls" aria-label={`State of node ${nodeId}`}>
       <header>
