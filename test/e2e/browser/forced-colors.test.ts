@@ -42,7 +42,7 @@ test("inverted labels are legible in light and dark forced colors", async () => 
           .toBeGreaterThan(4.5);
     }
   };
-  await page.goto("?simulate=42&nodes=3&at=1");
+  await page.goto("?simulate=42&nodes=3");
   await leaderOf(page).click();
   const crash = page.getByRole("menuitem", { name: "Crash", exact: true });
   await expectLegible(crash, buttonOf(page, "Put"), page.getByText("New to Raft?"));

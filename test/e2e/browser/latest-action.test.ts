@@ -56,7 +56,12 @@ test("a write's line ignores a later node, and stays open once the user has expa
 
 test("a waiting read stays in view, and a double click sends one command", async () => {
   await startWithPut();
-  for (const name of ["Freeze", "Get"]) await press(name);
+  await press("Freeze");
+  // The read waits at a follower, and the write ends with the crash of node 1, the leader.
+  await page.getByLabel("Endpoint").selectOption("2");
+  await press("Get");
+  await page.getByLabel("Endpoint").selectOption("1");
+  await press("Put");
   await buttonOf(page, "Crash the leader").dblclick();
   await line("crashed").waitFor();
   await buttonOf(page, "Heal all").evaluate((button) => {
@@ -65,5 +70,5 @@ test("a waiting read stays in view, and a double click sends one command", async
   });
   await line("restarted").waitFor();
   expect(await page.locator(".notice").allInnerTexts()).toEqual([]);
-  expect(await isInView(buttonOf(page, "Stop waiting"))).toBe(true);
+  expect(await isInView(line(/Waiting get/))).toBe(true);
 });

@@ -1,6 +1,6 @@
 /** Tests for when the animation loop draws frames and when it idles. */
 import { EMPTY_VIEW } from "@raftarium/observer";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { createAnimationLoop } from "./loop.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -34,6 +34,12 @@ function startLoop() {
   let moves = true;
   let frames = 0;
   loop.start();
+  // All loops share D3's timer, so this one must be idle before the next test.
+  onTestFinished(() => {
+    moves = false;
+    state.playing = false;
+    vi.advanceTimersByTime(5000);
+  });
   loop.onFrame(() => {
     frames += 1;
     return moves;
