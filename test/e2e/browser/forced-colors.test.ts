@@ -10,7 +10,8 @@ async function contrastOf(label: Locator): Promise<number> {
   const clip = await label.evaluate((element) => {
     const range = element.ownerDocument.createRange();
     range.selectNodeContents(element);
-    const { x, y, width, height } = range.getClientRects()[0];
+    // The first box of a line of code is its indentation.
+    const { x, y, width, height } = [...range.getClientRects()].at(-1);
     return { x: x + 2, y: y + height / 4, width: width - 4, height: height / 2 };
   });
   const png = await label.page().screenshot({ clip, animations: "disabled" });

@@ -107,7 +107,8 @@ test("a minute of heartbeats lowers the frame rate, until input, activity or pla
     page.framesIn(5000);
     page.emitInput();
     page.loop.invalidate();
-    expect(page.framesIn(1000)).toBe(20);
+    // D3 waits for one more frame if its timeout fires a fraction of a millisecond early.
+    expect(Math.abs(page.framesIn(1000) - 20)).toBeLessThanOrEqual(2);
     attend();
     page.emitInput();
     expect(page.framesIn(1000)).toBeGreaterThan(50);
