@@ -37,6 +37,8 @@ export interface TimelineState {
 }
 
 const NOTIFY_MS = 100;
+/** Every heartbeat changes the view, but hardly anything that React renders. */
+const UNATTENDED_NOTIFY_MS = 1000;
 /** Interval at which the time is published while nothing else changes. */
 const TICK_US = 500_000;
 /**
@@ -113,13 +115,13 @@ export function createTimelineNotifier(sample: () => TimelineSample) {
       emitInput();
     },
     /** Notifies subscribers if the state has changed and the throttle interval has passed. */
-    refresh(atMs: number): void {
+    refresh(atMs: number, isUnattended: boolean): void {
       const { view, seekUs, nowUs } = sample();
       // Notify once more after load ends, for subscribers that skip updates while the cluster is
       // busy.
       const changed = view !== state.view || seekUs !== state.seekUs || state.busy;
       if (!changed && nowUs - state.nowUs < TICK_US) return;
-      if (atMs - notifiedAtMs < NOTIFY_MS) return;
+      if (atMs - notifiedAtMs < (isUnattended ? UNATTENDED_NOTIFY_MS : NOTIFY_MS)) return;
       notifiedAtMs = atMs;
       update();
     },

@@ -43,6 +43,15 @@ describe("timeline", () => {
     expect(notifications).toBeLessThanOrEqual(11);
   });
 
+  test("the subscribers of an unattended page are notified once per second", () => {
+    const timeline = createTimeline();
+    let notifications = 0;
+    timeline.subscribe(() => void (notifications += 1));
+    timeline.push([commit(1, 5000)], 0);
+    for (let ms = 0; ms < 3000; ms += 50) timeline.frame(ms, true);
+    expect(notifications).toBe(3);
+  });
+
   test("the timeline reports busy under load and clears the flag when the load ends", () => {
     const timeline = createTimeline();
     const notifications: boolean[] = [];

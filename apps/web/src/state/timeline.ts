@@ -207,10 +207,10 @@ export function createTimeline() {
     activityCount: () => incoming.activityCount,
     setConnection: (connection: SourceConnectionStatus) => notifier.notify({ connection }),
     /** Advances to local time `atMs` and returns the frame to draw. */
-    frame(atMs: number): TimelineFrame {
+    frame(atMs: number, isUnattended = false): TimelineFrame {
       const timeUs = incoming.advance(atMs);
       player.advance(atMs, incoming.nowUs);
-      notifier.refresh(atMs);
+      notifier.refresh(atMs, isUnattended);
       const flightUs = incoming.recording.flightUs() || DEFAULT_LATENCY_US;
       const shown = player.shown() ?? { view: incoming.recording.view(), timeUs };
       return { ...shown, view: alignView(shown.view), flightUs };
