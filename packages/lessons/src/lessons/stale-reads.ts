@@ -98,6 +98,8 @@ export const staleReadsLesson: Lesson = {
       ],
       until: requestSucceeded("latest"),
       requires: [stillLeads("leader")],
+      // Otherwise a RequestVote can reach the paused leader before a slow user has isolated it.
+      freezes: true,
       result:
         "The read returned the latest value. Node {a} asked the leader for its commitIndex, " +
         "the leader confirmed with a round of heartbeats that a quorum still follows it, and " +
@@ -115,6 +117,7 @@ export const staleReadsLesson: Lesson = {
       tasks: [
         pause("leader"),
         isolate("leader"),
+        unfreeze,
         waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
         put("fruit", "fig", { to: "b", as: "fig" }),
       ],
