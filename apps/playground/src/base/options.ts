@@ -56,6 +56,8 @@ export interface PlaygroundOptions {
   readonly stateMachine?: string;
   /** The known bug to inject into one node. Available only in a source checkout. */
   readonly bug?: string;
+  /** The `timing` section of the nodes' configuration files, as one line of YAML. */
+  readonly nodeTiming?: string;
 }
 
 /** Values of --listen that mean loopback only. */
