@@ -66,6 +66,15 @@ test("an exception and an endless loop are shown, and undoing them is enough", a
   expect(await page.getByText("edited code").count()).toBe(0);
 });
 
+test("Elections keeps its setting after an edit that ends the nodes at their first vote", async () => {
+  const reloaded = page.waitForEvent("load");
+  save(CORE, EDITS[0]![1], "noVote;");
+  await reloaded;
+  await button("Start over with your edit").click();
+  await region("What happened").getByText("noVote is not defined").first().waitFor();
+  await region("What happened").getByText("as in the paper").waitFor();
+});
+
 test("after an edit that commits without a majority, Why? shows the commit and the edit", async () => {
   const { line, leaderId } = await beginExperiment(2);
   await choose(leaderId, "Isolate");

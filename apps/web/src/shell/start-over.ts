@@ -59,10 +59,10 @@ export async function startProcessesOver(
   if (!confirm(question + programsWarning(view))) return;
   showNotice("Starting over…");
   const result = await commands.startOver();
-  if (!result.ok) return showNotice(result.message);
-  // The setting is stored even if this call fails because an edited node does not respond.
+  // If an edited node fails either call, the new cluster still exists and stores the setting.
   await Promise.all(keptElections(view).map((action) => commands.act(action)));
-  location.replace(location.pathname);
+  if (result.ok) location.replace(location.pathname);
+  else showNotice(result.message);
 }
 
 /** Opens the same seed and options, without the actions and the initial logs. */
