@@ -48,7 +48,7 @@ export function stateMachineService(
   reads: ReadPath,
   writes: WritePath,
 ): ServiceHandlers<typeof StateMachineService> {
-  // Every node computes every result, so a follower learns of a large one whoever proposed it.
+  // Every node computes every result, including those of commands that other nodes proposed.
   let hasLargeResults = false;
   replica.listeners.add({
     onCommand(_index, _command, result: Uint8Array | undefined) {
