@@ -109,7 +109,7 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => bool
     (s, id) =>
       s.after.leaderId === id && replyOf(s)?.message.readRound === s.input?.message.readRound,
   ],
-  [/^checks that/, (s) => isLeader(s) && s.after.terms[s.after.commitIndex] === s.after.term],
+  [/^asks whether/, (s) => isLeader(s) && s.after.terms[s.after.commitIndex] === s.after.term],
   [/^allows the read/, (s, index) => s.before.role === "leader" && s.after.commitIndex >= index],
   [/^receives the read index/, ({ input }, index) => input?.message.matchIndex === index],
 ];
