@@ -197,7 +197,10 @@ export async function listOutputs(
   ];
 }
 
-/** Lists the fields of a reduced sequence, for a machine that only `generateCommandFromState` breaks. */
+/**
+ * Lists the fields of a reduced sequence and of the sequences' totals, for a machine that only
+ * `generateCommandFromState` breaks.
+ */
 function listSequenceFields(checkout: Checkout, folder: string): string[] {
   const file = join(folder, "failing.mjs");
   const library = pathToFileURL(checkout.path("apps/raftarium/libraries/server.ts")).href;
@@ -217,8 +220,8 @@ function listSequenceFields(checkout: Checkout, folder: string): string[] {
   const args = [...argumentsOfScript(checkout, "simulate"), ...flags, file];
   // The command exits with 1, because it finds the violation.
   const { stdout } = spawnSync(process.execPath, args, { cwd: checkout.root, encoding: "utf8" });
-  const { smallest } = JSON.parse(stdout) as { smallest: object };
-  return fieldsOf({ smallest }, "json simulate --state-machine => ");
+  const { smallest, sequences } = JSON.parse(stdout) as { smallest: object; sequences: object };
+  return fieldsOf({ smallest, sequences }, "json simulate --state-machine => ");
 }
 
 /** Opens a recording with the checkout's code, and returns what the web UI would show at its end. */

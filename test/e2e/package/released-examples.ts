@@ -2,7 +2,7 @@
  * Runs the examples of earlier releases against the installed package. package.test.ts registers these
  * tests, because building the package a second time would take longer than they do.
  */
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
@@ -101,6 +101,12 @@ const TESTS: Readonly<Record<string, (example: Example) => Promise<void> | void>
   sqlite(example) {
     example.run("main.mjs", "fruit", "pear");
     expect(example.run("main.mjs", "fruit")).toContain("pear");
+    // The example has this module since 0.8.0.
+    if (!existsSync(join(example.folder, "fuzz.mjs"))) return;
+    const flags = "--state-machine fuzz.mjs --seeds 1 --seconds 1 --commands 50 --json".split(" ");
+    expect(JSON.parse(example.run(example.program, "simulate", ...flags))).toMatchObject({
+      sequences: { finished: 1 },
+    });
   },
   async "your-own-program"(example) {
     await example.startStore();
