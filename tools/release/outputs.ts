@@ -1,5 +1,5 @@
 /** Runs the commands of a checkout, and lists the JSON fields and the metrics that they print. */
-import { spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -148,6 +148,27 @@ export async function startOneNodePlayground(
   return playgroundOf(startChildProcess(process.execPath, args, checkout.root));
 }
 
+/**
+ * Runs `simulate`, and returns its standard output. A synchronous call would keep `fetch` from
+ * noticing that the playground has closed an idle connection.
+ */
+function simulate(checkout: Checkout, flags: readonly string[], exitCode: number): Promise<string> {
+  const args = [...argumentsOfScript(checkout, "simulate"), ...flags];
+  return new Promise((resolve, reject) => {
+    const child = execFile(
+      process.execPath,
+      args,
+      { cwd: checkout.root },
+      (_error, stdout, stderr) => {
+        const status = child.exitCode ?? child.signalCode;
+        if (status === exitCode) resolve(stdout);
+        else
+          reject(new Error(`expected simulate to exit with ${exitCode}, got ${status}: ${stderr}`));
+      },
+    );
+  });
+}
+
 /** Lists the outputs, and leaves the `RECORDINGS` in `folder`. The playground ends without a quorum. */
 export async function listOutputs(
   checkout: Checkout,
@@ -183,17 +204,12 @@ export async function listOutputs(
   for (const command of FAULTS) await run(command);
 
   const flags = "--seed 1 --nodes 3 --seconds 1 --json --recording".split(" ");
-  const report = checkout.run(
-    process.execPath,
-    ...argumentsOfScript(checkout, "simulate"),
-    ...flags,
-    join(folder, "simulated.jsonl.gz"),
-  );
+  const report = await simulate(checkout, [...flags, join(folder, "simulated.jsonl.gz")], 0);
   // The report's inner fields depend on the seed's run, which may change.
   return [
     ...lines,
     ...Object.keys(JSON.parse(report) as object).map((key) => `json simulate => .${key}`),
-    ...(checkout.isAfter("0.6.0") ? listSequenceFields(checkout, folder) : []),
+    ...(checkout.isAfter("0.6.0") ? await listSequenceFields(checkout, folder) : []),
   ];
 }
 
@@ -201,7 +217,7 @@ export async function listOutputs(
  * Lists the fields of a reduced sequence and of the sequences' totals, for a machine that only
  * `generateCommandFromState` breaks.
  */
-function listSequenceFields(checkout: Checkout, folder: string): string[] {
+async function listSequenceFields(checkout: Checkout, folder: string): Promise<string[]> {
   const file = join(folder, "failing.mjs");
   const library = pathToFileURL(checkout.path("apps/raftarium/libraries/server.ts")).href;
   writeFileSync(
@@ -217,9 +233,8 @@ function listSequenceFields(checkout: Checkout, folder: string): string[] {
     });`,
   );
   const flags = "--seeds 1 --nodes 3 --seconds 1 --commands 50 --json --state-machine".split(" ");
-  const args = [...argumentsOfScript(checkout, "simulate"), ...flags, file];
   // The command exits with 1, because it finds the violation.
-  const { stdout } = spawnSync(process.execPath, args, { cwd: checkout.root, encoding: "utf8" });
+  const stdout = await simulate(checkout, [...flags, file], 1);
   const { smallest, sequences } = JSON.parse(stdout) as { smallest: object; sequences: object };
   return fieldsOf({ smallest, sequences }, "json simulate --state-machine => ");
 }
