@@ -107,7 +107,7 @@ const fractionsArbitrary = fc.array(fc.double({ min: -0.01, max: 1.01, noNaN: tr
 
 test("seeking to any times in any order gives the same views as replaying from the start", async () => {
   await fc.assert(
-    fc.asyncProperty(runArbitrary, fractionsArbitrary, async (run, seekFractions) => {
+    fc.property(runArbitrary, fractionsArbitrary, async (run, seekFractions) => {
       const observations = lossyObservationsOf(run);
       const recording = createRecordingFrom(observations);
       await recording.packed();
@@ -122,7 +122,7 @@ test("seeking to any times in any order gives the same views as replaying from t
 
 test("saving and reopening a recording preserves its observations, its views and the file's bytes", async () => {
   await fc.assert(
-    fc.asyncProperty(runArbitrary, fractionsArbitrary, async (run, seekFractions) => {
+    fc.property(runArbitrary, fractionsArbitrary, async (run, seekFractions) => {
       const observations = lossyObservationsOf(run);
       const file = await serialize(await createRecordingFrom(observations).packed());
       const { begunUs, chunks, start, observations: last } = await openRecording(file);

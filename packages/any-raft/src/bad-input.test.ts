@@ -13,7 +13,7 @@ function cluster(): PrintedCluster {
   return printed;
 }
 
-test("the reader survives truncated, duplicated, lost and reordered lines", () => {
+test("the reader survives truncated, duplicated, lost and reordered lines", async () => {
   const { lines } = cluster();
   const change = fc.record({
     at: fc.nat(lines.length - 1),
@@ -21,7 +21,7 @@ test("the reader survives truncated, duplicated, lost and reordered lines", () =
     where: fc.nat(80),
     junk: fc.string({ unit: "binary" }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 12 }), (changes) => {
       const changed = [...lines];
       for (const { at, does: mutation, where: offset, junk } of changes) {
@@ -39,7 +39,7 @@ test("the reader survives truncated, duplicated, lost and reordered lines", () =
   );
 });
 
-test("the reader accepts or skips any value in any field without throwing", () => {
+test("the reader accepts or skips any value in any field without throwing", async () => {
   const name = fc.constantFrom("raft", "node", "peers", "role", "term", "vote", "commit", "from");
   const more = fc.constantFrom("first", "log", "to", "message", "life", "us", "run", "name");
   const word = fc.constantFrom(
@@ -56,9 +56,9 @@ test("the reader accepts or skips any value in any field without throwing", () =
     1,
   );
   const value = fc.oneof(word, fc.jsonValue());
-  const event = fc.dictionary(fc.oneof(name, more), value);
+  const event = fc.dictionary(fc.oneof(name, more).map(String), value);
   const line = fc.tuple(word, event).map(([raft, fields]) => JSON.stringify({ raft, ...fields }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 30 }), (lines) => {
       expect(runsOf(lines.join("\n"))).not.toBeNull();
     }),
@@ -87,7 +87,7 @@ test("an event is recognized after a container prefix or among other text", () =
   expect(run?.printedCount).toBe(Math.floor(lines.length / 2));
 });
 
-test("extreme numbers in otherwise valid events neither throw nor make the reader loop", () => {
+test("extreme numbers in otherwise valid events neither throw nor make the reader loop", async () => {
   const number = fc.constantFrom(-404, -1, 0, 1, 2, 3, 2 ** 31, 2 ** 53 - 1, 0.5, "2");
   const node = fc.nat(2);
   const optional = { requiredKeys: [] };
@@ -111,7 +111,7 @@ test("extreme numbers in otherwise valid events neither throw nor make the reade
     fc.tuple(node, state).map(([id, fields]) => ({ raft: "state", node: id, ...fields })),
     fc.record({ raft: fc.constantFrom("send", "got"), node, to: node, from: node, message }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 40, size: "max" }), (events) => {
       const text = events.map((each) => JSON.stringify(each)).join("\n");
       expect(runsOf(`${cluster().text}${text}`)).toHaveLength(1);

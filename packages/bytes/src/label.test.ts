@@ -34,15 +34,15 @@ test("a shortened label keeps whole characters at both ends", () => {
   expect(labelOf(bytesOf(`a${"🍐".repeat(99)}z`))).toMatch(/^a🍐{23}…#[\da-f]{8}…🍐{4}z$/u);
 });
 
-test("a label of unlimited length determines its bytes, also after it is sanitized", () => {
+test("a label of unlimited length determines its bytes, also after it is sanitized", async () => {
   const property = fc.property(anyBytes, (bytes) => {
     const label = sanitizeForDisplay(labelOf(bytes, Infinity));
     expect(parseLabel(label)).toEqual({ head: bytes, tail: null });
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-test("a label is short and printable, and changes with any byte", () => {
+test("a label is short and printable, and changes with any byte", async () => {
   const property = fc.property(anyBytes, fc.nat(), fc.nat(7), (bytes, position, bit) => {
     fc.pre(bytes.length > 0);
     const [label, at] = [labelOf(bytes), position % bytes.length];
@@ -51,10 +51,10 @@ test("a label is short and printable, and changes with any byte", () => {
     expect(label.trim()).toBe(label);
     expect(labelOf(bytes.with(at, bytes[at]! ^ (1 << bit)))).not.toBe(label);
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });
 
-test("labelStartsWith is exact, except where the prefix reaches the omitted bytes", () => {
+test("labelStartsWith is exact, except where the prefix reaches the omitted bytes", async () => {
   const property = fc.property(anyBytes, fc.nat(), (bytes, position) => {
     fc.pre(bytes.length > 0);
     const [label, at] = [labelOf(bytes), position % bytes.length];
@@ -63,5 +63,5 @@ test("labelStartsWith is exact, except where the prefix reaches the omitted byte
       at < parseLabel(label).head.length ? ["yes", "no"] : ["perhaps", "perhaps"],
     );
   });
-  fc.assert(property, SEEDED);
+  await fc.assert(property, SEEDED);
 });

@@ -23,8 +23,8 @@ outputs.delete("TxnResponse");
 
 test.each([...outputs])(
   "writeJson produces the same JSON as protobuf-es for %s",
-  (_name, output) => {
-    fc.assert(
+  async (_name, output) => {
+    await fc.assert(
       fc.property(messageArbitraryOf(output), (fields) => {
         const message = create(output, fields as never);
         const text = [...writeJson(output, toBinary(output, message))].join("");

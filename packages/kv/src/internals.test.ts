@@ -45,8 +45,8 @@ function keysOf(machine: KvMachine): string[] {
 }
 
 describe("pruning", () => {
-  test("a restored store frees the same versions as the store that wrote the snapshot", () => {
-    fc.assert(
+  test("a restored store frees the same versions as the store that wrote the snapshot", async () => {
+    await fc.assert(
       fc.property(fc.array(commandArbitrary, { maxLength: 25 }), (commands) => {
         const machine = createKv();
         for (const command of commands) machine.apply(encodeCommand(command), 1);
@@ -195,8 +195,8 @@ describe("pruning", () => {
 describe("key names", () => {
   const bytesArbitrary = fc.uint8Array({ maxLength: 600, size: "max" });
 
-  test("key names are unique and sort like the byte strings they represent", () => {
-    fc.assert(
+  test("key names are unique and sort like the byte strings they represent", async () => {
+    await fc.assert(
       fc.property(bytesArbitrary, bytesArbitrary, (left, right) => {
         expect(nameOf(left).length).toBe(left.length);
         expect(nameOf(left) < nameOf(right)).toBe(compareBytes(left, right) < 0);
@@ -208,11 +208,11 @@ describe("key names", () => {
     expect(nameOf(long, 300, 900)).toBe(nameOf(long.slice(300, 900)));
   });
 
-  test("NameRanges contains exactly the names that one of its ranges contains", () => {
+  test("NameRanges contains exactly the names that one of its ranges contains", async () => {
     const name = fc.string({ maxLength: 2, unit: fc.constantFrom("a", "b", "c", "d") });
     const ranges = fc.array(fc.tuple(name, fc.option(name)), { maxLength: 6 });
     const found = new Set<boolean>();
-    fc.assert(
+    await fc.assert(
       fc.property(ranges, ranges, fc.array(name), (first, second, names) => {
         const set = new NameRanges();
         const other = new NameRanges();
@@ -277,8 +277,8 @@ describe("command codec", () => {
     );
   });
 
-  test("validate rejects a command whose encoding exceeds the size limit", () => {
-    fc.assert(
+  test("validate rejects a command whose encoding exceeds the size limit", async () => {
+    await fc.assert(
       fc.property(commandArbitrary, (command) => {
         const requestBytesMax = encodeCommand(command).length - 1;
         const rejection = validate(command, { ...DEFAULT_LIMITS, requestBytesMax });
@@ -295,8 +295,8 @@ describe("command codec", () => {
 });
 
 describe("result codec", () => {
-  test("the result of any command round-trips through its encoding", () => {
-    fc.assert(
+  test("the result of any command round-trips through its encoding", async () => {
+    await fc.assert(
       fc.property(fc.array(commandArbitrary, { minLength: 1, maxLength: 25 }), (commands) => {
         const machine = createKv();
         for (const command of commands) {
@@ -309,8 +309,8 @@ describe("result codec", () => {
     );
   });
 
-  test("decoding a malformed result returns a failure and never throws", () => {
-    fc.assert(
+  test("decoding a malformed result returns a failure and never throws", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const result = decodeResult(bytes);
         if (result.ok) expect(encodeResult(result)).toEqual(bytes);
@@ -332,9 +332,9 @@ describe("result codec", () => {
   });
 });
 
-test("decodedText decodes stored bytes like TextDecoder, including invalid UTF-8", () => {
+test("decodedText decodes stored bytes like TextDecoder, including invalid UTF-8", async () => {
   const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {
       expect(decodedText(bytesOf(text))).toBe(decoder.decode(bytesOf(text)));
     }),

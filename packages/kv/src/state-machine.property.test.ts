@@ -49,9 +49,9 @@ function bytesOfSnapshot(machine: KvMachine): Buffer {
   return Buffer.concat([...machine.snapshot()]);
 }
 
-test("the store matches the reference model, before and after a restore from its snapshot", () => {
+test("the store matches the reference model, before and after a restore from its snapshot", async () => {
   let compared = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(stepsArbitrary, (steps) => {
       const model = new ReferenceModel();
       let machine = createKv();
@@ -122,37 +122,40 @@ function expectEventsAfter(
 
 test.each([1, 2])(
   "past reads and events match the reference model with an index interval of %i",
-  (interval) => {
-    const property = fc.property(fc.array(historyStepArbitrary, { minLength: 80 }), (steps) => {
-      const model = new ReferenceModel();
-      let machine = createKv();
-      const run = (command: Parameters<typeof apply>[1]): void =>
-        expect(normalizeResult(apply(machine, command))).toEqual(
-          model.apply(command as KeyCommand),
-        );
-      run({ kind: "lease-grant", id: 7n, ttl: 10 });
-      for (const { action, key, value, age } of steps) {
-        const revision = Math.max(1, model.compacted, model.revision - age);
-        if (action === "restore") machine = copyOf(machine, 50);
-        else if (action === "compact") run({ kind: "compact", revision });
-        else if (action === "delete") run(del(key));
-        else run(put(key, value, { prevKv: true, ...(action === "leased put" && { lease: 7n }) }));
-        const request = { kind: "range", ...WHOLE_STORE_RANGE, revision } as const;
-        expect(normalizeResult(machine.range(request))).toEqual(model.range(request));
-        expectEventsAfter(machine, model, key, revision);
-      }
-    });
+  async (interval) => {
     const knobs = {
       "store.packedVersionsMax": 3,
       "versionLog.blockBytes": 96,
       "versionLog.indexInterval": interval,
     };
-    withKnobs(knobs, () => fc.assert(property));
+    const property = fc.property(fc.array(historyStepArbitrary, { minLength: 80 }), (steps) =>
+      withKnobs(knobs, () => {
+        const model = new ReferenceModel();
+        let machine = createKv();
+        const run = (command: Parameters<typeof apply>[1]): void =>
+          expect(normalizeResult(apply(machine, command))).toEqual(
+            model.apply(command as KeyCommand),
+          );
+        run({ kind: "lease-grant", id: 7n, ttl: 10 });
+        for (const { action, key, value, age } of steps) {
+          const revision = Math.max(1, model.compacted, model.revision - age);
+          if (action === "restore") machine = copyOf(machine, 50);
+          else if (action === "compact") run({ kind: "compact", revision });
+          else if (action === "delete") run(del(key));
+          else
+            run(put(key, value, { prevKv: true, ...(action === "leased put" && { lease: 7n }) }));
+          const request = { kind: "range", ...WHOLE_STORE_RANGE, revision } as const;
+          expect(normalizeResult(machine.range(request))).toEqual(model.range(request));
+          expectEventsAfter(machine, model, key, revision);
+        }
+      }),
+    );
+    await fc.assert(property);
   },
 );
 
-test("stores that applied the same commands write identical snapshots, even if pruning differs", () => {
-  fc.assert(
+test("stores that applied the same commands write identical snapshots, even if pruning differs", async () => {
+  await fc.assert(
     fc.property(fc.array(commandArbitrary, { maxLength: 30 }), (commands) => {
       const straight = createKv();
       const held = createKv();
@@ -173,8 +176,8 @@ test("stores that applied the same commands write identical snapshots, even if p
   );
 });
 
-test("a snapshot captures the state at the time of the call, despite later writes", () => {
-  fc.assert(
+test("a snapshot captures the state at the time of the call, despite later writes", async () => {
+  await fc.assert(
     fc.property(
       fc.array(commandArbitrary, { maxLength: 30 }),
       fc.array(commandArbitrary, { maxLength: 60 }),
@@ -200,8 +203,8 @@ test("a snapshot captures the state at the time of the call, despite later write
   );
 });
 
-test("commands and range queries round-trip through their encoding", () => {
-  fc.assert(
+test("commands and range queries round-trip through their encoding", async () => {
+  await fc.assert(
     fc.property(commandArbitrary, (command) => {
       // An omitted flag decodes as false, so exact equality holds only from the second
       // encode-decode round trip on.
@@ -211,7 +214,7 @@ test("commands and range queries round-trip through their encoding", () => {
       expect(once).toMatchObject(plainObject(command));
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(rangeArbitrary, (request) => {
       expect(decodeRange(encodeRange(request))).toEqual(request);
     }),
@@ -223,7 +226,7 @@ function plainObject(command: object): object {
   return rest;
 }
 
-test("a malformed command returns an error result and leaves the state unchanged", () => {
+test("a malformed command returns an error result and leaves the state unchanged", async () => {
   const damage = fc.record({
     command: commandArbitrary,
     at: fc.nat(),
@@ -231,7 +234,7 @@ test("a malformed command returns an error result and leaves the state unchanged
     cut: fc.boolean(),
   });
   let unreadable = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), damage), (input) => {
       let bytes: Uint8Array;
       if (input instanceof Uint8Array) bytes = input;
@@ -275,8 +278,8 @@ test("restoring a truncated or overlong snapshot throws and leaves the state unc
   }).toThrow(/expected nothing after the end/);
 });
 
-test("a range returns keys in order after thousands of puts and deletes", () => {
-  fc.assert(
+test("a range returns keys in order after thousands of puts and deletes", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.boolean(), fc.integer({ min: 0, max: 3000 })), {
         minLength: 2000,
@@ -311,8 +314,8 @@ test("a range returns keys in order after thousands of puts and deletes", () => 
   );
 });
 
-test("keys that differ in any byte are stored separately", () => {
-  fc.assert(
+test("keys that differ in any byte are stored separately", async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(keyArbitrary, { selector: textOfBytes }), (keys) => {
       const machine = createKv();
       for (const key of keys) machine.apply(encodePut(key, key), 1);

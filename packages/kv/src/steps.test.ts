@@ -142,9 +142,9 @@ test.for(commands)(
   },
 );
 
-test("the incremental sort gives the same order as a stable synchronous sort", () => {
+test("the incremental sort gives the same order as a stable synchronous sort", async () => {
   const items = fc.array(fc.nat(50), { maxLength: 3000, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(items, (input) => {
       const compare = (left: number, right: number): number => input[left]! - input[right]!;
       const expected = [...input.keys()].toSorted(compare);

@@ -238,10 +238,10 @@ const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
     })),
   );
 
-test("the checker agrees with brute force on small random histories", () => {
+test("the checker agrees with brute force on small random histories", async () => {
   let legal = 0;
   let total = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyHistory, (history) => {
       const expected = isLinearizableByBruteForce(history) ? "ok" : "illegal";
       const result = checkLinearizable(history);

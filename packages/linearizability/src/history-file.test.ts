@@ -215,11 +215,11 @@ test("overlapping operations of one client are accepted", () => {
 // Round trip through formatHistory and parseHistory
 
 const text = fc.string({ unit: "binary", maxLength: 5 });
-test("parseHistory restores the operations and faults that formatHistory wrote", () => {
+test("parseHistory restores the operations and faults that formatHistory wrote", async () => {
   const operations = fc.array(
     fc.record({ action: arbitraryAction(text, text), call: fc.nat(), length: fc.nat() }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(operations, (samples) => {
       const history = samples.map(({ action, call, length }, client) =>
         okOperation(client, call, call + length, action),

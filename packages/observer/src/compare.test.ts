@@ -60,16 +60,16 @@ function expectLogDifferences(
 }
 
 describe("differencesBetween", () => {
-  test("a view has no differences from itself", () => {
-    fc.assert(
+  test("a view has no differences from itself", async () => {
+    await fc.assert(
       fc.property(view, (one) => {
         expect(differencesBetween(one, one)).toEqual([]);
       }),
     );
   });
 
-  test("swapping two views swaps the sides of each difference", () => {
-    fc.assert(
+  test("swapping two views swaps the sides of each difference", async () => {
+    await fc.assert(
       fc.property(view, view, (here, there) => {
         expect(differencesBetween(there, here)).toEqual(
           differencesBetween(here, there).map(swapped),
@@ -78,8 +78,8 @@ describe("differencesBetween", () => {
     );
   });
 
-  test("comparing two views reports exactly the log and term differences that exist", () => {
-    fc.assert(
+  test("comparing two views reports exactly the log and term differences that exist", async () => {
+    await fc.assert(
       fc.property(view, view, (here, there) => {
         const found = differencesBetween(here, there);
         expectLogDifferences(here, there, found);

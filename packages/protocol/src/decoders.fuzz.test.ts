@@ -134,7 +134,7 @@ const CODECS = [
 
 test.each(CODECS)(
   "the decoder of %s returns null or what the generated code returns",
-  (_name, messages, decode) => {
+  async (_name, messages, decode) => {
     let decodedCount = 0;
     const property = fc.property(inputsOf(FrameSchema, messages), (input) => {
       const decoded = decode(input);
@@ -142,7 +142,7 @@ test.each(CODECS)(
       decodedCount += 1;
       expect(decoded).toEqual(frameFromWire(fromBinary(FrameSchema, input)));
     });
-    fc.assert(property, { numRuns: RUNS, ...SEED });
+    await fc.assert(property, { numRuns: RUNS, ...SEED });
     expect(decodedCount).toBeGreaterThan(0);
   },
 );
@@ -160,7 +160,7 @@ function withoutZeroLogIndex(frame: Frame): object {
 // The messages are generated from the schema, so a new field fails here until its codec knows it.
 test.each(CODECS)(
   "the hand-written codec of %s keeps every field of raft.proto",
-  (_name, messages: fc.Arbitrary<object>) => {
+  async (_name, messages: fc.Arbitrary<object>) => {
     const property = fc.property(messages, (message) => {
       const frame = frameFromWire(create(FrameSchema, message));
       const bytes = encodeFrame(frame);
@@ -168,6 +168,6 @@ test.each(CODECS)(
       expect(frameFromWire(fromBinary(FrameSchema, bytes))).toEqual(expected);
       expect(decodeFrame(bytes)).toEqual(expected);
     });
-    fc.assert(property, { numRuns: Math.ceil(RUNS / 10), ...SEED });
+    await fc.assert(property, { numRuns: Math.ceil(RUNS / 10), ...SEED });
   },
 );

@@ -19,9 +19,9 @@ function withHighestOnly({ voters, addresses }: Configuration): Configuration {
 const retiredIn = (configuration: Configuration): NodeId[] =>
   IDS.filter((id) => isRetiredId(configuration, id));
 
-test("only removed ids are retired, unless a leader of version 0.2.0 also retires skipped ids", () => {
+test("only removed ids are retired, unless a leader of version 0.2.0 also retires skipped ids", async () => {
   const change = fc.record({ id: fc.constantFrom(...IDS), isOld: fc.nat(7).map((n) => n === 0) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.subarray(IDS, { minLength: 1 }), fc.array(change), (founders, changes) => {
       let current = withTombstones(null, configurationOf(founders));
       const retired = new Set<NodeId>();

@@ -61,8 +61,8 @@ describe("CRC-32C", () => {
     expect(crc32c(new Uint8Array(32).fill(0xff))).toBe(0x62a8_ab43);
   });
 
-  test("crc32c computed in two parts equals the checksum of the whole input at any split point", () => {
-    fc.assert(
+  test("crc32c computed in two parts equals the checksum of the whole input at any split point", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 100 }), (bytes, at) => {
         const cut = Math.min(at, bytes.length);
         const first = crc32c(bytes, 0, cut);
@@ -73,9 +73,9 @@ describe("CRC-32C", () => {
 });
 
 describe("numbers and text", () => {
-  test("putU64 and getU64 round-trip every safe integer, and a larger value decodes as NaN", () => {
+  test("putU64 and getU64 round-trip every safe integer, and a larger value decodes as NaN", async () => {
     const bytes = new Uint8Array(8);
-    fc.assert(
+    await fc.assert(
       fc.property(safe, (value) => {
         putU64(bytes, 0, value);
         expect(getU64(bytes, 0)).toBe(value);
@@ -84,8 +84,8 @@ describe("numbers and text", () => {
     expect(getU64(new Uint8Array(8).fill(0xff), 0)).toBeNaN();
   });
 
-  test("text is encoded as the same UTF-8 that TextEncoder produces", () => {
-    fc.assert(
+  test("text is encoded as the same UTF-8 that TextEncoder produces", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         expect([...bytesOf(text)]).toEqual([...new TextEncoder().encode(text)]);
         expect(decodedText(bytesOf(text))).toBe(text);
@@ -102,9 +102,9 @@ describe("numbers and text", () => {
 });
 
 describe("frames", () => {
-  test("a WAL frame round-trips arbitrary records and its header fields", () => {
+  test("a WAL frame round-trips arbitrary records and its header fields", async () => {
     const builder = new FrameBuilder();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record, { maxLength: 20 }), safe, (records, chain) => {
         builder.begin();
         for (const one of records) add(builder, one);
@@ -179,7 +179,7 @@ describe("frames", () => {
 });
 
 describe("snapshot headers", () => {
-  test("a snapshot header round-trips its metadata and configuration", () => {
+  test("a snapshot header round-trips its metadata and configuration", async () => {
     const ids = fc.array(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), { maxLength: 5 });
     const configuration = fc.record({
       voters: ids,
@@ -193,7 +193,7 @@ describe("snapshot headers", () => {
       configurationIndex: safe,
       configuration,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(metadata, fc.string(), safe, (one, cluster, nodeId) => {
         const header = { cluster, nodeId, metadata: one };
         const decoded = decodeSnapshotHeader(encodeSnapshotHeader(header));
@@ -204,13 +204,13 @@ describe("snapshot headers", () => {
 });
 
 describe("term ranges", () => {
-  test("TermRanges matches a plain list of terms across appends, truncations and resets", () => {
+  test("TermRanges matches a plain list of terms across appends, truncations and resets", async () => {
     const step = fc.record({
       back: fc.nat({ max: 4 }),
       newTerm: fc.boolean(),
       reset: fc.integer({ min: 0, max: 15 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const ranges = new TermRanges(0, 0);
         let base = 0;

@@ -71,7 +71,7 @@ function asComparable(response: unknown): unknown {
 etcdTest(
   "etcd and a raft-node return the same responses to random KV and lease requests",
   async () => {
-    const [requests = []] = fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
+    const [requests = []] = await fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
     const kinds = new Set<string>();
     const { theirs, ours } = sharedServers;
     for (const [position, request] of requests.entries()) {

@@ -132,7 +132,9 @@ etcdTest(
     const outcomes = new Set<string>();
     const { theirs, ours } = sharedServers;
     await callUnary(ours, status, {});
-    for (const [position, step] of fc.sample(steps, { numRuns: 1, seed: 3 })[0]!.entries()) {
+    for (const [position, step] of (
+      await fc.sample(steps, { numRuns: 1, seed: 3 })
+    )[0]!.entries()) {
       const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
       const send = async (client: Client, protocol: Protocol): Promise<unknown> => {
         const request = requestOf(step, await membersOf(client));

@@ -159,7 +159,7 @@ const stepArbitrary = fc.oneof(
 etcdTest("etcd and a raft-node deliver the same events to the same watches", async () => {
   const steps = fc.array(stepArbitrary, { minLength: 40, maxLength: 40, size: "max" });
   const kinds = new Set<string>();
-  for (const sequence of fc.sample(steps, { numRuns: 25, seed: 6 })) {
+  for (const sequence of await fc.sample(steps, { numRuns: 25, seed: 6 })) {
     const theirs = new WatchStream(sharedServers.theirs);
     const ours = new WatchStream(sharedServers.ours);
     const send = async (requestUnion: WatchRequestUnion): Promise<void> => {

@@ -48,8 +48,8 @@ class SimulatedHosts {
   }
 }
 
-test("after conversion, no message arrives before it was sent and timestamps stay within the error bound", () => {
-  fc.assert(
+test("after conversion, no message arrives before it was sent and timestamps stay within the error bound", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 1e12 }), { minLength: 2, maxLength: 2 }),
       fc.array(arbitraryStep, { maxLength: 60 }),

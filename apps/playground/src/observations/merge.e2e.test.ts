@@ -160,8 +160,8 @@ function run(arrivals: readonly Arrival[]): Observation[] {
   return released;
 }
 
-test("the merged stream loses nothing, keeps each stream's order, and never has a message received before it is sent", () => {
-  fc.assert(
+test("the merged stream loses nothing, keeps each stream's order, and never has a message received before it is sent", async () => {
+  await fc.assert(
     fc.property(histories, (arrivals) => {
       const released = run(arrivals);
       const sends = new Set<string>();
@@ -188,8 +188,8 @@ test("the merged stream loses nothing, keeps each stream's order, and never has 
   );
 });
 
-test("every send event is released before its receive event if no stream lags by more than the wait limit", () => {
-  fc.assert(
+test("every send event is released before its receive event if no stream lags by more than the wait limit", async () => {
+  await fc.assert(
     fc.property(histories, (arrivals) => {
       const released = run([
         // Each node emits one observation at the start, so that the merge treats no node as

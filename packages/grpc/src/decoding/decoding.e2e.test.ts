@@ -61,7 +61,7 @@ function mutated(inputs: fc.Arbitrary<Uint8Array>, byte: fc.Arbitrary<number>) {
   });
 }
 
-test("the protobuf and JSON scanners accept a txn if and only if it is within etcd's limit on operations", () => {
+test("the protobuf and JSON scanners accept a txn if and only if it is within etcd's limit on operations", async () => {
   const property = fc.property(txns, fc.boolean(), (txn, useProtoFieldName) => {
     const binary = toBinary(TxnRequestSchema, txn);
     const json = Buffer.from(
@@ -77,10 +77,10 @@ test("the protobuf and JSON scanners accept a txn if and only if it is within et
         expect(() => scan(limitsWith({ elementsMax: width - 1 }))).toThrow("elements in a list");
     }
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
-test("the generated decoder finds no more operations in corrupt bytes than the scan counted", () => {
+test("the generated decoder finds no more operations in corrupt bytes than the scan counted", async () => {
   const inputs = mutated(
     txns.map((txn) => toBinary(TxnRequestSchema, txn)),
     fc.nat(255),
@@ -96,10 +96,10 @@ test("the generated decoder finds no more operations in corrupt bytes than the s
       return;
     expect(countOf(fromBinary(TxnRequestSchema, bytes))).toBeLessThanOrEqual(fields);
   });
-  fc.assert(property, { numRuns: 1000 });
+  await fc.assert(property, { numRuns: 1000 });
 });
 
-test("the JSON reader returns the same message as the generated parser for any text that the parser accepts", () => {
+test("the JSON reader returns the same message as the generated parser for any text that the parser accepts", async () => {
   const texts = txns.map((txn) => Buffer.from(toJsonString(TxnRequestSchema, txn)));
   const inputs = mutated(texts, fc.constantFrom(...Buffer.from('{}[]",:\\ \n0-.eAu')));
   const property = fc.property(inputs, (body) => {
@@ -110,7 +110,7 @@ test("the JSON reader returns the same message as the generated parser for any t
     const [read] = readMessages(TxnRequestSchema, body, new RequestDecoder());
     expect(read).toEqual(expected);
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
 const repeated = (bytes: number[], count: number) =>

@@ -30,8 +30,8 @@ const step = fc.record({
 
 const someSteps = fc.array(step, { maxLength: 400 });
 
-test("packed keys can be found and scanned in order after any restores, puts and removals", () => {
-  fc.assert(
+test("packed keys can be found and scanned in order after any restores, puts and removals", async () => {
+  await fc.assert(
     fc.property(someSteps, someSteps, step, step, (restored, steps, from, to) => {
       const keys = new PackedKeys();
       const model = new Map<string, string>();

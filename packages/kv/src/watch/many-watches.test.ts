@@ -219,8 +219,8 @@ const action = fc.oneof(
   fc.record({ do: fc.constantFrom("read", "refuse", "admit", "progress") }),
 );
 
-test("under backpressure, every watch gets each event once and in order, before any progress beyond it", () => {
-  fc.assert(
+test("under backpressure, every watch gets each event once and in order, before any progress beyond it", async () => {
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 30, size: "max" }), (actions) => {
       const node = createNode();
       const budget = { isRefusing: false, retry: (): void => undefined };

@@ -9,12 +9,12 @@ const range = fc.record({ start: name, end: fc.oneof(name, fc.constantFrom(null,
 const contains = ({ start, end }: NamedRange, key: string): boolean =>
   end === null ? key === start : start <= key && key < end;
 
-test("a key finds exactly the ranges that contain it, after any additions and deletions", () => {
+test("a key finds exactly the ranges that contain it, after any additions and deletions", async () => {
   const changes = fc.array(fc.tuple(fc.oneof(range, range, fc.nat()), name), {
     maxLength: 200,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (steps) => {
       const index = new RangeIndex<NamedRange>();
       const all: NamedRange[] = [];

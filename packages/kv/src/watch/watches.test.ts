@@ -123,8 +123,8 @@ const stepArbitrary = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ do: "restore" as const }) },
 );
 
-test("every watch receives each revision once, complete and in order, or is told that it was compacted", () => {
-  fc.assert(
+test("every watch receives each revision once, complete and in order, or is told that it was compacted", async () => {
+  await fc.assert(
     fc.property(fc.array(stepArbitrary, { maxLength: 60, size: "max" }), (steps) => {
       const kv = createKv();
       const scheduler = new ManualScheduler();

@@ -92,7 +92,7 @@ const commandOf = (steps: [Operation, number, number][], call: Call) => (list: L
     Buffer.from(encodeValue(operation(list, call, a, b))).toString(),
   );
 
-test("a long array behaves like a plain one, and a command that throws leaves it unchanged", () => {
+test("a long array behaves like a plain one, and a command that throws leaves it unchanged", async () => {
   const property = fc.property(scenariosOf([...CHANGES, ...SCANS]), ([length, commands]) => {
     const [replica, plain] = [replicaOf(listOf(length)), listOf(length)];
     for (const steps of commands) {
@@ -106,10 +106,10 @@ test("a long array behaves like a plain one, and a command that throws leaves it
       expect(replica.snapshot()).toBe(replicaOf(plain).snapshot());
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });
 
-test("the fast paths cause the same rejections and checksums as the built-in methods", () => {
+test("the fast paths cause the same rejections and checksums as the built-in methods", async () => {
   const property = fc.property(scenariosOf([...CHANGES, ...DRAFT_ONLY]), ([length, commands]) => {
     const [fast, builtIn] = [callOwn, callBuiltIn].map((call) => {
       const replica = replicaOf(listOf(length));
@@ -117,7 +117,7 @@ test("the fast paths cause the same rejections and checksums as the built-in met
     });
     expect(fast).toEqual(builtIn);
   });
-  fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { seed: 1, numRuns: 200 });
 });
 
 test.each<[string, (list: List) => unknown]>([

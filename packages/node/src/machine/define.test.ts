@@ -48,14 +48,14 @@ const anyValue = fc.anything({
 });
 
 describe("the encoding", () => {
-  test("any supported value survives a command, a snapshot and a query", () => {
+  test("any supported value survives a command, a snapshot and a query", async () => {
     const box = defineStateMachine({
       name: "box",
       initial: () => ({ value: null as unknown }),
       apply: (state, value: unknown) => (state.value = value),
       query: (state) => state.value,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(anyValue, fc.uint8Array(), fc.string({ unit: "binary", size: "medium" })),
         (value) => {
@@ -191,8 +191,8 @@ describe("commands", () => {
   const step = fc.tuple(fc.nat(operations.length - 1), fc.nat(3));
   const commands = fc.array(fc.tuple(fc.array(step), fc.boolean()));
 
-  test("drafts behave like plain values, and a command that throws changes nothing", () => {
-    fc.assert(
+  test("drafts behave like plain values, and a command that throws changes nothing", async () => {
+    await fc.assert(
       fc.property(commands, (list) => {
         const replica = replicaOf(initial);
         const model = initial();
@@ -215,8 +215,8 @@ describe("commands", () => {
     );
   });
 
-  test("a snapshot holds the state from when it was started, while commands continue to change the state", () => {
-    fc.assert(
+  test("a snapshot holds the state from when it was started, while commands continue to change the state", async () => {
+    await fc.assert(
       fc.property(fc.array(step), (steps) => {
         const replica = replicaOf(initial);
         const before = snapshotOf(replica.machine);

@@ -67,14 +67,14 @@ test("the hash is the same in every release, because logs store it", () => {
   expect(hashOf(DISTINCT)).toMatchInlineSnapshot(`2759058544`);
 });
 
-test("neither the order of fields nor a shared reference changes the hash", () => {
+test("neither the order of fields nor a shared reference changes the hash", async () => {
   const values = fc.anything({ withMap: true, withSet: true, withDate: true, withBigInt: true });
   const property = fc.property(values, fc.nat(600), (value, length) => {
     const shared = { value: structuredClone(value), padding: Array.from({ length }, () => 1) };
     const copy = { padding: [...shared.padding], value: structuredClone(value) };
     expect(hashOf({ b: copy, a: shared })).toBe(hashOf({ a: shared, b: shared }));
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test("a deep state whose references are all shared takes a bounded number of steps", () => {

@@ -289,7 +289,7 @@ describe("session snapshots", () => {
     expect(harness.add(session, 1, 5)).toBe(5);
   });
 
-  test("a replica restored in the middle of the log agrees with one that applied the whole log", () => {
+  test("a replica restored in the middle of the log agrees with one that applied the whole log", async () => {
     const step = fc.oneof(
       fc.constant(encodeOpenSession()),
       fc.integer({ min: 1, max: 12 }).map(encodeCloseSession),
@@ -303,7 +303,7 @@ describe("session snapshots", () => {
         .map(({ value, ...position }) => loggedCommand(Uint8Array.of(value), position)),
     );
     const limits = { sessionsMax: 3, bytesMax: 200, answersPerSessionMax: 3 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), fc.nat(), (log, cut) => {
         const [whole, late] = [new Harness(limits), new Harness(limits)];
         const at = cut % log.length;

@@ -64,8 +64,8 @@ const { operation } = fc.letrec<{ operation: OperationResponse }>((tie) => ({
   ),
 }));
 
-test("an incrementally encoded put, delete or transaction response decodes to the expected message", () => {
-  fc.assert(
+test("an incrementally encoded put, delete or transaction response decodes to the expected message", async () => {
+  await fc.assert(
     fc.property(operation, (response) => {
       if (response.kind === "range") return;
       const written = runToCompletion(encodeResponseIncrementally(response, RESPONDER)).join();
@@ -83,8 +83,8 @@ test("an incrementally encoded put, delete or transaction response decodes to th
   );
 });
 
-test("a range response encoded key by key decodes to the expected message", () => {
-  fc.assert(
+test("a range response encoded key by key decodes to the expected message", async () => {
+  await fc.assert(
     fc.property(range, (response) => {
       const encoder = new RangeResponseEncoder();
       for (const kv of response.kvs) encoder.take(kv);

@@ -49,16 +49,16 @@ function testEncoder<D extends DescMessage>(
   common: Arbitrary<MessageInitShape<D>>,
   uncommon: Arbitrary<MessageInitShape<D>>,
 ): void {
-  test("the hand-written encoder matches the generated code for every common response", () => {
-    fc.assert(
+  test("the hand-written encoder matches the generated code for every common response", async () => {
+    await fc.assert(
       fc.property(common, (value) => {
         expect(write(value)).toEqual(toBinary(desc, create(desc, value)));
       }),
     );
   });
 
-  test("the hand-written encoder matches the generated code or returns null for uncommon responses", () => {
-    fc.assert(
+  test("the hand-written encoder matches the generated code or returns null for uncommon responses", async () => {
+    await fc.assert(
       fc.property(uncommon, (value) => {
         const found = write(value);
         if (found !== null) expect(found).toEqual(toBinary(desc, create(desc, value)));

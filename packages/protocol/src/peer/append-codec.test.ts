@@ -36,8 +36,8 @@ function decodeWithGenerated(bytes: Uint8Array): Envelope | null {
   }
 }
 
-test("encodeAppendFrame produces the same bytes as the generated code", () => {
-  fc.assert(
+test("encodeAppendFrame produces the same bytes as the generated code", async () => {
+  await fc.assert(
     fc.property(appendEnvelope, (value) => {
       expect(encodeAppendFrame(value)).toEqual(encodeWithGenerated(value));
     }),
@@ -60,18 +60,18 @@ test.each([[[70_000]], [[0, 70_000, 70_001, 9]], [[5000, 70_000]]])(
   },
 );
 
-test("decodeAppendFrame decodes the bytes that the generated code produces", () => {
-  fc.assert(
+test("decodeAppendFrame decodes the bytes that the generated code produces", async () => {
+  await fc.assert(
     fc.property(appendEnvelope, (value) => {
       expect(decodeAppendFrame(encodeWithGenerated(value))).toEqual(value);
     }),
   );
 });
 
-test("decodeAppendFrame matches the generated code or returns null for corrupted bytes", () => {
+test("decodeAppendFrame matches the generated code or returns null for corrupted bytes", async () => {
   let readCount = 0;
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(appendEnvelope, damage, (value, corruptions) => {
       const bytes = encodeWithGenerated(value);
       for (const [at, byte] of corruptions) bytes[at % bytes.length] = byte;
@@ -90,8 +90,8 @@ describe("fallback to the generated code", () => {
     ([type]) => !/^(append-entries|read-index)/.test(type),
   );
 
-  test.each(others)("the append codec returns null for a %s message", (_type, message) => {
-    fc.assert(
+  test.each(others)("the append codec returns null for a %s message", async (_type, message) => {
+    await fc.assert(
       fc.property(envelope(message), (value) => {
         expect(encodeAppendFrame(value)).toBeNull();
         expect(decodeAppendFrame(encodeWithGenerated(value))).toBeNull();
@@ -99,9 +99,9 @@ describe("fallback to the generated code", () => {
     );
   });
 
-  test("encodeAppendFrame returns null for an invalid value, and encodeFrame then names the field", () => {
+  test("encodeAppendFrame returns null for an invalid value, and encodeFrame then names the field", async () => {
     const bad = fc.constantFrom<unknown>(-1, 1.5, Number.NaN, 2 ** 53, "1", null, undefined);
-    fc.assert(
+    await fc.assert(
       fc.property(appendEnvelope, bad, fc.nat(), (value, wrong, at) => {
         const numbers = Object.keys(value).filter((name) => name !== "message");
         const name = numbers[at % numbers.length] ?? "source";

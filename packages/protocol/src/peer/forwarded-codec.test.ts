@@ -32,8 +32,8 @@ const frames = fc.oneof(
   }),
 );
 
-test("forwarded frames encode to the same bytes as with the generated code, and round-trip", () => {
-  fc.assert(
+test("forwarded frames encode to the same bytes as with the generated code, and round-trip", async () => {
+  await fc.assert(
     fc.property(frames, (frame) => {
       const bytes = encodeFrame(frame);
       expect(bytes).toEqual(toBinary(FrameSchema, frameToWire(frame)));

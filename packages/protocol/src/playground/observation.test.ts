@@ -37,14 +37,14 @@ describe("observation round trip", () => {
   const [body] = ObservationSchema.oneofs;
   test.each(body!.fields.map((field) => [field.name, field] as const))(
     "a %s observation round-trips through the wire format",
-    (_name, field) => {
+    async (_name, field) => {
       const message = messageArbitraryOf(ObservationSchema);
       const value = messageArbitraryOf(field.message!).map((each) => ({
         case: field.localName,
         value: each,
       }));
       const wire = fc.tuple(message, value).map(([rest, one]) => ({ ...rest, body: one }));
-      fc.assert(
+      await fc.assert(
         fc.property(wire, (sent) => {
           const plain = observationFromWire(sent as unknown as WireObservation);
           const again = fromBinary(

@@ -102,7 +102,7 @@ test("the node survives arbitrary requests to every method", async () => {
   const methods = node.services.descriptors.flatMap((service) => service.methods);
   expect(methods.length).toBeGreaterThan(40);
   for (const [seed, method] of methods.entries()) {
-    const samples = fc.sample(fc.tuple(messageOf(method.input), headers), {
+    const samples = await fc.sample(fc.tuple(messageOf(method.input), headers), {
       seed,
       numRuns: REQUESTS,
     });

@@ -79,9 +79,9 @@ const operation = fc
     outcome,
   }));
 
-test("the linearizability search accepts every history that isWitness accepts", () => {
+test("the linearizability search accepts every history that isWitness accepts", async () => {
   let proven = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (samples) => {
       const witness = samples.map(([each, at]): OrderedOperation => {
         const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);

@@ -26,7 +26,7 @@ function machineWith(limits: SessionModelLimits) {
   };
 }
 
-test("the session model and the real session layer agree on every random log", () => {
+test("the session model and the real session layer agree on every random log", async () => {
   const step = fc.oneof(
     { weight: 1, arbitrary: fc.constant(null) },
     {
@@ -44,7 +44,7 @@ test("the session model and the real session layer agree on every random log", (
     sessionsMax: fc.integer({ min: 1, max: 3 }),
     answersPerSessionMax: fc.integer({ min: 1, max: 3 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(limits, fc.array(step, { maxLength: 40 }), (given, log) => {
       const apply = machineWith(given);
       const model = new SessionModel(given);

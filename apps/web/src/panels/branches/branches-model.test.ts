@@ -37,8 +37,8 @@ function branchAt(segments: readonly [number, number][], atUs: number): number {
   return segments.findLast(([fromUs]) => fromUs <= atUs)![1];
 }
 
-test("two branches share their history exactly until the divergence time", () => {
-  fc.assert(
+test("two branches share their history exactly until the divergence time", async () => {
+  await fc.assert(
     fc.property(tree, fc.nat(), fc.nat(), (branches, left, right) => {
       const here = 1 + (left % branches.length);
       const other = 1 + (right % branches.length);
