@@ -12,7 +12,6 @@ import type { ExternalProject } from "./external-project.ts";
 const blockWith = (page: string, part: string): CodeBlock =>
   codeBlocks.find(({ location, text }) => location.startsWith(page) && text.includes(part))!;
 const readme = (part: string) => commandsOf(blockWith("examples/sqlite/README.md", part));
-const guide = (part: string) => blockWith("docs/guides/backup.md", part);
 
 export function testRestartsAndRestores(project: ExternalProject): void {
   test("the SQLite example is restored as the manual says, as a trial beside its node and in place", async () => {
@@ -45,9 +44,9 @@ export function testRestartsAndRestores(project: ExternalProject): void {
 
     project.write(
       "restored.yaml",
-      `${withFreePorts(guide("cluster: restored").text)}stateMachine: sqlite/machine.mjs\n`,
+      `${withFreePorts(blockWith("docs/guides/backup.md", "cluster: restored").text)}stateMachine: sqlite/machine.mjs\n`,
     );
-    const [restore, start] = commandsOf(guide("DATABASE="));
+    const [restore, start] = commandsOf(blockWith("docs/guides/state-on-disk.md", "DATABASE="));
     expect(run(restore!)).not.toContain("replaces");
     await serve(start!);
     expect(run("node sqlite/main.mjs greeting")).toContain('{"text":"later","revision":3}');

@@ -31,7 +31,7 @@ Replace that state?`;
   if (confirm !== null && !(await confirm(question))) {
     throw new Error(
       "the restore was canceled, and nothing was changed; to try a backup, give its state " +
-        "machine separate files (docs/guides/backup.md)",
+        "machine separate files (docs/guides/state-on-disk.md)",
     );
   }
   const metadata: BackupMetadata = {
