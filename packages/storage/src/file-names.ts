@@ -6,6 +6,18 @@ export const DURABLE_TEMPORARY_FILE = "durable.tmp";
 export const LOCAL_SNAPSHOT_TEMPORARY_FILE = "snapshot-local.tmp";
 export const RECEIVED_SNAPSHOT_TEMPORARY_FILE = "snapshot-received.tmp";
 
+/** Temporary files that an earlier process may have left behind. */
+export const TEMPORARY_FILES: ReadonlySet<string> = new Set([
+  LOCAL_SNAPSHOT_TEMPORARY_FILE,
+  RECEIVED_SNAPSHOT_TEMPORARY_FILE,
+  DURABLE_TEMPORARY_FILE,
+]);
+
+export function isStorageFile(name: string): boolean {
+  if (name === RESERVE_FILE || name === DURABLE_FILE || TEMPORARY_FILES.has(name)) return true;
+  return segmentSequence(name) !== null || snapshotIndex(name) !== null;
+}
+
 export function segmentName(sequence: number): string {
   return `log-${String(sequence).padStart(10, "0")}`;
 }

@@ -49,6 +49,11 @@ export function loadFounders(
   return next;
 }
 
+/** Returns the recorded founders' addresses by id. A node that joined has recorded none. */
+export function readFounders(dataDir: string): Readonly<Record<string, string>> {
+  return readJsonFile(join(dataDir, "founders"), RECORD)?.founders ?? {};
+}
+
 export function hasFounders(dataDir: string): boolean {
   return existsSync(join(dataDir, "founders"));
 }

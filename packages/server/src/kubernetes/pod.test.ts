@@ -1,10 +1,6 @@
 /** Tests how pods are mapped to addresses and members. */
-import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ordinalAt, planPodStart, podOf } from "@raftarium/node/kubernetes";
-import { resetDataDirectory, readPodMembership } from "./pod.ts";
 
 const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };
@@ -31,18 +27,6 @@ test("a pod is found among the several addresses of a peer", () => {
   expect(pod.address).toBe("my-raft-1.my-raft.demo.svc:7101");
   const plan = planPodStart(pod, { peers: lists, join: false, bootstrap: true }, null, "empty");
   expect(plan).toMatchObject({ kind: "found", settings: { id: 2 }, isFirst: false });
-});
-
-test("resetting the data directory deletes the old member's data, even at the root of a volume", () => {
-  const volume = mkdtempSync(join(tmpdir(), "raftarium-volume-"));
-  expect(readPodMembership(volume)).toBeNull();
-  mkdirSync(join(volume, "log"));
-  writeFileSync(join(volume, "log", "1"), "old");
-  resetDataDirectory(volume, { id: 4, peers });
-  expect([readPodMembership(volume), existsSync(join(volume, "log"))]).toEqual([
-    { id: 4, peers },
-    false,
-  ]);
 });
 
 test.each([

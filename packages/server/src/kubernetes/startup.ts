@@ -7,9 +7,11 @@ import { hasStartedBefore } from "../base/incarnation.ts";
 import type { Log } from "../base/logger.ts";
 import { reachableMembers } from "../commands/recover.ts";
 import type { NodeConfig } from "../config/load.ts";
+import { readFounders } from "../data-dir/founders.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
 import { connectToMembers } from "./membership-client.ts";
-import { readPodMembership, resetDataDirectory, writePodMembership } from "./pod.ts";
+import { readPodMembership, writePodMembership } from "./pod.ts";
+import { clearForFirstJoin, clearForRejoin, warnAboutOtherFiles } from "./volume.ts";
 
 /** Describes this pod. Kubernetes sets a pod's name as the host name of each of its containers. */
 export function ownPod({ peers }: NodeConfig): Pod {
@@ -26,17 +28,40 @@ function planOf(config: NodeConfig, isBlankVolume = false): PodPlan {
 async function hasBlankLog(config: NodeConfig, log: Log): Promise<boolean> {
   const plan = planOf(config);
   if (plan.kind !== "resume" || readPodMembership(config.dataDir) !== null) return false;
-  const data = await openDataDirectory({ ...config, ...plan.settings }, log, null);
+  return isLogBlank({ ...config, ...plan.settings }, log);
+}
+
+async function isLogBlank(config: NodeConfig, log: Log): Promise<boolean> {
+  const data = await openDataDirectory(config, log, null);
   const { recovered } = data.storage;
   await data.close();
   return isBlank(recovered);
+}
+
+/** Returns false if the volume is new, or if it has only the blank log of a founder. */
+async function wasMember(config: NodeConfig, log: Log): Promise<boolean> {
+  const { dataDir } = config;
+  if (!hasStartedBefore(dataDir)) return readPodMembership(dataDir) !== null;
+  try {
+    // The log opens only under its node's id, which `peers` may no longer list.
+    const founders = Object.entries(readFounders(dataDir));
+    const [id] = founders.find(([, at]) => isSameAddress(ownPod(config).address, at)) ?? [];
+    return id === undefined || !(await isLogBlank({ ...config, id: Number(id) }, log));
+  } catch {
+    // Damaged data must not prevent the rejoin that replaces it.
+    return true;
+  }
 }
 
 /** Determines which member this pod is. A new pod waits until it is added or bootstrapped. */
 export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<PodSettings> {
   const { peers, dataDir } = config;
   const pod = ownPod(config);
-  const plan = planOf(config, await hasBlankLog(config, log));
+  const isBlankVolume = await hasBlankLog(config, log);
+  const plan = planOf(config, isBlankVolume);
+  const isRejoin = plan.kind === "join" && !isBlankVolume && (await wasMember(config, log));
+  const isFirstStart = plan.kind === "resume" ? !hasStartedBefore(dataDir) : !isRejoin;
+  if (isFirstStart) warnAboutOtherFiles(dataDir, log);
   const others = peers
     .map(({ address }) => address)
     .filter((address) => !isSameAddress(pod.address, address));
@@ -58,7 +83,9 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
     const joined = await members.join(pod.address, isFounded);
     if (joined !== null) {
       log.info({ nodeId: joined.id, address: pod.address }, "joining the cluster");
-      resetDataDirectory(dataDir, joined);
+      if (isRejoin) clearForRejoin(dataDir, log);
+      else clearForFirstJoin(dataDir, log);
+      writePodMembership(dataDir, joined);
     }
     return storedPodSettings(config);
   } finally {

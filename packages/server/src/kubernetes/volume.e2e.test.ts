@@ -1,0 +1,94 @@
+/** Tests which files a pod deletes when it joins a cluster. */
+import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Server } from "@grpc/grpc-js";
+import { addService } from "@raftarium/grpc";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
+import { Cluster } from "@raftarium/protocol/etcd";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { validateConfig } from "../config/load.ts";
+import { loadFounders } from "../data-dir/founders.ts";
+import { openDataDirectory } from "../data-dir/open.ts";
+import { identifyProcess } from "../data-dir/process-identity.ts";
+import { writeMachineRecord } from "../data-dir/state-machine-record.ts";
+import { writePodMembership } from "./pod.ts";
+import { resolvePodSettings } from "./startup.ts";
+
+/** Prepares a pod whose volume has a user's directory, and a peer that adds it as member 4. */
+async function createPod() {
+  const server = new Server();
+  addService(server, Cluster, {
+    memberList: (_call, done) => done(null, {}),
+    memberAdd: (_call, done) => done(null, { member: { ID: 4n } }),
+    memberRemove: vi.fn(),
+    memberUpdate: vi.fn(),
+    memberPromote: vi.fn(),
+  });
+  vi.stubEnv("HOSTNAME", "db-1");
+  onTestFinished(() => {
+    server.forceShutdown();
+    vi.unstubAllEnvs();
+  });
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-volume-"));
+  for (const name of ["backups", "lost+found"]) mkdirSync(join(dataDir, name));
+  const peers = [
+    { id: 1, address: await bindGrpcServer(server) },
+    { id: 2, address: "db-1.db:7101" },
+  ];
+  const file = { cluster: "db", id: 2, listen: "127.0.0.1:7101", dataDir, peers };
+  const { config } = validateConfig(file, "node.yaml");
+  const log = { debug() {}, info() {}, warn: vi.fn(), error() {}, fatal() {} };
+  return {
+    dataDir,
+    log,
+    async runAsFounder(term: number): Promise<void> {
+      const data = await openDataDirectory(config, log, null);
+      loadFounders(config, data.storage.recovered);
+      identifyProcess(config, data.storage.recovered);
+      writeMachineRecord(dataDir, "kv");
+      const hardState = { term, votedFor: null, commitIndex: 0 };
+      await new Promise<void>((resolve) =>
+        data.storage.persist({ hardState, entries: [], sync: true }, resolve),
+      );
+      await data.close();
+    },
+    /** Returns the names that remain in the volume. */
+    async join(): Promise<string[]> {
+      expect((await resolvePodSettings({ ...config, bootstrap: false }, log)).id).toBe(4);
+      return readdirSync(dataDir).toSorted();
+    },
+  };
+}
+
+test("a first join keeps the user's files, whatever their names are, and warns about a rejoin", async () => {
+  const pod = await createPod();
+  writeFileSync(join(pod.dataDir, "addresses"), "mine");
+  expect(await pod.join()).toEqual(["addresses", "backups", "lost+found", "member.json"]);
+  expect(pod.log.warn.mock.calls).toEqual([
+    [{ files: ["addresses", "backups"] }, expect.stringContaining("will delete if it must rejoin")],
+  ]);
+});
+
+test.each([false, true])(
+  "a founder with a blank log deletes only its own files (id given up: %s)",
+  async (hasGivenUpId) => {
+    const pod = await createPod();
+    await pod.runAsFounder(0);
+    if (hasGivenUpId) writePodMembership(pod.dataDir, { id: null });
+    expect(await pod.join()).toEqual(["backups", "lost+found", "member.json"]);
+  },
+);
+
+test("a rejoin empties the data directory, and logs what it deletes", async () => {
+  const pod = await createPod();
+  await pod.runAsFounder(1);
+  writePodMembership(pod.dataDir, { id: null });
+  expect(await pod.join()).toEqual(["lost+found", "member.json"]);
+  expect(pod.log.warn.mock.calls).toEqual([
+    [
+      { files: expect.arrayContaining(["backups", "identity"]) },
+      expect.stringContaining("deleting"),
+    ],
+  ]);
+});

@@ -1,0 +1,68 @@
+/** Clears a pod's data directory for a new member, which receives its data from the cluster. */
+import { existsSync, readdirSync, rmSync, lstatSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { isStorageFile } from "@raftarium/storage";
+import { hasStartedBefore } from "../base/incarnation.ts";
+import type { Log } from "../base/logger.ts";
+
+/** The caller replaces `member.json`, and only root may delete a file system's `lost+found`. */
+const NEVER_DELETED: readonly string[] = ["member.json", "lost+found"];
+/** The files that a node writes beside those of its storage. */
+const NODE_FILES: readonly string[] = [
+  "addresses",
+  "diverged",
+  "founders",
+  "identity",
+  "incarnation",
+  "incarnation.copy",
+  "lock.db",
+  "restored",
+  "state-machine",
+];
+
+/** Deletes everything, because a state machine may have left a stale database under any name. */
+export function clearForRejoin(dataDir: string, log: Log): void {
+  const files = listFiles(dataDir);
+  log.warn({ files }, `deleting everything in ${resolve(dataDir)} to rejoin as a new member`);
+  // While this file exists, the start after a crash is a rejoin too.
+  deleteFiles(dataDir, files, "incarnation");
+}
+
+/** Deletes only a node's own files, such as the blank log of a founder that never took part. */
+export function clearForFirstJoin(dataDir: string, log: Log): void {
+  const files = listNodeFiles(dataDir);
+  if (files.length > 0) log.info({ files }, "deleting the files of a node that was never a member");
+  // Without this file, the start after a crash is a first join too.
+  rmSync(join(dataDir, "incarnation"), { force: true });
+  deleteFiles(dataDir, files, "lock.db");
+}
+
+export function warnAboutOtherFiles(dataDir: string, log: Log): void {
+  const own = listNodeFiles(dataDir);
+  const files = listFiles(dataDir).filter((name) => !own.includes(name));
+  if (files.length === 0) return;
+  log.warn(
+    { files },
+    `${resolve(dataDir)} has other files than the node's, which this pod will delete if it must ` +
+      "rejoin as a new member; move those that you need out of dataDir",
+  );
+}
+
+function listFiles(dataDir: string): readonly string[] {
+  const names = existsSync(dataDir) ? readdirSync(dataDir) : [];
+  return names.filter((name) => !NEVER_DELETED.includes(name));
+}
+
+function listNodeFiles(dataDir: string): readonly string[] {
+  const names = listFiles(dataDir);
+  // A name such as `identity` is the user's if no node has opened the directory.
+  if (!names.includes("lock.db") && !hasStartedBefore(dataDir)) return [];
+  return names
+    .filter((name) => isStorageFile(name) || NODE_FILES.includes(name.replace(/\.new$/, "")))
+    .filter((name) => lstatSync(join(dataDir, name)).isFile());
+}
+
+function deleteFiles(dataDir: string, names: readonly string[], last: string): void {
+  for (const name of [...names.filter((each) => each !== last), last])
+    rmSync(join(dataDir, name), { recursive: true, force: true });
+}
