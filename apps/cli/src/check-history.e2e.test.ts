@@ -195,6 +195,22 @@ describe("--html", () => {
     expect(await readFile(htmlFile, "utf8")).toContain(band);
   });
 
+  test.each([
+    ["run.log", good],
+    ["truncated.jsonl", good.slice(0, -9)],
+  ])("--html does not overwrite the history %s", async (name, history) => {
+    const file = join(directory, name);
+    await writeFile(file, history);
+    expect((await check(good, "--html", file)).exitCode).toBe(64);
+    expect(await readFile(file, "utf8")).toBe(history);
+  });
+
+  test("--html replaces an earlier report, whatever its extension is", async () => {
+    const file = join(directory, "report.json");
+    await check(stale, "--html", file);
+    expect((await check(good, "--html", file)).exitCode).toBe(0);
+  });
+
   test("--html exits with 64 if the report cannot be written", async () => {
     const { exitCode, stderr } = await check(good, "--html", join(directory, "no", "such"));
     expect(exitCode).toBe(64);

@@ -1,6 +1,7 @@
 /**
  * Decodes a history file (gzip, UTF-8 or UTF-16) and diagnoses truncated files and wrong formats.
  */
+import { readFile, stat } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { linesOf } from "@raftarium/bytes";
 import { HistoryError, parseHistory, parseJepsen, type ParsedHistory } from "@raftarium/checker";
@@ -21,6 +22,19 @@ export function readHistory(bytes: Uint8Array): ParsedHistory {
   const parsed = parse(text);
   if (parsed.history.length > 0) return parsed;
   throw new HistoryError(1, `${EXPECTED} none in the whole file`);
+}
+
+/** Returns true if the file has a history, or its extension suggests a damaged one. */
+export async function isHistoryFile(path: string): Promise<boolean> {
+  try {
+    // Reading a pipe or a terminal would block.
+    if (!(await stat(path)).isFile()) return false;
+    const bytes = await readFile(path);
+    if (bytes.length === 0 || bytes.toString("latin1", 0, 1) === "<") return false;
+    return /\.(?:jsonl?|edn|gz)$/i.test(path) || readHistory(bytes).history.length > 0;
+  } catch {
+    return false;
+  }
 }
 
 function decompress(bytes: Uint8Array): Uint8Array {

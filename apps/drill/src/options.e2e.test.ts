@@ -29,6 +29,8 @@ test.each([
   ["--only pause ./orders", "Put -- before the program"],
   ["--open a.gz -- ./orders", "expected --open or a program"],
   ["--json - --junit - -- ./orders", "expected different files"],
+  ["--json a --junit ./a -- ./orders", "expected different files"],
+  ["--json package.json -- ./orders ./package.json", "which the program's command names"],
   ["--allow busy -- ./orders", "Expected one of registration-lost,"],
   ["--user orders -- ./orders", "Expected a name and a password"],
   ["--no-probes --probe-value x -- ./orders", "expected --probe-value or --no-probes"],

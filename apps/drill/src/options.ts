@@ -1,4 +1,5 @@
 /** Parses the command line of `raftarium drill`. */
+import { resolve } from "node:path";
 import { InvalidArgumentError, type Command } from "commander";
 import { SEVERITIES } from "@raftarium/drill";
 import { NODES_MAX } from "@raftarium/faults";
@@ -8,6 +9,7 @@ import {
   integerParser,
   parseArguments,
 } from "@raftarium/system/command-line";
+import { isSameFile } from "@raftarium/system/same-file";
 import { SCENARIOS, type Scenario, type UserCredentials } from "./scenarios/index.ts";
 
 /** The parsed command line. `createDrillCommand` describes each flag. */
@@ -195,8 +197,14 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
     command.error("error: expected --probe-key or --no-probes, got both");
   }
   const files = [flags.json, flags.junit, flags.recording].filter((file) => file !== undefined);
-  if (new Set(files).size < files.length) {
+  if (new Set(files.map((file) => resolve(file))).size < files.length) {
     command.error("error: expected different files for --json, --junit and --recording");
+  }
+  const input = files.find((file) => command.args.some((arg) => isSameFile(file, arg)));
+  if (input !== undefined) {
+    command.error(
+      `error: expected an output file, got ${input}, which the program's command names; choose another`,
+    );
   }
   if (flags.recording === STDOUT_FILE_NAME)
     command.error("error: expected a file for --recording, got -");

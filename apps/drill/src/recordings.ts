@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { ClientFinding } from "@raftarium/observer";
 import { RecordingError, openRecording, recordingFile } from "@raftarium/recording/file";
 import { UsageError } from "@raftarium/system/command-line";
@@ -17,6 +17,8 @@ export const VIEWER_PORT = 7099;
 /** The number of recordings that are kept in the data directory. */
 const RECORDINGS_MAX = 10;
 const EXTENSION = ".jsonl.gz";
+/** A recording with any other name was named by the user, and is never deleted. */
+const GENERATED_NAME = /^\d{4}-\d\d-\d\dT\d{6}-\d+\.jsonl\.gz$/;
 
 /** The URL path contains the run's start time, so that a link never opens another recording. */
 const pathOf = (begunUs: number): string => `/recordings/${begunUs}${EXTENSION}`;
@@ -56,7 +58,8 @@ function recordingsIn(directory: string): readonly string[] {
 /** Returns a path for a new recording in the data directory, and deletes the oldest ones. */
 export function nextRecordingPath(directory: string): string {
   mkdirSync(directory, { recursive: true });
-  for (const old of recordingsIn(directory).slice(0, 1 - RECORDINGS_MAX)) {
+  const generated = recordingsIn(directory).filter((path) => GENERATED_NAME.test(basename(path)));
+  for (const old of generated.slice(0, 1 - RECORDINGS_MAX)) {
     rmSync(old, { force: true });
   }
   const time = new Date().toISOString().slice(0, 19).replaceAll(":", "");

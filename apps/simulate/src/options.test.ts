@@ -64,6 +64,8 @@ test.each([
     "cannot make 3 parts: expected at least as many --seeds, got 2",
   ],
   [["part.json"], "part.json"],
+  [["--merge", "--recording", "package.json", "part.json"], "got the input package.json"],
+  [["--state-machine", import.meta.filename, "--recording", import.meta.filename], "got the input"],
   [["--merge"], "expected files after --merge, got none"],
   [["--merge", "part.json", "--seeds", "3"], "cannot use --seeds with --merge"],
 ])("readOptions rejects %j with an error message", (args, message) => {

@@ -1,7 +1,7 @@
 /** Tests which endpoint `snapshot save` uses, and when it warns or fails. */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readdirSync } from "node:fs";
+import { mkdtempSync, readdirSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -13,7 +13,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/run.ts";
 import { statusError, unimplementedHandlers } from "../testing/serve.ts";
 
-function startNode(state: "healthy" | "leaderless" | "removed"): Promise<string> {
+function startNode(
+  state: "healthy" | "leaderless" | "removed",
+  beforeEnd = async (): Promise<void> => {},
+): Promise<string> {
   const server = new Server();
   addService(server, Maintenance, {
     ...unimplementedHandlers(Maintenance),
@@ -23,7 +26,7 @@ function startNode(state: "healthy" | "leaderless" | "removed"): Promise<string>
         throw statusError(Status.UNAVAILABLE, "removed", "failed");
       const data = Buffer.alloc(2000);
       call.write({ blob: Buffer.concat([data, createHash("sha256").update(data).digest()]) });
-      call.end();
+      void beforeEnd().then(() => call.end());
     },
   });
   onTestFinished(() => server.forceShutdown());
@@ -54,4 +57,26 @@ test("snapshot save fails and leaves no file if its last write is short", async 
     stderr: expect.stringContaining("EFBIG"),
   });
   expect(readdirSync(cwd)).toEqual([]);
+});
+
+test("snapshot save is unaffected by a second save to its file that fails meanwhile", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+  const file = join(directory, "backup.db");
+  const save = (endpoint: string) => runCli(["--endpoints", endpoint, "snapshot", "save", file]);
+  const removed = await startNode("removed");
+  const healthy = await startNode("healthy", async () => void (await save(removed)));
+  expect((await save(healthy)).exitCode).toBe(0);
+  expect([readdirSync(directory), statSync(file).size]).toEqual([["backup.db"], 2032]);
+});
+
+test("snapshot save does not replace a named pipe", async () => {
+  const pipe = join(mkdtempSync(join(tmpdir(), "raftarium-snapshot-")), "pipe");
+  await promisify(execFile)("mkfifo", [pipe]);
+  const saved = await runCli(["--endpoints", await startNode("healthy"), "snapshot", "save", pipe]);
+  expect([saved.exitCode, statSync(pipe).isFIFO()]).toEqual([64, true]);
+});
+
+test("snapshot save - warns that it writes a file of that name", async () => {
+  const saved = await runCli(["--endpoints", await startNode("removed"), "snapshot", "save", "-"]);
+  expect(saved.stderr).toContain("warning: this writes a file named '-'");
 });
