@@ -6,6 +6,7 @@ import {
   defineCommand,
   integerParser,
   parseArguments,
+  warn,
 } from "@raftarium/system/command-line";
 import { NODES_MAX, SPEED_MAX, SPEED_MIN } from "@raftarium/faults";
 import { originOf } from "../http/origin-guard.ts";
@@ -168,6 +169,7 @@ export function parsePlaygroundOptions(
   }
   requireBothOrNeither(command, "--cert-file", "--key-file");
   const { dataDir = null, prefer = null, listen } = options;
+  if (dataDir === "") warn(command, "--data-dir is empty, so the nodes use the current directory");
   const given = command.getOptionValueSource("port") === "cli" && { portGiven: true };
   const unchosen = command.getOptionValueSource("speed") === "default" && { isSpeedDefault: true };
   return { ...options, ...given, ...unchosen, dataDir, prefer, listen: externalAddress(listen) };

@@ -1,8 +1,16 @@
 /** Tests the management of the cluster directory and the nodes' ports. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { freePorts, listen } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
@@ -126,4 +134,28 @@ test("on Windows, a file lock protects the directory, and a reused process id bl
   writeFileSync(pidFile, withReusedPid);
   (await prepare(null)).cleanUp();
   expect(existsSync(first.path)).toBe(false);
+});
+
+test.each(["node-2.yaml", "node-2.log", "node-2/notes"])(
+  "a user's %s prevents a start with node 2 and its later addition",
+  async (name) => {
+    const dataDir = mkdtempSync(join(tmpdir(), "raftarium-cluster-directory-"));
+    const locations = { port: 0, anyPorts: true, dataDir, freshDir: dataDir };
+    const prepare = (nodes: number) =>
+      prepareClusterDirectory({ ...locations, nodes, leaseReads: false, prefer: null });
+    mkdirSync(dirname(join(dataDir, name)), { recursive: true });
+    writeFileSync(join(dataDir, name), "mine");
+    await expect(prepare(2)).rejects.toThrow("which no playground wrote");
+    expect(readdirSync(dataDir)).toHaveLength(1);
+    const directory = await prepare(1);
+    expect(() => directory.add(2, "127.0.0.1:20001")).toThrow("which no playground wrote");
+    expect(directory.nodes()).toHaveLength(1);
+    expect(readFileSync(join(dataDir, name), "utf8")).toBe("mine");
+  },
+);
+
+test("a playground's directory still opens after it has lost members.json", async () => {
+  const { start, dataDir } = await storedCluster();
+  rmSync(join(dataDir, "members.json"));
+  expect((await start(0, true)).nodes()).toHaveLength(2);
 });

@@ -137,7 +137,12 @@ async function startLearner(
     throw unavailable(`cannot ${operation}: ${(error as Error).message}`);
   });
   const nodeId = await changes.add(operation, address);
-  directory.add(nodeId, address);
+  try {
+    directory.add(nodeId, address);
+  } catch (error) {
+    await changes.remove(operation, nodeId).catch(() => {});
+    throw failedPrecondition((error as Error).message);
+  }
   cluster.add(specOf({ id: nodeId, address }));
   try {
     await cluster.restart(nodeId);
