@@ -54,7 +54,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     bug: "votes are given without looking at the candidate's log",
     packageName: "raft",
     patches: [
-      { file: "election.ts", from: "if (!core.isUpToDate(message))", to: "if (!mayVote)" },
+      { file: "core.ts", from: "lastLogTerm > lastTerm ||", to: "true ||" },
       OVERWRITE_COMMITTED,
     ],
   },
@@ -71,9 +71,9 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     packageName: "raft",
     patches: [
       {
-        file: "election.ts",
-        from: "core.mayVoteAgain(from) ||",
-        to: "core.leaderId === null ||",
+        file: "core.ts",
+        from: "return this.votedFor === candidateId;",
+        to: "return this.leaderId === null;",
       },
     ],
   },
@@ -94,8 +94,8 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "follower.ts",
-        from: "core.logConflicts(index, term)",
-        to: "index > core.commitIndex",
+        from: "&& core.logConflicts(index, term)",
+        to: "&& index > core.commitIndex",
       },
     ],
   },
@@ -104,9 +104,9 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     packageName: "raft",
     patches: [
       {
-        file: "follower.ts",
-        from: "if (core.logConflicts(index, term)) {",
-        to: "if (index > log.baseIndex && log.term(index) === null) {",
+        file: "core.ts",
+        from: "return (this.log.term(index) ?? term) !== term;",
+        to: "return false;",
       },
     ],
   },

@@ -126,6 +126,27 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     },
     shows: ["refuse-stale-log", "give-up"],
   },
+  "a pre-candidate with a short log": {
+    play(run, [leader, a, b, c]) {
+      run.act(isolate(a)).ask("put", leader).wait(0.1);
+      run.act(crash(leader), crash(b), crash(c)).wait(0.03).act(HEAL);
+    },
+    shows: ["refuse-pre-vote-for-stale-log"],
+  },
+  "a PreVote during a stalled election": {
+    play(run, [leader, a, b, c, d]) {
+      run.act(crash(leader), crash(c), crash(d)).wait(0.03);
+      run.act(isolate(b), campaign(a)).wait(0.05).act(HEAL);
+      // The run ends early, because a walkthrough skips the middle rounds of a long election.
+      run.wait(0.41).act(crash(a), crash(b));
+    },
+    shows: ["refuse-pre-vote-after-vote"],
+  },
+  "a candidate in a term that has a leader": {
+    options: PAPER,
+    play: (run, [, a, b]) => run.act(isolate(b), campaign(a)).wait(0.07).act(HEAL, campaign(b)),
+    shows: ["refuse-for-leader"],
+  },
   "a repair": {
     play: (run, [leader, a]) =>
       run.act(crash(a)).ask("put", leader).wait(0.2).act(crash(leader)).wait(1).act(restart(a)),

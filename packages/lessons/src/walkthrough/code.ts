@@ -28,6 +28,7 @@ export const node = inPackage("node");
 export const services = inPackage("services");
 
 const onVoteRequest = (...marks: string[]) => core("election", "handleRequestVote", ...marks);
+const onPreVote = (...marks: string[]) => core("election", "handlePreVote", ...marks);
 const onAppend = (...marks: string[]) => core("follower", "handleAppendEntries", ...marks);
 const onLaterTerm = (...marks: string[]) => core("raft", "enterLaterTerm", ...marks);
 const onVote = (mark: string) => core("election", "recordVote", "const result = tally(", mark);
@@ -38,7 +39,7 @@ const countCopies = (mark: string) => [
 ];
 
 const IF_STALE_LOG = "if (!core.isUpToDate(message))";
-const IF_MISMATCH = "if (!core.logMatches(prevLogIndex, prevLogTerm))";
+const IF_MISMATCH = "if (!core.logMatches(prevLogIndex, prevLogTerm)…";
 const IF_IN_LEASE = "if (!message.leadershipTransfer &&";
 
 const TIMEOUT = core(
@@ -51,7 +52,7 @@ const PRE_CAMPAIGN = core("election", "becomePreCandidate", "startCampaign(");
 const CAMPAIGN = core("election", "becomeCandidate", "enterTerm(", "core.votedFor =");
 const UP_TO_DATE = core("core", "isUpToDate", "return lastLogTerm >");
 const LEASE = core("election", "inLeaderLease", "return core.role");
-const LOG_MATCHES = core("core", "logMatches", "return prevLogIndex");
+const LOG_MATCHES = core("core", "logMatches", "return this.log.term(");
 const FOLLOW_COMMIT = onAppend("const commitIndex =", "if (commitIndex >");
 const APPLY = core(
   "raft",
@@ -69,19 +70,17 @@ export const DECISION_CODE = {
   "start-pre-vote": [PRE_CAMPAIGN],
   "start-term": [CAMPAIGN],
   "win-pre-vote": [onVote('if (core.role === "pre-candidate") become'), CAMPAIGN],
-  "grant-pre-vote": [onVoteRequest(IF_STALE_LOG, "core.sendWhenDurable("), UP_TO_DATE],
+  "grant-pre-vote": [onPreVote(IF_STALE_LOG, "grantVote("), UP_TO_DATE],
   "grant-vote": [
-    onVoteRequest("(core.votedFor === null", "if (!mayVote)", IF_STALE_LOG, "core.votedFor = from"),
+    onVoteRequest("const mayVote =", "if (!mayVote)", IF_STALE_LOG, "core.votedFor = from"),
     UP_TO_DATE,
   ],
   "refuse-stale-log": [onVoteRequest(`${IF_STALE_LOG} return`), UP_TO_DATE],
-  "refuse-taken-vote": [
-    onVoteRequest(
-      "core.mayVoteAgain(",
-      "(core.votedFor === null",
-      "if (!mayVote)",
-      "return rejectVote(",
-    ),
+  "refuse-taken-vote": [onVoteRequest("const mayVote =", "if (!mayVote) return")],
+  "refuse-pre-vote-for-stale-log": [onPreVote(`${IF_STALE_LOG} return`), UP_TO_DATE],
+  "refuse-pre-vote-after-vote": [onPreVote("if (!mayVote) return")],
+  "refuse-for-leader": [
+    core("election", "receiveRequestVote", "const hearsLeader =", "if (hearsLeader &&"),
   ],
   "refuse-in-lease": [onLaterTerm(IF_IN_LEASE, "if (message.preVote) election."), LEASE],
   "ignore-in-lease": [onLaterTerm(IF_IN_LEASE, "return false"), LEASE],
@@ -111,20 +110,12 @@ export const DECISION_CODE = {
   "hold-write": [RETRY],
   append: [core("replication", "appendOwn", "const entry:", "core.log.append(")],
   "append-no-op": [core("election", "becomeLeader", "const entry =", "core.termStartIndex =")],
-  store: [onAppend(IF_MISMATCH, "appendNew("), LOG_MATCHES],
+  store: [onAppend(IF_MISMATCH, "storeEntries("), LOG_MATCHES],
   "reject-entries": [
     onAppend(IF_MISMATCH, "const found =", "return rejectAppendEntries("),
     LOG_MATCHES,
   ],
-  truncate: [
-    core(
-      "follower",
-      "appendNew",
-      "if (core.logConflicts(",
-      "log.truncateFrom(",
-      "for (const entry of added) log",
-    ),
-  ],
+  truncate: [core("follower", "appendNew", "if (index <=", "if (index >")],
   backtrack: [
     core(
       "replication",

@@ -139,7 +139,7 @@ export function refusal(request: ReceivedRequest, rule: RuleName | undefined): D
         action,
         reason: `, because node ${senderId}'s log ${flaw} than {its|their} own`,
         rule: message.prevLogIndex > receiver.lastIndex ? "terms-first" : "up-to-date",
-        code: "refuse-stale-log",
+        code: message.kind === "vote" ? "refuse-stale-log" : "refuse-pre-vote-for-stale-log",
         mark: mark("refused: has a newer log", "no"),
       };
     }
@@ -147,7 +147,7 @@ export function refusal(request: ReceivedRequest, rule: RuleName | undefined): D
       const reason = `, because {it has|they have} already voted in term ${term}`;
       const common = {
         action,
-        code: "refuse-taken-vote",
+        code: message.kind === "vote" ? "refuse-taken-vote" : "refuse-pre-vote-after-vote",
         mark: mark(
           `refused: voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}`,
           "no",
@@ -174,7 +174,7 @@ export function refusal(request: ReceivedRequest, rule: RuleName | undefined): D
         reason,
         summary: { action: toAll, reason },
         rule: message.kind === "vote" ? "yield-to-leader" : "pre-vote",
-        code: message.term > term ? "refuse-in-lease" : "refuse-taken-vote",
+        code: message.term > term ? "refuse-in-lease" : "refuse-for-leader",
         mark: mark("refused: still has a leader", "no"),
         comparisons: [],
       };
