@@ -16,6 +16,7 @@ const REJECTIONS = {
     Code.FailedPrecondition,
     { "raftarium-outcome": "unknown", "raftarium-reason": "session-not-open" },
   ],
+  discarded: [Code.AlreadyExists, { "raftarium-outcome": "unknown" }],
   "permission denied": [Code.PermissionDenied, { "raftarium-outcome": "failed" }],
   "lease not found": [Code.NotFound, { "raftarium-outcome": "failed" }],
 } as const;
@@ -122,6 +123,30 @@ describe("writes of a session", () => {
       expect(await session.put({ key: KEY })).toMatchObject({ outcome, attempts: 2 });
     },
   );
+
+  test("an overtaken write that was definitely not applied gets a new sequence number", async () => {
+    const server = node(["no leader", "discarded", "lost", "ok"]);
+    const session = await sessionOn(server);
+    expect(await session.put({ key: KEY })).toMatchObject({ outcome: "ok", attempts: 4 });
+    await session.put({ key: KEY });
+    expect(server.headers).toEqual(["7:1/0", "7:1/0", "7:2/1", "7:2/1", "7:3/2"]);
+  });
+
+  test("a write that may have been applied never gets a new sequence number", async () => {
+    const server = node(["lost", "no leader", "discarded"]);
+    const session = await sessionOn(server);
+    expect(await session.put({ key: KEY })).toMatchObject({ outcome: "unknown" });
+    expect(server.headers).toEqual(["7:1/0", "7:1/0", "7:1/0"]);
+  });
+
+  test("a write that is always overtaken fails at its deadline", async () => {
+    useSteppingClock();
+    const session = await sessionOn(node(Array.from({ length: 1000 }, () => "discarded")), 100);
+    expect(await session.put({ key: KEY })).toMatchObject({
+      outcome: "failed",
+      code: "already exists",
+    });
+  });
 
   test("closing a session sends its id to the node", async () => {
     const server = node([]);

@@ -1,6 +1,6 @@
 /**
  * Tests the client library over real sockets, with an unresponsive connection and with very many
- * watches.
+ * watches and calls.
  */
 import { setMaxListeners } from "node:events";
 import { connect as connectSocket, createServer, type Socket } from "node:net";
@@ -9,7 +9,7 @@ import { watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
 import { addService } from "@raftarium/grpc";
-import { bindGrpcServer, listenOnLoopback } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer, listenOnLoopback, servePuts } from "@raftarium/grpc/testing/servers";
 import { SERVER_OPTIONS } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 
@@ -79,7 +79,7 @@ test("a watch resumes on another node when its connection stops responding witho
   expect(await third).toBe(3n);
 });
 
-test("a client can open more watches than a node's limit of concurrent requests per connection", async () => {
+test("a client can open more than a thousand watches", async () => {
   const { client, close } = connectNodes([await serve(1)]);
   onTestFinished(close);
   const abortController = new AbortController();
@@ -89,4 +89,17 @@ test("a client can open more watches than a node's limit of concurrent requests 
     watch(client, { key, fromRevision: 1n, signal: abortController.signal }).next(),
   );
   expect(await Promise.all(watches)).toHaveLength(1100);
+});
+
+test.each([
+  [200, 100_000],
+  [6000, 1],
+])("%i concurrent puts of %i bytes all succeed", async (length, valueBytes) => {
+  const limits = { messageBytesMax: 2 ** 20, budgetBytes: 2 ** 23 };
+  const { address } = await servePuts((_call, done) => done(null, {}), SERVER_OPTIONS, limits);
+  const { client, close } = connectNodes([address], { timeoutMs: 120_000 });
+  onTestFinished(close);
+  const value = new Uint8Array(valueBytes);
+  const results = await Promise.all(Array.from({ length }, () => client.put({ key, value })));
+  expect(results.find(({ outcome }) => outcome !== "ok")).toBeUndefined();
 });

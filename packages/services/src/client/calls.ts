@@ -7,7 +7,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { Retries, type CallKind } from "@raftarium/node/client";
 import { ADVICE_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
-import type { HeaderMap } from "@raftarium/protocol/rpc";
+import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { sleep, type Coroutine } from "../base/coroutine.ts";
 import type { Timers } from "../base/event-loop.ts";
 import type { Signal } from "../base/signal.ts";
@@ -67,12 +67,18 @@ export interface CallSettings {
   readonly attemptsMax?: number;
 }
 
+/** The settings that only the library's own sessions and leases use. */
+export interface InternalCallSettings extends CallSettings {
+  /** Gives a session's write a new sequence number, and returns the headers that replace `headers`. */
+  readonly renumber?: () => HeaderMap;
+}
+
 /** Makes a unary call, retrying as `Retries` allows. Failures are returned as outcomes, not thrown. */
 export type UnaryCaller = <I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
   request: MessageInitShape<I>,
   kind: CallKind,
-  settings?: CallSettings,
+  settings?: InternalCallSettings,
 ) => Coroutine<Outcome<MessageShape<O>>>;
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
@@ -107,7 +113,8 @@ export function createCaller(options: CallerOptions): UnaryCaller {
   return function* (method, request, kind, settings = {}) {
     const startedMs = timers.nowMs();
     const deadlineMs = startedMs + (settings.timeoutMs ?? timeoutMs);
-    const { signal = options.signal, headers, attemptsMax = Infinity } = settings;
+    const { signal = options.signal, attemptsMax = Infinity, renumber } = settings;
+    let { headers } = settings;
     const chosen = settings.endpoint === undefined ? null : indexOf(settings.endpoint);
     const first = chosen ?? preferred;
     const endpointCount = chosen === null ? endpoints.length : 1;
@@ -135,7 +142,7 @@ export function createCaller(options: CallerOptions): UnaryCaller {
       } catch (reason) {
         const error = reason as AttemptError;
         const advice = error.trailers[ADVICE_HEADER];
-        const attempt = {
+        let attempt = {
           outcome: wasSent ? outcomeOfAttempt(error) : "failed",
           cause: causeOfAttempt(error),
           isConnected: error.isUnsent !== true,
@@ -144,6 +151,13 @@ export function createCaller(options: CallerOptions): UnaryCaller {
         // Make the next call start at another endpoint, even if this call cannot be retried.
         if (attempt.cause === "temporary" && chosen === null && preferred === at) {
           preferred = (at + 1) % endpoints.length;
+        }
+        // Later writes have overtaken this one, and the session has discarded its number. A new
+        // number is safe only if no earlier attempt can have been applied.
+        const isOvertaken = error.code === Status.ALREADY_EXISTS && retries.outcome === "failed";
+        if (isOvertaken && renumber !== undefined) {
+          headers = renumber();
+          attempt = { ...attempt, outcome: "failed", cause: "temporary" };
         }
         const pauseMs = retries.next(attempt, timers.nowMs());
         const failure: Failure = {
