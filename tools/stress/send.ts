@@ -1,5 +1,6 @@
 /** Makes the calls of a case over HTTP/2, and discards their responses as they arrive. */
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
+import { setTimeout as sleep } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
@@ -12,6 +13,9 @@ import type { StressCase } from "./cases.ts";
 import { toJson, toProtobuf } from "./messages.ts";
 
 const CONNECTIONS_MAX = 4;
+/** Node.js closes an HTTP/2 session that has more than 5,000 unsent frames. */
+const QUEUED_FRAMES_MAX = 1000;
+const QUEUE_POLL_MS = 20;
 /** The time after which the valid calls of a method are canceled. Other calls run to their end. */
 const OPEN_MS: ReadonlyMap<DescMethod, number> = new Map<DescMethod, number>([
   // These calls may never end.
@@ -82,12 +86,20 @@ function headersOf({ method, encoding }: StressCase) {
   };
 }
 
-function call(
+/** A session that is still connecting would queue all of its requests at once later. */
+function isBackedUp(session: ClientHttp2Session): boolean {
+  if (session.destroyed) return false;
+  return session.connecting || (session.state.outboundQueueSize ?? 0) >= QUEUED_FRAMES_MAX;
+}
+
+async function call(
   session: ClientHttp2Session,
   each: StressCase,
   body: Buffer,
   onProgress: () => void,
 ): Promise<string> {
+  while (isBackedUp(session)) await sleep(QUEUE_POLL_MS);
+  if (session.closed || session.destroyed) return "broken";
   const stream = session.request({ ":method": "POST", ...headersOf(each) });
   const openMs = each.mustBeRejected ? undefined : OPEN_MS.get(each.method);
   return new Promise((resolve) => {

@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { Client, credentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
@@ -69,9 +70,18 @@ test("a node serves a client with thousands of open streams, and requests above 
   // Concurrent requests above the stream limit must succeed too.
   const client = new Client(member.address, credentials.createInsecure());
   const key = bytes("small");
-  await Promise.all(
-    Array.from({ length: 11_000 }, () => callUnary(client, KV.method.range, { key })),
-  );
+  const get = () => callUnary(client, KV.method.range, { key });
+  await get();
+  // Node.js closes a session with too many unsent frames, so the requests leave in batches. The node
+  // is paused meanwhile, so that all of them are open at once.
+  const calls = [];
+  member.process!.child.kill("SIGSTOP");
+  while (calls.length < 11_000) {
+    calls.push(...Array.from({ length: 1000 }, get));
+    await setImmediate();
+  }
+  member.process!.child.kill("SIGCONT");
+  await Promise.all(calls);
   client.close();
 });
 
