@@ -13,12 +13,13 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { formatNodeStatus, formatDuration } from "@raftarium/narration";
+import { formatNodeStatus } from "@raftarium/narration";
 import { LABEL_GAP } from "./boxes.ts";
 import { hasOtherClients } from "./clients/rows.ts";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";
+import { linkExceptionsOf, type LinkException } from "./link-faults.ts";
 import { wallsOf } from "./walls.ts";
 import type {
   Label,
@@ -80,37 +81,6 @@ function nodeMark(
   };
 }
 
-/**
- * Formats the faults of one link direction, such as "+120 ms, 30 % lost". Returns an empty string
- * if there are none.
- */
-function formatLinkFault(view: ClusterView, source: NodeId, target: NodeId): string {
-  const link = view.links.get(linkKey(source, target));
-  if (link === undefined) return "";
-  const parts: string[] = [];
-  const only = link.messageKinds.length > 0 ? ` (${link.messageKinds.join(", ")})` : "";
-  if (link.cut && only !== "") parts.push(`cut${only}`);
-  if (link.delayMs > 0 || link.jitterMs > 0) {
-    const jitter = link.jitterMs > 0 ? ` ± ${formatDuration(link.jitterMs)}` : "";
-    parts.push(`+${formatDuration(link.delayMs)}${jitter}`);
-  }
-  if (link.dropRate > 0) parts.push(`${Math.round(link.dropRate * 100)} % lost`);
-  if (link.duplicateRate > 0) parts.push(`${Math.round(link.duplicateRate * 100)} % twice`);
-  return parts.join(", ");
-}
-
-/** Returns the fault label that all links share, or an empty string if the links differ. */
-export function commonLinkFault(view: ClusterView): string {
-  const nodeIds = view.nodes.map((node) => node.nodeId);
-  const count = nodeIds.length * (nodeIds.length - 1);
-  if (nodeIds.length < 3 || view.links.size < count) return "";
-  const parts = new Set(
-    [...view.links.values()].map(({ source, target }) => formatLinkFault(view, source, target)),
-  );
-  const [all = ""] = parts;
-  return parts.size === 1 ? all : "";
-}
-
 function lanePath(lane: NonNullable<ReturnType<typeof laneOf>>): string {
   const drawing = path();
   drawing.moveTo(lane.from.x, lane.from.y);
@@ -132,7 +102,7 @@ function linkMark(
   layout: Layout,
   a: ClusterNode,
   b: ClusterNode,
-  isLabeled: boolean,
+  exceptions: ReadonlyMap<string, LinkException>,
 ): LinkMark {
   const labels: Label[] = [];
   const lanes: { path: string; lossy: boolean }[] = [];
@@ -140,14 +110,15 @@ function linkMark(
     [a.nodeId, b.nodeId],
     [b.nodeId, a.nodeId],
   ] as const) {
-    const fault = view.links.get(linkKey(source, target));
-    const bend = bendOf(fault?.delayMs ?? 0, layout.scale);
-    const lossy = (fault?.dropRate ?? 0) > 0;
+    const exception = exceptions.get(linkKey(source, target));
+    if (exception === undefined) continue;
+    const { text, delayMs, isLossy: lossy } = exception;
+    const bend = bendOf(delayMs, layout.scale);
     const lane = laneOf(layout, source, target, bend);
     if (lane === null) continue;
     if (bend > 0 || lossy) lanes.push({ path: lanePath(lane), lossy });
-    const text = formatLinkFault(view, source, target);
-    if (text === "" || isLabeled) continue;
+    // One label serves both directions if they have the same fault.
+    if (labels[0]?.text === text) continue;
     const at = pointAt(lane, 0.5);
     const straight = pointAt(laneOf(layout, source, target) ?? lane, 0.5);
     const middle = pointAt(laneOf(layout, target, source) ?? lane, 0.5);
@@ -184,15 +155,13 @@ function networkOf(view: ClusterView, size: Size, hasClients: boolean): Network 
     size,
     hasClients,
   );
-  // If all links have the same fault, omit the individual labels. The caller shows the fault once
-  // instead.
-  const isLabeled = commonLinkFault(view) !== "";
+  const exceptions = linkExceptionsOf(view);
   const links = view.nodes.flatMap((node, at) =>
-    view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, isLabeled)),
+    view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, exceptions)),
   );
   const bends = new Map<string, number>();
-  for (const [key, link] of view.links) {
-    const bend = bendOf(link.delayMs, layout.scale);
+  for (const [key, { delayMs }] of exceptions) {
+    const bend = bendOf(delayMs, layout.scale);
     if (bend > 0) bends.set(key, bend);
   }
   return { layout, links, bends, ...wallsOf(view, layout) };

@@ -91,7 +91,7 @@ function ConnectButton() {
 }
 
 export function StatusBar() {
-  // The cluster drawing omits the label of a fault that all links have.
+  // The cluster drawing omits the label of a fault that the links share.
   const linkFault = useTimeline(({ view }) => commonLinkFault(view));
   const { timeline } = useServices();
   const hasFindings = useTimeline(() => timeline.recording().view().findings !== undefined);
@@ -104,7 +104,7 @@ export function StatusBar() {
       <span>
         <SourceLabel />
       </span>
-      {linkFault === "" ? null : <strong>All links: {linkFault}</strong>}
+      {linkFault === "" ? null : <strong>{linkFault}</strong>}
       {hasFindings ? <FindingsStatus /> : null}
       <InvariantStatus />
     </footer>
