@@ -1,7 +1,7 @@
 /** Tracks the current fault of each link in a cluster. */
 import type { NodeId } from "@raftarium/raft";
 import type { LinkView, LinkFault } from "./link.ts";
-import { CUT, NO_LINK_FAULT, isFaulty, validateLink, validatePartition } from "./link.ts";
+import { NO_LINK_FAULT, isFaulty, validateLink, validatePartition, withCut } from "./link.ts";
 
 export type LinkTable = ReturnType<typeof createLinkTable>;
 
@@ -16,6 +16,8 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
     readonly target: NodeId;
     readonly fault: LinkFault;
   }[] = [];
+  /** The fault of a new node's links. Removals leave it alone, because a wipe begins with one. */
+  let inherited = NO_LINK_FAULT;
 
   /**
    * Returns the fault of the link from `source` to `target`, or NO_LINK_FAULT if the link is
@@ -23,6 +25,8 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
    */
   const of = (source: NodeId, target: NodeId): LinkFault =>
     faulty.find((link) => link.source === source && link.target === target)?.fault ?? NO_LINK_FAULT;
+
+  const peersOf = (nodeId: NodeId): NodeId[] => [...nodeIds()].filter((id) => id !== nodeId);
 
   function put({ source, target, ...fault }: LinkView): void {
     const others = faulty.filter((link) => link.source !== source || link.target !== target);
@@ -35,6 +39,22 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
   function setAll(links: readonly LinkView[]): void {
     for (const link of links) validateLink(link, nodeIds());
     links.forEach(put);
+    inherited = sharedFault();
+  }
+
+  /** Returns the delay, jitter, loss and duplicates that every link has at least. */
+  function sharedFault(): LinkFault {
+    const faults = [...nodeIds()].flatMap((id) => peersOf(id).map((peerId) => of(id, peerId)));
+    const kinds = new Set(faults.map(({ messageKinds }) => messageKinds.toSorted().join()));
+    if (kinds.size !== 1) return NO_LINK_FAULT;
+    return faults.reduce((shared, fault) => ({
+      cut: false,
+      delayMs: Math.min(shared.delayMs, fault.delayMs),
+      jitterMs: Math.min(shared.jitterMs, fault.jitterMs),
+      dropRate: Math.min(shared.dropRate, fault.dropRate),
+      duplicateRate: Math.min(shared.duplicateRate, fault.duplicateRate),
+      messageKinds: shared.messageKinds,
+    }));
   }
 
   return {
@@ -44,24 +64,28 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
     setAll,
     /**
      * Cuts all links between different groups in both directions, and reconnects the links within
-     * each group, keeping their other faults. Nodes that are in no group are isolated. Throws
-     * FaultError if the groups are invalid.
+     * each group. All links keep their other faults. Nodes that are in no group are isolated.
+     * Throws FaultError if the groups are invalid.
      */
     partition(groups: readonly (readonly NodeId[])[]): void {
       validatePartition(groups, nodeIds());
-      const ids = [...nodeIds()];
-      for (const source of ids) {
+      for (const source of nodeIds()) {
         const group = groups.find((each) => each.includes(source)) ?? [];
-        for (const target of ids) {
-          if (source === target) continue;
-          const fault = group.includes(target) ? { ...of(source, target), cut: false } : CUT;
-          put({ source, target, ...fault });
-        }
+        for (const target of peersOf(source))
+          put({ source, target, ...withCut(of(source, target), !group.includes(target)) });
+      }
+    },
+    /** Gives a new node's links the fault that all links shared when they were last set. */
+    join(nodeId: NodeId): void {
+      for (const peerId of peersOf(nodeId)) {
+        put({ ...inherited, source: nodeId, target: peerId });
+        put({ ...inherited, source: peerId, target: nodeId });
       }
     },
     /** Removes all link faults. */
     heal(): void {
       faulty = [];
+      inherited = NO_LINK_FAULT;
     },
     /** Removes the faults of links to or from nodes that are no longer members. */
     prune(): void {

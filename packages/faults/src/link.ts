@@ -2,7 +2,13 @@
  * Defines and validates link faults. A link fault affects one direction between two nodes, for some
  * or all message kinds.
  */
-import type { LinkFault, LinkView, MessageKind } from "@raftarium/observer";
+import {
+  linkKey,
+  type ClusterView,
+  type LinkFault,
+  type LinkView,
+  type MessageKind,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { throwFaultError } from "./fault-error.ts";
 
@@ -34,6 +40,24 @@ export const NO_LINK_FAULT: LinkFault = {
 export const EXTRA_DELAY_MS = 20;
 
 export const CUT: LinkFault = { ...NO_LINK_FAULT, cut: true };
+
+/**
+ * Cuts or reconnects a link, and keeps its delay, jitter, loss and duplicates. A link has only one
+ * list of message kinds, so a cut replaces a fault that is limited to some kinds.
+ */
+export function withCut(fault: LinkFault, cut: boolean): LinkFault {
+  return cut && fault.messageKinds.length > 0 ? CUT : { ...fault, cut };
+}
+
+/** Returns one direction of a link, with a cut added to its current fault. */
+export function cutLink({ links }: ClusterView, source: NodeId, target: NodeId): LinkView {
+  return { ...withCut(links.get(linkKey(source, target)) ?? NO_LINK_FAULT, true), source, target };
+}
+
+/** Returns both directions of a link, with a cut added to their current faults. */
+export function cutBetween(view: ClusterView, a: NodeId, b: NodeId): readonly LinkView[] {
+  return [cutLink(view, a, b), cutLink(view, b, a)];
+}
 
 /**
  * Returns true if the fault has any effect. `messageKinds` only restricts a fault and is not a

@@ -129,7 +129,11 @@ export function createClusterController(options: ClusterOptions) {
     },
     ...createRaftActions(connections, options),
     /** Registers a node without starting it. `restart` starts it. */
-    add: (spec: NodeSpec) => supervisor.add(spec),
+    add(spec: NodeSpec): void {
+      supervisor.add(spec);
+      // Settings that do not reach a node are resent.
+      settings.join(spec.nodeId).catch(() => {});
+    },
     /** Stops a node's process and unregisters the node. */
     async remove(nodeId: number): Promise<void> {
       const { health, incarnation } = supervisor.view(nodeId);
@@ -137,8 +141,8 @@ export function createClusterController(options: ClusterOptions) {
       else if (health === "paused" || health === "starting") await supervisor.crash(nodeId);
       supervisor.remove(nodeId);
       connections.close(nodeId);
-      settings.forget(nodeId);
       stream.emit(nodeId, incarnation, { kind: "node-removed" });
+      settings.forget(nodeId);
     },
     process: (nodeId: number) => supervisor.view(nodeId),
     processes: () => supervisor.views(),

@@ -127,6 +127,8 @@ export function createClusterSettings(
      * can start.
      */
     ended: hostFaults.processEnded,
+    /** Gives a new node's links the fault that all links share. */
+    join: (nodeId: number): Promise<void> => changeLinks([], () => links.join(nodeId)),
     /** Drops the link and host faults of a removed node. */
     forget(nodeId: number): void {
       hostFaults.forget(nodeId);

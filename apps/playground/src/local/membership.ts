@@ -3,7 +3,7 @@
  * promoted once it has caught up. A removed node leaves the configuration before its process is
  * stopped.
  */
-import { nodeById, wipeReportOf } from "@raftarium/observer";
+import { mostUpToDateNode, nodeById, wipeReportOf } from "@raftarium/observer";
 import type { NodeSpec } from "@raftarium/supervisor";
 import { createSerialQueue, sleep } from "../base/clock.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
@@ -86,10 +86,12 @@ export function createMembershipManager(options: MembershipOptions) {
     async wipe(nodeId: number): Promise<number> {
       const operation = `wipe node ${nodeId}`;
       const { address } = cluster.process(nodeId);
+      const learners = mostUpToDateNode(stream.view())?.configuration.learners ?? [];
       await checkAndRemove(operation, nodeId);
       stream.emit(0, 1, wipeReportOf(nodeId));
       const successorId = await join(operation, address);
-      await promotion.promoteWithTimeout(successorId);
+      if (learners.includes(nodeId)) directory.joined(successorId);
+      else await promotion.promoteWithTimeout(successorId);
       return successorId;
     },
     /**

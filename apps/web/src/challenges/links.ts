@@ -2,6 +2,7 @@
  * Encodes exercises and solutions as links. An exercise is a link to its first moment with an
  * `exercise` parameter. A solution is the link of a challenge or an exercise with a `solution` parameter.
  */
+import type { TimedAction } from "@raftarium/faults";
 import { readActions } from "@raftarium/faults/read-actions";
 import {
   feasibilityOf,
@@ -23,6 +24,18 @@ import {
  * opening a link simulates each several times.
  */
 const DURATION_US_MAX = 600_000_000;
+
+/**
+ * Fills in `isLegacy` where an action's meaning changed after version 0.8.0. New links state it, so
+ * an action without it comes from an older link.
+ */
+function withLegacyDefault(actions: readonly TimedAction[], isLegacy: boolean): TimedAction[] {
+  return actions.map(({ atUs, action }) =>
+    action.kind === "partition" || action.kind === "add-node" || action.kind === "wipe"
+      ? { atUs, action: { isLegacy, ...action } }
+      : { atUs, action },
+  );
+}
 
 function checkDuration(what: string, us: number): void {
   if (us <= DURATION_US_MAX) return;
@@ -81,7 +94,8 @@ export async function encodeExercise(exercise: Exercise, start: RunWithEndTime):
   checkDuration("a start", start.atUs);
   checkGradable(exercise, start);
   const advice = "Shorten the text, or prepare the moment with fewer actions.";
-  const base = await encodeRunUrl({ ...start, traceHash: null }, location.href);
+  const run = { ...start.run, actions: withLegacyDefault(start.run.actions, false) };
+  const base = await encodeRunUrl({ ...start, run, traceHash: null }, location.href);
   if (base === null) throw new Error(`This moment does not fit into a link. ${advice}`);
   return withParameter(base, "exercise", exercise, advice);
 }
@@ -96,7 +110,10 @@ export async function decodeExercise(
     );
   }
   checkDuration("a start", atUs);
-  const start = { run: { ...run, beginsUs: atUs }, atUs };
+  const start = {
+    run: { ...run, actions: withLegacyDefault(run.actions, true), beginsUs: atUs },
+    atUs,
+  };
   const exercise = await readParameter(parameters.get("exercise") ?? "", (input) =>
     readExercise(input, nodeIdsOf(start)),
   );
@@ -110,7 +127,7 @@ export function encodeSolution(
   end: RunWithEndTime,
   base = location.href,
 ): Promise<string> {
-  const actions = end.run.actions
+  const actions = withLegacyDefault(end.run.actions, false)
     .slice(start.run.actions.length)
     .map(({ atUs, action }) => ({ atUs: atUs - start.atUs, action }));
   const durationUs = end.atUs - start.atUs;
@@ -125,7 +142,7 @@ export function encodeSolution(
 export function decodeSolution(text: string, start: RunWithEndTime): Promise<RunWithEndTime> {
   return readParameter(text, (input) => {
     const fields = (input ?? {}) as Readonly<Record<string, unknown>>;
-    const actions = readActions(fields["actions"]);
+    const actions = withLegacyDefault(readActions(fields["actions"]), true);
     const { durationUs } = fields;
     if (
       typeof durationUs !== "number" ||

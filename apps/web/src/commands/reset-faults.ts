@@ -1,5 +1,11 @@
 /** Derives the actions that undo injected faults, for one category or for all of them. */
-import { hostFaultAction, DEFAULT_TIMING, isFaulty, type ClusterAction } from "@raftarium/faults";
+import {
+  hostFaultAction,
+  DEFAULT_TIMING,
+  NO_LINK_FAULT,
+  isFaulty,
+  type ClusterAction,
+} from "@raftarium/faults";
 import type { ClusterNode, ClusterView, RaftTiming } from "@raftarium/observer";
 import { activeHostFaults, hasSameTimeouts } from "@raftarium/observer";
 
@@ -25,11 +31,25 @@ export function hasDiskFault({ disk }: ClusterNode): boolean {
   return disk.delayMs > 0 || disk.fail || disk.full;
 }
 
+/** Returns the action that ends every cut and every total loss, and keeps the other link faults. */
+export function reconnectAction(view: ClusterView): ClusterAction {
+  const links = [...view.links.values()]
+    .filter(({ cut, dropRate }) => cut || dropRate === 1)
+    .map((link) => ({ ...link, cut: false, dropRate: link.dropRate === 1 ? 0 : link.dropRate }));
+  return { kind: "links", links };
+}
+
 /** Returns the actions that reset one category, or an empty list if it has no faults. */
 export function resetActions(category: FaultCategory, view: ClusterView): readonly ClusterAction[] {
   switch (category) {
-    case "network":
-      return [...view.links.values()].some(isFaulty) ? [{ kind: "heal" }] : [];
+    case "network": {
+      const faulty = [...view.links.values()].filter(isFaulty);
+      if (faulty.length === 0) return [];
+      // The action `heal` would also end the faults of clients.
+      return view.clients?.some(({ fault }) => fault !== undefined) === true
+        ? [{ kind: "links", links: faulty.map((link) => ({ ...link, ...NO_LINK_FAULT })) }]
+        : [{ kind: "heal" }];
+    }
     case "hosts":
       return view.nodes.flatMap((node) =>
         activeHostFaults(node).map((fault) => hostFaultAction(fault, node.nodeId)),

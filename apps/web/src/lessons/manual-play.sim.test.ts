@@ -2,6 +2,7 @@
  * Takes every lesson in the simulator as a user would: by following its checklist with the web UI's
  * own menus and buttons, in each way that the UI offers, and with plausible mistakes.
  */
+import { cutBetween } from "@raftarium/faults";
 import type { ClusterAction } from "@raftarium/faults";
 import {
   LESSONS,
@@ -17,7 +18,6 @@ import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { COMMAND_SUCCEEDED, type ClusterCommands } from "../commands/types.ts";
-import { cutBetween } from "../stage/cut-between.ts";
 import { nodeActionsOf } from "../stage/node-actions.ts";
 
 const TURNS_MAX = 2000;
@@ -48,7 +48,7 @@ class User extends Student {
   /** Drags a line around a group of nodes. */
   drag(group: readonly number[]): void {
     const others = this.nodeIds.filter((id) => !group.includes(id));
-    const links = group.flatMap((a) => others.flatMap((b) => cutBetween(a, b)));
+    const links = group.flatMap((a) => others.flatMap((b) => cutBetween(this.view, a, b)));
     this.act({ kind: "links", links });
   }
 

@@ -2,7 +2,8 @@
 import { splitWithLeaderInMinority } from "../commands/partition.ts";
 import { combineResults } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
-import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
+import { useCommands, useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { uiStore } from "../state/ui.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { CrashLeaderButton } from "../ui/crash-leader.tsx";
 
@@ -28,12 +29,14 @@ function HealAll() {
   const commands = useCommands();
   const { timeline } = useServices();
   const faulty = useTimeline(({ view }) => resetAllActions(view).length > 0);
+  const hasAutopilot = useSelector(uiStore, (state) => state.autopilotSeed !== null);
   return (
     <ActionButton
       label="Heal all"
-      title="Restarts and resumes nodes, and resets clients, links, disks, clocks, timeouts and load"
-      reason={commands.unavailable ?? (faulty ? null : "There is nothing to heal.")}
+      title="Stops the autopilot, restarts and resumes nodes, and resets clients, links, disks, clocks, timeouts and load"
+      reason={commands.unavailable ?? (faulty || hasAutopilot ? null : "There is nothing to heal.")}
       onClick={() => {
+        uiStore.change({ autopilotSeed: null });
         const { view } = timeline.getState();
         return combineResults(resetAllActions(view).map((action) => commands.act(action)));
       }}

@@ -2,6 +2,7 @@
  * The cluster drawing (`Stage`), which shows the ring of nodes. React renders the nodes, links and
  * partition walls. Animations are painted on a canvas that lies between the SVG and the buttons.
  */
+import { cutBetween } from "@raftarium/faults";
 import type { StageSymbol } from "@raftarium/lessons";
 import {
   voterGroupsOf,
@@ -32,10 +33,10 @@ import {
   useFrame,
   useMediaQuery,
   useSelector,
+  useServices,
   isJsonEqual,
   useTimeline,
 } from "../state/hooks.ts";
-import { cutBetween } from "./cut-between.ts";
 import { ClientButtons } from "./clients.tsx";
 import { StageSvgLayer } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
@@ -127,6 +128,7 @@ interface RingDirection {
 
 export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const commands = useCommands();
+  const { timeline } = useServices();
   const hammer = useSelector(uiStore, (state) => state.hammer);
   const selected = useSelector(uiStore, (state) => state.selectedNodeId);
   const stale = useTimeline((state) => state.connection.state === "lost");
@@ -146,7 +148,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const voters = useTimeline(({ view }) => voterGroupsOf(view), isJsonEqual);
 
   const cutting = useDragToCutLinks(element, marks.links, (crossed) => {
-    const links = crossed.flatMap(({ a, b }) => cutBetween(a, b));
+    const links = crossed.flatMap(({ a, b }) => cutBetween(timeline.getState().view, a, b));
     reportResult(commands.act({ kind: "links", links }));
   });
 

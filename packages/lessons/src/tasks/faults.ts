@@ -1,5 +1,5 @@
 /** Tasks that act on nodes, links, membership and settings. */
-import { CUT, DEFAULT_TIMING, type ClusterAction, type RaftTiming } from "@raftarium/faults";
+import { DEFAULT_TIMING, cutBetween, type ClusterAction, type RaftTiming } from "@raftarium/faults";
 import { endedTermOf, hasProcess, isCampaigning, leaderOf } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { holds, type Condition } from "../condition.ts";
@@ -63,10 +63,7 @@ export const restartAll: Task = { ...everyNodeTask("restart", "Restart"), isOrde
 export function cutAround(group: readonly NodeId[], { view }: LessonContext): ClusterAction {
   const others = view.nodes.map(({ nodeId }) => nodeId).filter((id) => !group.includes(id));
   const links = group.flatMap((inside) =>
-    others.flatMap((outside) => [
-      { ...CUT, source: inside, target: outside },
-      { ...CUT, source: outside, target: inside },
-    ]),
+    others.flatMap((outside) => cutBetween(view, inside, outside)),
   );
   return { kind: "links", links };
 }
@@ -85,7 +82,7 @@ export function reconnect(node: string): Task {
   const isDone = holds((context) => cutLinksOf(context).length === 0);
   return menuTask(node, "Reconnect", `Reconnect node {${node}}.`, isDone, (_, context) => ({
     kind: "links",
-    links: cutLinksOf(context).map((link) => ({ ...link, cut: false, messageKinds: [] })),
+    links: cutLinksOf(context).map((link) => ({ ...link, cut: false })),
   }));
 }
 

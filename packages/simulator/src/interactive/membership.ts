@@ -22,6 +22,14 @@ export interface MembershipChangerPorts extends Pick<
 > {
   /** Stops the process of a removed node and drops it from the cluster. */
   readonly forget: (nodeId: number) => void;
+  /** Gives a new node's links the fault that all links share. */
+  readonly joinLinks: (nodeId: number) => void;
+}
+
+interface NewNodeOptions {
+  /** If true, the node gets healthy links and is promoted, as in versions up to 0.8.0. */
+  readonly isLegacy: boolean;
+  readonly replacesLearner: boolean;
 }
 
 export type ActionResultCallback = (result: ActionResult) => void;
@@ -39,13 +47,13 @@ export class MembershipChanger {
     this.#ports = ports;
   }
 
-  add(done: ActionResultCallback): void {
+  add(isLegacy: boolean, done: ActionResultCallback): void {
     if (leaderOf(this.#ports.fleet) === null) rejectWithoutLeader("add a node", done);
-    else this.#add(done);
+    else this.#add({ isLegacy, replacesLearner: false }, done);
   }
 
-  #add(done: ActionResultCallback): void {
-    const { fleet } = this.#ports;
+  #add({ isLegacy, replacesLearner }: NewNodeOptions, done: ActionResultCallback): void {
+    const { fleet, joinLinks } = this.#ports;
     const operation = "add a node";
     const count = fleet.all.filter(({ retired }) => !retired).length;
     const nodeId = fleet.nextId;
@@ -58,8 +66,10 @@ export class MembershipChanger {
       { kind: "add-learner", nodeId, address: addressOf(nodeId) },
       (result) => {
         if (!result.ok) return done(result);
+        if (!isLegacy) joinLinks(nodeId);
         fleet.join(nodeId).start();
-        this.#promote(nodeId, done);
+        if (replacesLearner && !isLegacy) done(ACTION_SUCCEEDED);
+        else this.#promote(nodeId, done);
       },
     );
   }
@@ -99,12 +109,13 @@ export class MembershipChanger {
     });
   }
 
-  /** Replaces a node with a new one that has no data. */
-  replace(nodeId: number, done: ActionResultCallback): void {
+  /** Replaces a node with a new one that has no data. A learner's successor stays a learner. */
+  replace(nodeId: number, isLegacy: boolean, done: ActionResultCallback): void {
+    const learners = leaderOf(this.#ports.fleet)?.configuration.configuration.learners ?? [];
     this.remove(nodeId, (result) => {
       if (!result.ok) return done(result);
       this.#ports.emit(0, wipeReportOf(nodeId));
-      this.#add(done);
+      this.#add({ isLegacy, replacesLearner: learners.includes(nodeId) }, done);
     });
   }
 

@@ -8,7 +8,12 @@ import {
   reachesMajority,
   type ClusterView,
 } from "@raftarium/observer";
-import { hasDiskFault, resetActions, resumeOrRestartAction } from "../../commands/reset-faults.ts";
+import {
+  hasDiskFault,
+  reconnectAction,
+  resetActions,
+  resumeOrRestartAction,
+} from "../../commands/reset-faults.ts";
 
 export interface Remedy {
   readonly label: string;
@@ -50,7 +55,7 @@ export function remedyFor(view: ClusterView, holderIds: readonly number[]): Reme
       view.nodes.map(({ nodeId }) => nodeId),
       view.links,
     ).length > 1;
-  const heal = resetActions("network", view);
+  const heal = [reconnectAction(view)];
   const healed = { ...view, links: new Map() };
   if (isPathClear(healed, path))
     return { label: isSplit ? "Heal the partition" : "Heal the links", actions: heal };

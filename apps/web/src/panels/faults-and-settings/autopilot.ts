@@ -1,7 +1,7 @@
 /**
  * The autopilot, which injects and repairs random faults while always leaving a healthy majority.
  */
-import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
+import { NO_DISK_FAULT, cutLink, type ClusterAction } from "@raftarium/faults";
 import {
   leaderOf,
   votersOf,
@@ -9,8 +9,13 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { cutLinksOf } from "../../stage/node-actions.ts";
-import { hasDiskFault, resumeOrRestartAction, timingOf } from "../../commands/reset-faults.ts";
+import { cutLinksOf, isolation } from "../../stage/node-actions.ts";
+import {
+  hasDiskFault,
+  reconnectAction,
+  resumeOrRestartAction,
+  timingOf,
+} from "../../commands/reset-faults.ts";
 
 /** A random number generator that returns values in [0, 1). */
 export type Rng = () => number;
@@ -49,19 +54,19 @@ export function nextAutopilotAction(view: ClusterView, rng: Rng): ClusterAction 
   const mayBreak = healthyVoters.length > majorityOf(voters) && leaderOf(view) !== undefined;
   if (broken.length > 0 && (!mayBreak || rng() < 0.5)) {
     const node = pick(rng, broken);
-    return (node && repairAction(node)) ?? { kind: "heal" };
+    return (node && repairAction(node)) ?? reconnectAction(view);
   }
   const victim = mayBreak ? pick(rng, healthyVoters) : undefined;
   if (victim === undefined) return null;
   const { nodeId } = victim;
   const others = view.nodes.filter((node) => node !== victim).map((node) => node.nodeId);
-  const oneWay = others.map((source) => ({ ...CUT, source, target: nodeId }));
+  const oneWay = others.map((source) => cutLink(view, source, nodeId));
   return (
     pick<ClusterAction>(rng, [
       { kind: "crash", nodeId },
       { kind: "crash", nodeId },
       { kind: "pause", nodeId },
-      { kind: "partition", groups: [[nodeId], others] },
+      isolation(view, nodeId, others),
       { kind: "links", links: oneWay },
       { kind: "disk", nodeId, disk: { ...NO_DISK_FAULT, delayMs: 100 } },
     ]) ?? null

@@ -1,12 +1,12 @@
 /** Network-wide faults: uniform link settings and predefined partition shapes. */
 import {
-  CUT,
   NO_LINK_FAULT,
+  withCut,
   type ClusterAction,
   type LinkView,
   type LinkFault,
 } from "@raftarium/faults";
-import { leaderOf, linkKey, type ClusterView } from "@raftarium/observer";
+import { isCut, leaderOf, linkKey, type ClusterView } from "@raftarium/observer";
 
 export type LinkSetting = "delayMs" | "jitterMs" | "dropRate" | "duplicateRate";
 
@@ -75,9 +75,7 @@ export function partitionInto(shape: PartitionShape, view: ClusterView): Cluster
   const links = linksOf(view).flatMap((link): readonly LinkView[] => {
     const [from, to] = [nodeIds.indexOf(link.source), nodeIds.indexOf(link.target)];
     const cut = !passes(shape, nodeIds.length, leaderAt, from, to);
-    if (cut === link.cut) return [];
-    const kinds = { messageKinds: cut ? CUT.messageKinds : link.messageKinds };
-    return [{ ...link, ...kinds, cut }];
+    return cut === isCut(link) ? [] : [{ ...link, ...withCut(link, cut) }];
   });
   return { kind: "links", links };
 }
