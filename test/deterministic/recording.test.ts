@@ -263,3 +263,35 @@ test("a recording over its size limit shrinks but keeps its start and the role c
     );
   }
 });
+
+test.each([
+  { cause: "downsampling makes no progress", turnsPerJob: 0, limitFraction: 0.75 },
+  { cause: "compressing a chunk takes longer than filling one", turnsPerJob: 30, limitFraction: 2 },
+])("uncompressed chunks do not pile up if $cause", async ({ turnsPerJob, limitFraction }) => {
+  const chunkSize = 50;
+  const { observations } = new Scene({ nodeCount: 3, speed: 1, seed: 1 }).run(8000);
+  const chunks = await createRecordingFrom(observations, { chunkSize }).packed();
+  expect(chunks.length).toBeGreaterThan(40);
+  const sizeOf = (some: readonly CompressedChunk[]) =>
+    some.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  const bytesMax = sizeOf(chunks) * limitFraction;
+  // Microtasks stand for the turns of a busy event loop. Downsampling needs I/O, so it stalls.
+  const passTurns = async (count: number): Promise<void> => {
+    for (let turn = 0; turn < count; turn += 1) await Promise.resolve();
+  };
+  const recording = createRecording({
+    chunkSize,
+    bytesMax,
+    pack: ({ keyframe }) =>
+      passTurns(turnsPerJob).then(() => chunks[keyframe.version / chunkSize]!),
+  });
+  for (const [at, observation] of observations.entries()) {
+    recording.append(observation);
+    if (at % chunkSize === 0) await passTurns(10);
+  }
+  const uncompressed = recording.between(0, Infinity).filter(({ chunk }) => chunk !== null);
+  expect(uncompressed.length).toBeLessThanOrEqual(5);
+  await expect
+    .poll(async () => sizeOf((await recording.packed()).slice(0, -1)), POLL_OPTIONS)
+    .toBeLessThanOrEqual(bytesMax);
+});

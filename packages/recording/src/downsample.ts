@@ -46,6 +46,8 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
 ]);
 
 const LINES_MAX = 100;
+/** The number of pairs that are merged at once, and are therefore in memory uncompressed. */
+const PAIRS_MAX = 8;
 
 /**
  * Removes messages and timers from a cluster view. Downsampling drops the observations that update
@@ -102,19 +104,35 @@ export interface DownsampleResult {
 }
 
 /**
- * Merges two adjacent chunks in the older half of the recording, choosing the pair that has been
- * downsampled least often. Returns null if there is no such pair.
+ * Merges adjacent chunks in the older half of the recording, choosing pairs that have been
+ * downsampled least often. A larger excess merges more pairs at once, in order to catch up.
  */
-export async function downsampleOnce(
+export function downsampleOnce(
   chunks: readonly CompressedChunk[],
-): Promise<DownsampleResult | null> {
+  excessBytes: number,
+): Promise<readonly DownsampleResult[]> {
   const older = chunks.slice(0, Math.ceil(chunks.length / 2));
   const times = older.map(({ summary }, at) =>
     Math.max(downsampleCountOf(summary), downsampleCountOf(chunks[at + 1]?.summary ?? summary)),
   );
-  const at = times.indexOf(Math.min(...times));
-  const [first, second] = [chunks[at], chunks[at + 1]];
-  if (first === undefined || second === undefined) return null;
+  const timesMin = Math.min(...times);
+  const merges: Promise<DownsampleResult>[] = [];
+  let at = times.indexOf(timesMin);
+  let leftBytes = excessBytes;
+  while (leftBytes > 0 && merges.length < PAIRS_MAX) {
+    const [first, second] = [chunks[at], chunks[at + 1]];
+    if (first === undefined || second === undefined) break;
+    merges.push(mergePair(first, second));
+    leftBytes -= first.bytes.length + second.bytes.length;
+    at = times.indexOf(timesMin, at + 2);
+  }
+  return Promise.all(merges);
+}
+
+async function mergePair(
+  first: CompressedChunk,
+  second: CompressedChunk,
+): Promise<DownsampleResult> {
   const [one, other] = await Promise.all([decompressChunk(first), decompressChunk(second)]);
   const bytes = await compressChunkBytes(mergedChunk(one, other));
   const merged = { summary: mergedSummary(first.summary, second.summary), bytes };

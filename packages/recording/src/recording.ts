@@ -64,8 +64,10 @@ export function createRecording(options: RecordingOptions = {}): Recording {
   /** All chunks except the current one, oldest first. */
   let stored: StoredChunk[] = before.map(storedFromCompressed);
   let summaries: readonly ChunkSummary[] | null = null;
-  /** The queue of compression jobs. They are not urgent, so they run one at a time. */
+  /** Stores the results of compression in the order of their chunks. */
   let compressionQueue: Promise<void> = Promise.resolve();
+  /** Downsampling is slower than compression, so new chunks must not wait for it. */
+  let downsamplingQueue: Promise<void> = Promise.resolve();
 
   const all = (): readonly StoredChunk[] => [...stored, storedFromChunk(current())];
   const firstOpen = (): number => Math.max(0, stored.length - openMax);
@@ -73,31 +75,35 @@ export function createRecording(options: RecordingOptions = {}): Recording {
   function take(chunk: Chunk): void {
     const one = storedFromChunk(chunk);
     stored.push(one);
-    // If compression fails, the chunk stays uncompressed.
-    compressionQueue = compressionQueue.then(() => compressNext(one, chunk)).catch(() => {});
+    // Compression starts at once, because a busy event loop may complete several chunks during the
+    // turns that one job takes. If it fails, the chunk stays uncompressed.
+    const packed = pack(chunk).catch(() => null);
+    compressionQueue = compressionQueue.then(async () => store(one, await packed));
   }
 
-  async function compressNext(one: StoredChunk, chunk: Chunk): Promise<void> {
-    one.packed = await pack(chunk);
+  function store(one: StoredChunk, packed: CompressedChunk | null): void {
+    one.packed = packed;
     summaries = null;
     for (const old of stored.slice(0, firstOpen())) {
       if (old.packed !== null) old.chunk = null;
     }
-    await downsample();
+    downsamplingQueue = downsamplingQueue.then(downsample).catch(() => {});
   }
 
   async function downsample(): Promise<void> {
     for (;;) {
       const chunks = stored.flatMap(({ packed }) => packed ?? []);
-      if (chunks.reduce((sum, { bytes }) => sum + bytes.length, 0) <= bytesMax) return;
+      const excessBytes = chunks.reduce((sum, { bytes }) => sum + bytes.length, 0) - bytesMax;
+      if (excessBytes <= 0) return;
       // Few runs reach the limit, so the web UI does not load this code at first.
       const { downsampleOnce } = await import("./downsample.ts");
-      const downsampled = await downsampleOnce(chunks);
-      if (downsampled === null) return;
-      const { merged, first, second } = downsampled;
-      stored = stored
-        .filter(({ packed }) => packed !== second)
-        .map((one) => (one.packed === first ? storedFromCompressed(merged) : one));
+      const results = await downsampleOnce(chunks, excessBytes);
+      if (results.length === 0) return;
+      for (const { merged, first, second } of results) {
+        stored = stored
+          .filter(({ packed }) => packed !== second)
+          .map((one) => (one.packed === first ? storedFromCompressed(merged) : one));
+      }
       summaries = null;
     }
   }
