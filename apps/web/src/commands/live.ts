@@ -2,7 +2,7 @@
  * Implements `ClusterCommands` for a live cluster over same-origin gRPC-Web. A rejected call is returned
  * as a result instead of being thrown.
  */
-import { createClient, type Transport } from "@connectrpc/connect";
+import { Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import { formatAction, type ActionKind, type RpcAction } from "@raftarium/faults";
 import { capitalized } from "@raftarium/narration";
 import { rpcCallOfAction, runUntilToWire } from "@raftarium/protocol/actions";
@@ -29,7 +29,8 @@ async function command(description: string, call: () => Promise<unknown>): Promi
     await call();
     return COMMAND_SUCCEEDED;
   } catch (error) {
-    return { ok: false, message: capitalized(formatRpcError(error, description)) };
+    const isRefused = ConnectError.from(error).code === Code.FailedPrecondition;
+    return { ok: false, message: capitalized(formatRpcError(error, description)), isRefused };
   }
 }
 

@@ -59,6 +59,7 @@ export async function startProcessesOver(
   if (!confirm(question + programsWarning(view))) return;
   showNotice("Starting over…");
   const result = await commands.startOver();
+  if (result.isRefused === true) return showNotice(result.message);
   // If an edited node fails either call, the new cluster still exists and stores the setting.
   await Promise.all(keptElections(view).map((action) => commands.act(action)));
   if (result.ok) location.replace(location.pathname);
