@@ -8,7 +8,7 @@ import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/narratio
 import { laneOf } from "../lanes.ts";
 import type { Layout, Stage } from "../types.ts";
 import { routeOriginOf, clientsOf } from "./column.ts";
-import { OTHER_CLIENTS_ROW_ID, WEB_UI_ROW_ID } from "./rows.ts";
+import { WEB_UI_ROW_ID, anonymousRowIdOf } from "./rows.ts";
 import type {
   ClientRequestMark,
   ClientMark,
@@ -59,7 +59,7 @@ function fraction(timeUs: number, fromUs: number): number {
  */
 function keyOf(request: RequestView, rows: readonly ClientMark[], view: ClusterView): string {
   if (isFromWebUi(request)) return WEB_UI_ROW_ID;
-  if (request.client === undefined) return OTHER_CLIENTS_ROW_ID;
+  if (request.client === undefined) return anonymousRowIdOf(view, request);
   const { intent, description } = request;
   const isOf = ({ leaseId }: LockQueueMark) =>
     leaseId === intent?.leaseId || description.endsWith(`/${leaseId}`);

@@ -70,3 +70,14 @@ test.each([
   const puts = nodeIds.map((nodeId, at) => [nodeId, { ...put, requestId: `${at}` }] as const);
   expect(programRows(...puts)).toMatchObject([{ state }]);
 });
+
+test("the load's requests belong to its row, and other anonymous requests do not", () => {
+  const load = { requestsPerSecond: 10, answeredPerSecond: 0, failedPerSecond: 0, latencyMs: 0 };
+  const namesAfter = (description: string) =>
+    programRows(
+      [0, { kind: "load-changed", load }],
+      [1, { kind: "request-started", requestId: "1", description, write: true }],
+    ).map(({ name }) => name);
+  expect(namesAfter("load-3=23")).toEqual(["Load"]);
+  expect(namesAfter("fruit=pear")).toEqual(["Other clients", "Load"]);
+});

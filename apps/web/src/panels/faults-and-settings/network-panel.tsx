@@ -4,7 +4,8 @@
  */
 import "../../styles/control.css";
 import { hostFaultAction, type RaftTiming } from "@raftarium/faults";
-import { HOST_FAULTS } from "@raftarium/observer";
+import { formatDuration } from "@raftarium/narration";
+import { HOST_FAULTS, type ClusterView } from "@raftarium/observer";
 import { useEffect } from "react";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
@@ -163,10 +164,19 @@ function Timing() {
 const LOADS = [0, 10, 100, 1000, 5000, 20_000];
 const formatLoad = (count: number) => (count === 0 ? "none" : `${count} a second`);
 
+function describeLoad({ load, speed }: ClusterView): string {
+  if (load === undefined || load.requestsPerSecond === 0) return "Counted in the cluster's time.";
+  const { answeredPerSecond, failedPerSecond, clusterLatencyMs = load.latencyMs * speed } = load;
+  const failures = failedPerSecond === 0 ? "" : `; ${failedPerSecond} a second fail`;
+  if (answeredPerSecond === 0) return `Waiting for a write to commit${failures}.`;
+  const latency = `half within ${formatDuration(clusterLatencyMs)}`;
+  return `Reached: ${answeredPerSecond} a second, ${latency}, in cluster time${failures}.`;
+}
+
 function Load() {
-  const load = useTimeline((state) => state.view.load);
+  const requestsPerSecond = useTimeline(({ view }) => view.load?.requestsPerSecond ?? 0);
+  const figures = useTimeline(({ view }) => describeLoad(view));
   const act = useActions();
-  const { requestsPerSecond = 0, answeredPerSecond = 0, failedPerSecond = 0 } = load ?? {};
   return (
     <SettingsGroup title="Load" categories={["load"]}>
       <div className="control-row">
@@ -177,12 +187,7 @@ function Load() {
           format={formatLoad}
           onChange={(count) => act([{ kind: "load", requestsPerSecond: count }])}
         />
-        <p className="control-words">
-          {requestsPerSecond === 0
-            ? "Counted in the cluster's time."
-            : `Reached: ${answeredPerSecond} a second, half of them within ${load?.latencyMs} ms` +
-              (failedPerSecond === 0 ? "." : `; ${failedPerSecond} failed.`)}
-        </p>
+        <p className="control-words">{figures}</p>
       </div>
     </SettingsGroup>
   );

@@ -1,0 +1,52 @@
+/** Measures the throughput and latency of generated load over the last second of cluster time. */
+import type { LoadView } from "@raftarium/observer";
+
+const SECOND_US = 1_000_000;
+
+/** All times are in cluster microseconds. */
+export interface LoadMeter {
+  answered(sentUs: number, nowUs: number): void;
+  failed(count: number, nowUs: number): void;
+  /** Returns the current figures. `speed` converts the latency to wall-clock time. */
+  read(nowUs: number, speed: number): LoadView;
+}
+
+export function createLoadMeter(requestsPerSecond: number, startUs: number): LoadMeter {
+  const intervalUs = SECOND_US / requestsPerSecond;
+  const windowUs = Math.max(SECOND_US, 2 * intervalUs);
+  /** The recent outcomes, oldest first. A failure has no latency. */
+  let outcomes: { readonly atUs: number; readonly latencyUs: number | null }[] = [];
+
+  /**
+   * Returns the time that the outcomes span, in which each takes one interval between requests.
+   * Dividing by the window instead would make a low rate depend on the moment of reading.
+   */
+  function spanUs(fromUs: number, nowUs: number): number {
+    const [first, last] = [outcomes[0], outcomes.at(-1)];
+    if (first === undefined || last === undefined) return Infinity;
+    return Math.max(nowUs, last.atUs + intervalUs) - Math.min(first.atUs, fromUs + intervalUs);
+  }
+
+  return {
+    answered(sentUs, nowUs) {
+      if (sentUs >= startUs) outcomes.push({ atUs: nowUs, latencyUs: nowUs - sentUs });
+    },
+    failed(count, nowUs) {
+      for (let each = 0; each < count; each += 1) outcomes.push({ atUs: nowUs, latencyUs: null });
+    },
+    read(nowUs, speed) {
+      outcomes = outcomes.filter(({ atUs }) => atUs > nowUs - windowUs);
+      const sorted = outcomes.flatMap(({ latencyUs }) => latencyUs ?? []).toSorted((a, b) => a - b);
+      const medianUs = sorted[Math.floor(sorted.length / 2)] ?? 0;
+      // No response can be expected until one latency after the start.
+      const seconds = spanUs(Math.max(nowUs - windowUs, startUs + medianUs), nowUs) / SECOND_US;
+      return {
+        requestsPerSecond,
+        answeredPerSecond: Math.round(sorted.length / seconds),
+        failedPerSecond: Math.round((outcomes.length - sorted.length) / seconds),
+        latencyMs: Math.round(medianUs / speed) / 1000,
+        clusterLatencyMs: Math.round(medianUs) / 1000,
+      };
+    },
+  };
+}
