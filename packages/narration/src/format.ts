@@ -1,6 +1,7 @@
 /** Formats node status labels and other phrases that several views share. */
 import {
   activeHostFaults,
+  hasObservedTerm,
   voterSetsAt,
   EDITED,
   hasProcess,
@@ -100,7 +101,8 @@ export function nodeLabel(node: ClusterNode, view?: ClusterView): string {
   const status = formatExclusion(node) ?? displayedRoleOf(node);
   const buggy = hasOwnBug(node, view) ? ["started with a bug"] : [];
   const faults = [...buggy, ...injectedFaultLabels(node)];
-  return [`Node ${nodeId}`, status, `term ${term}`, health, ...faults].join(", ");
+  const terms = hasObservedTerm(node) ? [`term ${term}`] : [];
+  return [`Node ${nodeId}`, status, ...terms, health, ...faults].join(", ");
 }
 
 /** The prefix that etcd clients expect on error messages. It is removed for display. */

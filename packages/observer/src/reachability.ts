@@ -89,6 +89,11 @@ export function isParticipating(node: ClusterNode | undefined): node is ClusterN
   return node !== undefined && node.health === "running" && !isExcluded(node);
 }
 
+/** Returns false for a node that has not reported its state, and whose term 0 is only a default. */
+export function hasObservedTerm({ known, term, health }: ClusterNode): boolean {
+  return known || term > 0 || health === "running";
+}
+
 /** Returns the members that may be running, but whose events do not reach the observer. */
 export function unobservedNodeIds(view: ClusterView): readonly NodeId[] {
   const silent = view.nodes.filter(({ health }) => health === "silent").map(({ nodeId }) => nodeId);

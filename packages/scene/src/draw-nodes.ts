@@ -73,10 +73,12 @@ function nameColor(mark: NodeMark, palette: Palette): string {
 
 /** Draws the node's id and term in its circle. A third-party program's longer names are shrunk. */
 function drawName(pen: Pen, mark: NodeMark, palette: Palette): void {
-  const { x, y, radius, name, term } = mark;
+  const { x, y, radius, name, term, hasTerm } = mark;
   const style = { fill: nameColor(mark, palette) };
   const size = Math.min(radius * 0.82, Math.max(NAME_SIZE_MIN, (2.7 * radius) / name.length));
-  pen.text("id", { x, y: y + size * 0.1 }, name, { family: "sans", size, weight: 600 }, style);
+  const baseline = y + size * (hasTerm ? 0.1 : 0.35);
+  pen.text("id", { x, y: baseline }, name, { family: "sans", size, weight: 600 }, style);
+  if (!hasTerm) return;
   const font: Font = { family: "sans", size: Math.max(TERM_SIZE_MIN, radius * 0.34), weight: 500 };
   const fits = `term ${term}`.length * font.size < radius * 3.2;
   pen.text(

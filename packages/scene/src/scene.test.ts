@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { BLANK_SUMMARY, linkKey, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, cut, health, killed, links, message } from "@raftarium/observer/testing";
+import { nodeLabel } from "@raftarium/narration";
 import type { Layout, NodePosition } from "./types.ts";
 import {
   angleAt,
@@ -398,4 +399,17 @@ test("SVG output escapes characters that XML forbids and isolates right-to-left 
     pen.text("words", { x: 1, y: 1 }, "a\u001b[2J\uffff\ud800 < שלום = 1", font, { fill: "red" }),
   );
   expect(svg).toContain(">a\\u{1b}[2J\\u{ffff}\\u{d800} &lt; \u2068שלום\u2069 = 1</text>");
+});
+
+test("an unobserved node shows no term, and a crashed node keeps its last one", () => {
+  const view = clusterOf(
+    [{ term: 3 }],
+    [
+      [1, killed],
+      [2, health("silent")],
+    ],
+  );
+  const svg = toSvg(sceneOf(view, view.timeUs, SIZE, OPTIONS), DARK);
+  expect(svg.match(/term \d/g)).toEqual(["term 3"]);
+  expect(view.nodes.map((node) => nodeLabel(node).includes("term"))).toEqual([true, false]);
 });

@@ -5,6 +5,7 @@
 import { path } from "d3-path";
 import {
   canRoundTrip,
+  hasObservedTerm,
   hasProcess,
   isCampaigning,
   isExcluded,
@@ -69,6 +70,7 @@ function nodeMark(
     role,
     health,
     term,
+    hasTerm: hasObservedTerm(node),
     x: position.x,
     y: position.y,
     radius: role === "learner" ? layout.nodeRadius * 0.72 : layout.nodeRadius,

@@ -89,6 +89,8 @@ export interface NodeMark extends Point {
   readonly role: Role;
   readonly health: Health;
   readonly term: Term;
+  /** False if the term was not observed, in which case it is not drawn. */
+  readonly hasTerm: boolean;
   readonly radius: number;
   readonly timerRadius: number;
   /** True if the node is down or still starting, in which case its last known state is drawn. */
