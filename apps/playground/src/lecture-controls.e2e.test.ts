@@ -1,4 +1,4 @@
-/** Tests the paper's elections, snapshots, paused endpoints and StartOver on real nodes. */
+/** Tests the paper's elections, snapshots, paused endpoints, combined faults and StartOver on real nodes. */
 import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,8 +7,10 @@ import { createConnectTransport } from "@connectrpc/connect-node";
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { bytesOf } from "@raftarium/kv";
 import { leaderOf, nodeById } from "@raftarium/observer";
+import { link } from "@raftarium/observer/testing";
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, WAIT_IF_PAUSED_HEADER } from "@raftarium/protocol/headers";
+import { MembershipService } from "@raftarium/protocol/machine";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { expect, onTestFinished, test } from "vitest";
 import type { StartOptions } from "./assets.ts";
@@ -36,6 +38,7 @@ async function start(options: Partial<StartOptions> = {}) {
   return {
     ...running,
     rpc: createClient(PlaygroundService, transport),
+    members: createClient(MembershipService, transport),
     kv: createClient(KV, transport),
   };
 }
@@ -103,4 +106,23 @@ test("with --data-dir, StartOver moves only the nodes' files, to a directory tha
   expect(await kv.range({ key })).toMatchObject({ count: 0n });
   const previous = await start({ dataDir: previousDataDir });
   expect(await previous.kv.range({ key })).toMatchObject({ count: 1n });
+});
+
+test("a delay outlasts a partition, a pause and membership changes, and a wiped learner stays one", async () => {
+  const { rpc, kv, members, cluster, stream } = await start();
+  await rpc.addNode({});
+  await members.setVoters({ nodeIds: [1n] });
+  await stream.when((view) => leaderOf(view)?.configuration.learners.includes(2) === true);
+  const fault = { delayMs: 5, duplicateRate: 0.1 };
+  await cluster.setLinks([link(1, 2, fault), link(2, 1, fault)]);
+  await cluster.partition([]);
+  await cluster.pause(2);
+  await cluster.partition([[1, 2]]);
+  await cluster.resume(2);
+  expect(cluster.links()).toEqual([link(1, 2, fault), link(2, 1, fault)]);
+  await rpc.wipeNode({ nodeId: 2n });
+  expect(cluster.links()).toEqual([link(1, 3, fault), link(3, 1, fault)]);
+  await kv.put({ key });
+  await stream.when((view) => nodeById(view, 3)?.rows.length === 1);
+  expect(nodeById(stream.view(), 3)?.role).toBe("learner");
 });

@@ -43,6 +43,26 @@ describe("LinkTable", () => {
     expect(table.links()).toEqual([link(1, 2, { delayMs: 9 })]);
   });
 
+  test("a cut replaces a fault of some message kinds instead of extending it to all kinds", () => {
+    const table = createLinkTable(() => [1, 2]);
+    table.set(link(1, 2, { delayMs: 9, messageKinds: ["vote"] }));
+    table.partition([]);
+    expect(table.of(1, 2)).toEqual(CUT);
+  });
+
+  test("a new node gets only what all links share, even if it replaces one of two nodes", () => {
+    let ids = [1, 2];
+    const table = createLinkTable(() => ids);
+    table.setAll([link(1, 2, { delayMs: 9 }), link(2, 1, { ...CUT, delayMs: 50, dropRate: 0.5 })]);
+    ids = [1];
+    table.prune();
+    table.join(3);
+    expect(table.links()).toEqual([link(1, 3, { delayMs: 9 }), link(3, 1, { delayMs: 9 })]);
+    table.heal();
+    table.join(4);
+    expect(table.links()).toEqual([]);
+  });
+
   test("prune removes the link faults of removed nodes, and heal removes all link faults", () => {
     let ids = [1, 2, 3];
     const table = createLinkTable(() => ids);

@@ -52,6 +52,24 @@ describe("links", () => {
     expect(texts()).toEqual(["Each link loses 20 % of its messages"]);
   });
 
+  test("the feed tells cuts apart from a delay that outlasts them, and skips a new node's links", () => {
+    const { emit, texts } = createFeedFixture();
+    const setAll = (delayMs: number, isolatedId: number | null, ids = [1, 2, 3, 4, 5]) => {
+      const linkOf = (a: number, b: number) =>
+        link(a, b, { delayMs, cut: a === isolatedId || b === isolatedId });
+      emit(0, links(...ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => linkOf(a, b)))));
+    };
+    setAll(0, 4);
+    setAll(100, 4);
+    setAll(100, null);
+    setAll(100, null, [1, 2, 3, 4, 5, 6]);
+    expect(texts()).toEqual([
+      "All links were reconnected",
+      "Each link takes 100 ms longer",
+      "Node 4 was cut off from all others",
+    ]);
+  });
+
   test("the feed describes a partition by its groups and an isolated node by its id", () => {
     const { emit, texts } = createFeedFixture();
     const apart = (...groups: readonly number[][]) =>

@@ -55,6 +55,10 @@ test("the autopilot keeps injecting faults after its panel closes, until it is s
   await page.getByRole("button", { name: "Heal all", disabled: false }).waitFor();
   await button("Autopilot is on · Stop").click();
   await button("Autopilot is on · Stop").waitFor({ state: "detached" });
+  for (const name of ["Faults and settings", "Autopilot", "close"]) await button(name).click();
+  await button("Autopilot is on · Stop").waitFor();
+  await button("Heal all").click();
+  await button("Autopilot is on · Stop").waitFor({ state: "detached" });
 });
 
 test("a later visit still offers the first lesson, which replaces the playground at once", async () => {

@@ -2,8 +2,7 @@
  * Takes every lesson in the simulator as a user would: by following its checklist with the web UI's
  * own menus and buttons, in each way that the UI offers, and with plausible mistakes.
  */
-import { cutBetween } from "@raftarium/faults";
-import type { ClusterAction } from "@raftarium/faults";
+import { cutBetween, type ClusterAction } from "@raftarium/faults";
 import {
   LESSONS,
   nextTaskOf,

@@ -1,0 +1,56 @@
+/** Tests that the stage states a shared link fault once, and labels only the exceptions. */
+import type { LinkFault } from "@raftarium/observer";
+import { clusterOf, link, links } from "@raftarium/observer/testing";
+import { expect, test } from "vitest";
+import { commonLinkFault, stageOf } from "./index.ts";
+
+const SHARED = { delayMs: 100, jitterMs: 20, dropRate: 0.05 };
+const TEXT = "+100 ms to 120 ms, 5 % lost";
+
+/** Draws nodes whose links have the same fault in both directions, given by the higher id. */
+function draw(count: number, faultOf: (higherId: number) => Partial<LinkFault>) {
+  const ids = Array.from({ length: count }, (_, at) => at + 1);
+  const all = ids.flatMap((a) =>
+    ids.filter((b) => b !== a).map((b) => link(a, b, faultOf(Math.max(a, b)))),
+  );
+  const view = clusterOf(count, [[0, links(...all)]]);
+  const marks = stageOf(view, { width: 900, height: 560 }).links;
+  return {
+    common: commonLinkFault(view),
+    labels: marks.flatMap(({ labels }) => labels.map(({ text }) => text)),
+    laneCount: marks.flatMap(({ lanes }) => lanes).length,
+  };
+}
+
+test.each([5, 9])(
+  "a partition of %d nodes with a shared fault adds no label and no lane",
+  (count) => {
+    expect(draw(count, (id) => ({ ...SHARED, cut: id === count }))).toEqual({
+      common: `All links: ${TEXT}`,
+      labels: [],
+      laneCount: 0,
+    });
+    expect(draw(count, (id) => (id === count ? { cut: true } : SHARED))).toEqual({
+      common: `All uncut links: ${TEXT}`,
+      labels: [],
+      laneCount: 0,
+    });
+  },
+);
+
+test("an exception is labeled once, with only its differences", () => {
+  expect(
+    draw(9, (id) => (id === 2 ? { dropRate: 0.05, duplicateRate: 0.5 } : SHARED)),
+  ).toMatchObject({
+    common: `All links, unless labeled: ${TEXT}`,
+    labels: ["no delay, 50 % twice"],
+  });
+});
+
+test("the fault of one node's links is not shared, although they are most links of three nodes", () => {
+  expect(draw(3, (id) => (id === 3 ? SHARED : {}))).toEqual({
+    common: "",
+    labels: [TEXT, TEXT],
+    laneCount: 4,
+  });
+});
