@@ -29,11 +29,13 @@ export class KeyValueList implements Iterable<KeyValue> {
   /** The total size of the keys and values. */
   byteCount = 0;
 
-  /** Appends a pair. Small pairs are copied, so their arrays may be temporary views. */
-  readonly add = (kv: KeyValue): void => {
+  /** Appends a pair. It is copied if it is small or borrowed (see `PairVisitor`). */
+  readonly add = (kv: KeyValue, isBorrowed: boolean): void => {
     const { key, value, createRevision, modRevision, version, lease } = kv;
     this.byteCount += key.length + value.length;
-    if (key.length + value.length > ENTRY_BYTES_MAX / 2 || lease !== undefined) {
+    const isLarge = key.length + value.length > ENTRY_BYTES_MAX / 2;
+    // A pair with a lease is never packed, so it is never borrowed.
+    if ((isLarge && !isBorrowed) || lease !== undefined) {
       this.#addPosition(-this.#large.push(kv));
       return;
     }
@@ -108,7 +110,7 @@ export class KeyValueList implements Iterable<KeyValue> {
   ): Steps<KeyValueList> {
     const kept = new KeyValueList();
     const numbers = yield* this.sortedIndexes(limit, target, direction, budget);
-    for (const number of numbers.toSorted()) kept.add(this.at(number));
+    for (const number of numbers.toSorted()) kept.add(this.at(number), false);
     return kept;
   }
 

@@ -151,7 +151,7 @@ function* visitManyEvents(
       const events = eventsAt(store, nameOf(key), revision);
       for (const { order } of events.length === 0 ? [write] : events) {
         const value = writer.u32(swapBytes(order)).raw(key).take();
-        sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
+        sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 }, false);
         budget.spend(WORK_UNITS_PER_READ);
       }
     }
