@@ -139,11 +139,10 @@ export class LedgerScenario implements MachineScenario {
     coordinator.poll = (request, reply) =>
       poll(request, (report) => {
         const [clusterVersion] = this.#olderClusterVersions;
-        reply(
-          report instanceof Error || clusterVersion === undefined
-            ? report
-            : { ...report, clusterVersion },
-        );
+        // An earlier release stops at the switch to a cluster version that it lacks.
+        const isOlder =
+          clusterVersion !== undefined && clusterVersion >= replica.state.clusterVersion;
+        reply(report instanceof Error || !isOlder ? report : { ...report, clusterVersion });
       });
     const propose = node.propose.bind(node);
     node.propose = (bytes, ...callbacks) => {
