@@ -35,6 +35,8 @@ export interface StepOptions {
 
 export interface ScriptedStream<Response> extends OpenCall {
   readonly responses: Response[];
+  /** The responses that crossed the cancellation on the network. A real client never sees them. */
+  readonly discarded: Response[];
   /** The status, which is null for OK and undefined while the call is open. */
   error: AttemptError | null | undefined;
 }
@@ -149,11 +151,17 @@ export class ApiClient {
       { method, message, headers },
       {
         response: (response) => void (hasRestarted() || stream.responses.push(response)),
+        discarded: (response) => void stream.discarded.push(response),
         end: (error) => void (hasRestarted() || (stream.error = error)),
         readUs: () => readUs,
       },
     );
-    const stream: ScriptedStream<MessageShape<O>> = { ...call, responses: [], error: undefined };
+    const stream: ScriptedStream<MessageShape<O>> = {
+      ...call,
+      responses: [],
+      discarded: [],
+      error: undefined,
+    };
     if (method.methodKind === "bidi_streaming") stream.send(message);
     return stream;
   }

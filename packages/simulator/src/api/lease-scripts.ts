@@ -127,11 +127,23 @@ export function* lockScript(api: ApiClient): Coroutine {
     yield* api.statusOf(expired!.call),
     "mutex: session is expired",
   );
+  yield* cancelDuringEnqueue(api, "m", next!.lease);
+}
 
-  // This client leaves while its entry is being written.
-  (yield* api.open(Lock.method.lock, { name, lease: next!.lease })).cancel();
-  yield* api.sleep(300);
-  yield* waitForQueue(api, "m", 0);
+/**
+ * Checks that a Lock call leaves the queue if it is canceled while its entry is being written. If the
+ * node grants the lock before the cancellation arrives, the lock must stay held, and the call is repeated.
+ */
+function* cancelDuringEnqueue(api: ApiClient, name: string, lease: bigint): Coroutine {
+  for (;;) {
+    const call = yield* api.open(Lock.method.lock, { name: encodeAscii(name), lease });
+    call.cancel();
+    yield* api.sleep(300);
+    const [granted] = call.discarded;
+    if (granted === undefined) return yield* waitForQueue(api, name, 0);
+    api.expect("the queue of a granted lock", yield* keysUnder(api, `${name}/`), [granted.key]);
+    yield* api.call(Lock.method.unlock, { key: granted.key });
+  }
 }
 
 /** Checks that nothing enters the log that a member with an earlier release would apply differently. */

@@ -67,6 +67,8 @@ export type Reply<Value> = Outcome<Value> & { readonly nodeId: number | null };
 
 export interface StreamListener<Response> {
   response(message: Response): void;
+  /** Receives a response that the node sent before the client's cancellation reached it. */
+  discarded?(message: Response): void;
   end(error: AttemptError | null): void;
   /** Returns the time that the client takes to read a response before it reads the next. */
   readUs?(message: Response): number;
@@ -126,7 +128,8 @@ export class VirtualClient {
     };
     const response = (message: MessageShape<O>, onRead: () => void): void =>
       toClient(() => {
-        if (!isOver) listener.response(message);
+        if (isOver) return listener.discarded?.(message);
+        listener.response(message);
         if (!isOver) onRead();
       }, listener.readUs?.(message));
     const sent = {
