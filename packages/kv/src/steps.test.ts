@@ -201,3 +201,11 @@ test("revoking a lease sorts its keys over several steps, and deletes them in ke
   watches.advance();
   expect(deleted).toEqual(Array.from({ length: KEYS }, (_, at) => nameOfKey(at)));
 });
+
+test("a range deletion reports long keys intact although it rewrites their page", () => {
+  const machine = createKv();
+  const names = [1, 2].map((at) => nameOfKey(at).padEnd(100, "."));
+  for (const name of names) machine.apply(encodePut(bytesOf(name), bytesOf("1")), 1);
+  const { changes } = machine.apply(encodeCommand({ kind: "delete-range", ...ALL }), 2);
+  expect(changes.map(({ key }) => nameOf(key))).toEqual(names);
+});

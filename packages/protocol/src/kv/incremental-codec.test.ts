@@ -3,14 +3,22 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
 import { expect, test } from "vitest";
-import { runToCompletion } from "@raftarium/kv";
-import type { KeyValue, OperationResponse, RangeResponse } from "@raftarium/kv";
+import { bytesOf, withKnobs } from "@raftarium/bytes";
+import { createKv, encodeCommand, encodePut, runToCompletion } from "@raftarium/kv";
+import type {
+  KeyValue,
+  KvMachine,
+  OperationResponse,
+  RangeRequest,
+  RangeResponse,
+} from "@raftarium/kv";
 import {
   DeleteRangeResponseSchema,
   PutResponseSchema,
   RangeResponseSchema,
   TxnResponseSchema,
 } from "../gen/etcdserverpb/rpc_pb.ts";
+import type { Chunks } from "../base/chunks.ts";
 import { RangeResponseEncoder, encodeResponseIncrementally } from "./incremental-codec.ts";
 import { deleteRangeToWire, putToWire, rangeToWire, txnToWire } from "./kv.ts";
 import { integer } from "../testing/arbitraries.ts";
@@ -87,7 +95,7 @@ test("a range response encoded key by key decodes to the expected message", asyn
   await fc.assert(
     fc.property(range, (response) => {
       const encoder = new RangeResponseEncoder();
-      for (const kv of response.kvs) encoder.take(kv);
+      for (const kv of response.kvs) encoder.take(kv, false);
       const chunks = encoder.finish(response, RESPONDER);
       expect(chunks.length).toBe(chunks.join().length);
       const expected = create(RangeResponseSchema, rangeToWire(response, RESPONDER));
@@ -102,9 +110,51 @@ test("a key with a negative lease id is encoded with the correct length prefix",
   const kv = { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: -5n };
   const response = { kind: "range", revision: 2, kvs: [kv], more: false, count: 1 } as const;
   const encoder = new RangeResponseEncoder();
-  encoder.take(kv);
+  encoder.take(kv, false);
   const expected = create(RangeResponseSchema, rangeToWire(response, RESPONDER));
   const written = Buffer.from(encoder.finish(response, RESPONDER).join());
   const field = toBinary(RangeResponseSchema, create(RangeResponseSchema, { kvs: expected.kvs }));
   expect(written.toString("hex")).toContain(Buffer.from(field).toString("hex"));
 });
+
+const ALL = { key: bytesOf("a"), rangeEnd: bytesOf("z") };
+
+function encodeRange(
+  machine: KvMachine,
+  sortOrder: NonNullable<RangeRequest["sortOrder"]>,
+): Chunks {
+  const encoder = new RangeResponseEncoder();
+  const request = { kind: "range", ...ALL, sortOrder } as const;
+  const found = runToCompletion(machine.rangeInSteps(request, encoder.take));
+  if (!found.ok) throw new Error(found.message);
+  return encoder.finish(found.response, RESPONDER);
+}
+
+test.for(["none", "descend"] as const)(
+  "an encoded range with the sort order %s is unchanged by a deletion that rewrites its page",
+  (sortOrder) => {
+    // These pages hold keys and values that would otherwise be too large to copy.
+    withKnobs({ "packedKeys.pageBytes": 256 * 1024 }, () => {
+      const machine = createKv();
+      for (const text of ["ab", "cd"]) {
+        const long = bytesOf(text.repeat(10_000));
+        machine.apply(encodePut(long, long), 1);
+      }
+      const chunks = encodeRange(machine, sortOrder);
+      const before = Buffer.from(chunks.join());
+      machine.apply(encodeCommand({ kind: "delete-range", ...ALL }), 2);
+      expect(before.equals(chunks.join())).toBe(true);
+    });
+  },
+);
+
+test.for(["none", "descend"] as const)(
+  "a range with the sort order %s does not copy a large value",
+  (sortOrder) => {
+    const machine = createKv();
+    const command = encodePut(bytesOf("b"), new Uint8Array(20_000));
+    machine.apply(command, 1);
+    const { list } = encodeRange(machine, sortOrder);
+    expect(list.some(({ buffer }) => buffer === command.buffer)).toBe(true);
+  },
+);
