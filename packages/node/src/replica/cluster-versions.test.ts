@@ -102,7 +102,9 @@ test.each([
       },
     });
     expect(replay(broken, [switchTo(2), switchTo(2, 2)])).toEqual({ runs: 0 });
-    expect(() => replay(broken, [switchTo(1), switchTo(1, 2)])).toThrow(text);
+    const oldLog = [switchTo(1), switchTo(1, 2)];
+    expect(() => replay(broken, oldLog)).toThrow(new RegExp(`${text}.*a corrected migrate`));
+    expect(replay(second, oldLog)).toEqual({ runs: 1 });
   },
 );
 
@@ -164,6 +166,15 @@ test.each([
   ["stores the context", (state: Runs, context: ApplyContext) => ({ ...state, context })],
 ])("the trial passes if a migration %s", (_, tried) => {
   expect(trialErrorOf(tried)).toBe("");
+});
+
+test("a leader proposes no migration under the rules of cluster version 1", () => {
+  const replica = replicaAtFirstVersion(second);
+  replica.state.clusterVersion = 1;
+  const report = { clusterVersion: 1, latestVersion: 2, triedVersion: 2, trialError: "" };
+  const configuration = { voters: [1], votersOutgoing: [], learners: [] };
+  const survey = { configuration, latest: new Map([[1, report]]), awaited: [] } as never;
+  expect(planSwitch(replica, survey).target).toBeNull();
 });
 
 test("a tie prevents a switch that every member has tried", () => {

@@ -410,7 +410,13 @@ export class Replica implements SnapshotGate {
       this.versions.migrate(entry.version, false, this.#contextOf(index, term));
       return true;
     } catch (error) {
-      if (entry.clusterVersion < CLUSTER_VERSION.stateHashes) throw error;
+      if (entry.clusterVersion < CLUSTER_VERSION.stateHashes) {
+        throw new Error(
+          `${(error as Error).message}; the switch at entry ${index} follows the rules of Raftarium ` +
+            "0.3.0 and cannot be skipped, so restart with a corrected migrate. The data directory is intact",
+          { cause: error },
+        );
+      }
       for (const listener of this.listeners)
         listener.onMigrationFailed?.(entry.version, error as Error);
       return false;
