@@ -1,5 +1,5 @@
 /** Tests that every API script runs to its end, and that a script notices a wrong response. */
-import { createKv } from "@raftarium/kv";
+import { abandonEntry, createKv } from "@raftarium/kv";
 import { expect, test } from "vitest";
 import { RELIABLE_NETWORK } from "../base/swarm-settings.ts";
 import { simulate, type SimulationOptions } from "../fuzz/simulation.ts";
@@ -61,4 +61,28 @@ test("the scripts detect a store that lets everyone read", () => {
       ?.explanation;
   }
   expect(explanation).toMatch(/permission denied|refusal of a watch/);
+});
+
+/** A sole voter with such a disk often grants a lock before the cancellation arrives. */
+const FAST_GRANTS = { nodeCount: 1, overrides: { ...CALM, syncUsMin: 1, syncJitterUs: 0 } };
+
+test("a lock that is granted before its cancellation arrives stays held", () => {
+  let wasGranted = false;
+  for (let seed = 1; seed <= SEEDS_MAX && !wasGranted; seed += 1) {
+    const { violation, faults } = run(seed, FAST_GRANTS);
+    expect(violation, `seed ${seed}`).toBeNull();
+    wasGranted = new Map(faults).has("lock granted before its cancellation");
+  }
+  expect(wasGranted).toBe(true);
+});
+
+const ignoringEarlyCancellations: typeof abandonEntry = (entry, wasConnected) =>
+  wasConnected ? abandonEntry(entry, wasConnected) : null;
+
+test("the scripts detect a Lock call that stays queued although its cancellation arrived first", () => {
+  const sabotage = { abandonEntry: ignoringEarlyCancellations };
+  let explanation: string | undefined;
+  for (let seed = 1; seed <= SEEDS_MAX && explanation === undefined; seed += 1)
+    explanation = run(seed, { ...FAST_GRANTS, sabotage }).violation?.explanation;
+  expect(explanation).toContain("the queue of m did not reach the length 0");
 });

@@ -143,6 +143,7 @@ function* cancelDuringEnqueue(api: ApiClient, name: string, lease: bigint): Coro
     if (granted === undefined) return yield* waitForQueue(api, name, 0);
     api.expect("the queue of a granted lock", yield* keysUnder(api, `${name}/`), [granted.key]);
     yield* api.call(Lock.method.unlock, { key: granted.key });
+    api.run.counts.add("lock granted before its cancellation");
   }
 }
 
