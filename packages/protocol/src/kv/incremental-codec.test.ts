@@ -134,14 +134,15 @@ test.for(["none", "descend"] as const)(
   "an encoded range with the sort order %s is unchanged by a deletion that rewrites its page",
   (sortOrder) => {
     // These pages hold keys and values that would otherwise be too large to copy.
-    withKnobs({ "packedKeys.pageBytes": 256 * 1024 }, () => {
+    withKnobs({ "packedKeys.pageBytes": 32 * 1024, "encoder.zeroCopyBytesMin": 64 }, () => {
       const machine = createKv();
       for (const text of ["ab", "cd"]) {
-        const long = bytesOf(text.repeat(10_000));
+        const long = bytesOf(text.repeat(1000));
         machine.apply(encodePut(long, long), 1);
       }
       const chunks = encodeRange(machine, sortOrder);
       const before = Buffer.from(chunks.join());
+      expect(fromBinary(RangeResponseSchema, before).kvs).toHaveLength(2);
       machine.apply(encodeCommand({ kind: "delete-range", ...ALL }), 2);
       expect(before.equals(chunks.join())).toBe(true);
     });
