@@ -1,6 +1,6 @@
 /** The instances of the program under test, which start and stop together. */
 import type { ProgramController } from "../scenarios/scenario.ts";
-import { trySendSignal } from "./process-tree.ts";
+import { trySendSignal } from "@raftarium/system/process-tree";
 import type { ProgramProcess } from "./program.ts";
 
 export class ProgramInstances implements ProgramController {

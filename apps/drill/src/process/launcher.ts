@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { startWatchdog } from "@raftarium/supervisor";
 import { sleep } from "@raftarium/app-playground/base/clock";
 import type { OutputSink } from "./output-log.ts";
-import { TREE_MARKER_VARIABLE, ProcessTree, ownStartTicks } from "./process-tree.ts";
+import { ProcessTree, ownStartTicks } from "@raftarium/system/process-tree";
 
 /** How long a command may take to exit after SIGTERM, before it gets SIGKILL. */
 const GRACE_MS = 3_000;
@@ -52,7 +52,7 @@ export function createCommandLauncher(): CommandLauncher {
       const child = spawn(command, args, {
         // Start the command in its own session and process group, which Ctrl-C does not reach.
         detached: true,
-        env: { ...env, [TREE_MARKER_VARIABLE]: marker },
+        env: { ...env, RAFTARIUM_DRILL_ID: marker },
         // Standard input stays open, because some programs exit when it is closed.
         stdio: ["pipe", "pipe", "pipe"],
       });

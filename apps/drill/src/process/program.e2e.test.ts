@@ -11,7 +11,7 @@ import { environmentFor, expandPlaceholders, requireExecutable } from "./environ
 import { awaitSuccess, runSetup, startLoadCommand } from "./hooks.ts";
 import { createCommandLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
-import { ProcessTree } from "./process-tree.ts";
+import { ProcessTree } from "@raftarium/system/process-tree";
 import { ProgramProcess } from "./program.ts";
 
 function createContext() {

@@ -5,7 +5,7 @@
  * Its arguments are the drill's marker and start time (see `ProcessTree`).
  */
 import { createInterface } from "node:readline";
-import { ProcessTree } from "./process-tree.ts";
+import { ProcessTree } from "@raftarium/system/process-tree";
 
 const [marker, startTicks] = process.argv.slice(2);
 if (marker === undefined || marker === "") throw new Error("expected a marker, got none");

@@ -6,10 +6,7 @@
  * parent, or by a marker in the environment that they inherited.
  */
 import { readFileSync, readdirSync } from "node:fs";
-import { hasExited, readProcStat, type ProcStat } from "@raftarium/system/proc-stat";
-
-/** The environment variable that marks the processes of a tree. */
-export const TREE_MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
+import { hasExited, readProcStat, type ProcStat } from "./proc-stat.ts";
 
 /** The unit of CPU times in /proc, which is the same on every Linux host. */
 const MS_PER_TICK = 10;
@@ -29,13 +26,19 @@ export class ProcessTree {
 
   /**
    * @param rootPids processes that were started in a session of their own.
-   * @param marker the start of the value of `TREE_MARKER_VARIABLE` in their environment.
+   * @param marker a unique text in the environment of the tree's processes.
    * @param startTicksMin excludes older processes, whose environment is then never read.
    */
   constructor(rootPids: readonly number[], marker: string, startTicksMin = ownStartTicks()) {
     this.#rootPids = rootPids;
-    this.#marker = `${TREE_MARKER_VARIABLE}=${marker}`;
+    this.#marker = marker;
     this.#startTicksMin = startTicksMin;
+  }
+
+  /** Adds a running process that has no session of its own. Without /proc, it has no effect. */
+  add(pid: number): void {
+    const stat = readProcStat(pid);
+    if (stat !== null) this.#known.set(pid, stat.startTicks);
   }
 
   /** Returns the pids of the running processes. Without /proc, returns only the root pids. */
@@ -53,7 +56,11 @@ export class ProcessTree {
 
   /** Sends a signal to each process once. Returns false if there is none. */
   signal(name: NodeJS.Signals): boolean {
-    const targets = this.#members()?.map(({ pid }) => pid) ?? this.#rootPids.map((pid) => -pid);
+    // A signal to a group also reaches the processes that were forked since the scan.
+    const outside = (this.#members() ?? []).filter(
+      ({ groupPid }) => !this.#rootPids.includes(groupPid),
+    );
+    const targets = [...this.#rootPids.map((pid) => -pid), ...outside.map(({ pid }) => pid)];
     return targets.filter((target) => trySendSignal(target, name)).length > 0;
   }
 

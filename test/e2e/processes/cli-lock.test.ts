@@ -1,0 +1,111 @@
+/** Tests that `client lock` ends its command's processes before it releases the lock. */
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { hasExited, readProcStat } from "../../../packages/system/src/proc-stat.ts";
+import { beforeAll, expect, onTestFinished } from "vitest";
+import { runCli } from "../../../apps/cli/src/testing/run.ts";
+import { missingCommand, testUnless } from "../../support/requirements.ts";
+import { eventually, startChildProcess, stopChildProcess } from "./spawn.ts";
+import { startStableCluster } from "./stable-cluster.ts";
+
+const test = testUnless(missingCommand("setsid", "--version"));
+const PROGRAM = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+/** This grandchild of the tool reports SIGTERM, and ends only when the test allows it. */
+const WORKER = `trap 'echo >>signaled' TERM
+trap '' INT HUP
+echo "worker $$"
+while [ -e worker.sh ] && [ ! -e finish ]; do sleep 0.05; done`;
+let endpoint: string;
+
+beforeAll(async () => {
+  const cluster = await startStableCluster(1);
+  endpoint = cluster.addresses[0]!;
+  return () => cluster.close();
+});
+
+const client = async (...args: string[]) =>
+  (await runCli(["--endpoints", endpoint, ...args])).output;
+const holderOf = async (name: string) =>
+  /\/([\da-f]+)/.exec(await client("get", `${name}/`, "--prefix"))?.[1];
+const isRunning = (pid: number) => !hasExited(readProcStat(pid)?.state ?? "X");
+
+/** Starts the tool with the arguments of a shell command line. */
+function start(args: string, { terminal = false } = {}) {
+  const directory = mkdtempSync(join(tmpdir(), "lock-"));
+  writeFileSync(join(directory, "worker.sh"), WORKER);
+  const line = `echo "tool $$"; exec "${process.execPath}" "${PROGRAM}" --endpoints ${endpoint} ${args}`;
+  const running = terminal
+    ? startChildProcess("script", ["-qefc", line, "/dev/null"], directory)
+    : startChildProcess("setsid", ["--wait", "sh", "-c", line], directory);
+  const finish = () => writeFileSync(join(directory, "finish"), "");
+  onTestFinished(() => {
+    finish();
+    return stopChildProcess(running);
+  });
+  const pidOf = async (name: string) =>
+    Number(await eventually(name, () => new RegExp(`${name} (\\d+)`).exec(running.output())?.[1]));
+  const signaled = join(directory, "signaled");
+  const signals = () => (existsSync(signaled) ? readFileSync(signaled).length : 0);
+  return { ...running, finish, pidOf, signals };
+}
+
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+  test(`after a repeated ${signal}, the lock is held until the command's child has ended`, async () => {
+    const tool = start(`lock ${signal} --ttl 600 -- sh -c 'sh worker.sh; true'`);
+    await tool.pidOf("worker");
+    process.kill(await tool.pidOf("tool"), signal);
+    await expect.poll(tool.signals).toBe(1);
+    process.kill(await tool.pidOf("tool"), signal);
+    await expect.poll(tool.output).toContain("still running after SIGTERM");
+    expect(await holderOf(signal)).toBeDefined();
+    tool.finish();
+    expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([1, 1, undefined]);
+  });
+
+  test(`an elected candidate resigns on ${signal}`, async () => {
+    const tool = start(`elect chair-${signal} ann --ttl 600`);
+    await expect.poll(tool.output).toContain("leads");
+    process.kill(await tool.pidOf("tool"), signal);
+    expect([await tool.ended, await holderOf(`chair-${signal}`)]).toEqual([0, undefined]);
+  });
+}
+
+test("on a terminal, the command can prompt, and the lease is renewed after Ctrl-C", async () => {
+  const job = `sh -c 'read script </dev/tty && { sh $script & wait; }'`;
+  const tool = start(`lock prompt --ttl 9 -- ${job}`, { terminal: true });
+  tool.child.stdin!.write("worker.sh\n");
+  await tool.pidOf("worker");
+  tool.child.stdin!.write("\x03");
+  await expect.poll(tool.signals).toBe(1);
+  const lease = (await holderOf("prompt"))!;
+  let lowest = Infinity;
+  await eventually("a renewal", async () => {
+    const { ttl } = JSON.parse(await client("lease", "timetolive", lease, "--output", "json"));
+    lowest = Math.min(lowest, ttl);
+    return ttl > lowest;
+  });
+  tool.finish();
+  expect([await tool.ended, await holderOf("prompt")]).toEqual([1, undefined]);
+});
+
+test("a lost lease signals a child that has left the process group", async () => {
+  const tool = start("lock lost --ttl 6 -- sh -c 'setsid sh worker.sh; true'");
+  await tool.pidOf("worker");
+  await client("lease", "revoke", (await holderOf("lost"))!);
+  await expect.poll(tool.signals).toBe(1);
+  tool.finish();
+  expect(await tool.ended).toBe(1);
+  expect(tool.output()).toContain("may have been lost");
+});
+
+test("a normal exit releases the lock and leaves a background child alone", async () => {
+  const tool = start("lock normal --ttl 600 -- sh -c 'sh worker.sh &'");
+  const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
+  await expect.poll(() => isRunning(pid)).toBe(false);
+  expect([isRunning(worker), tool.signals(), await holderOf("normal")]).toEqual([
+    true,
+    0,
+    undefined,
+  ]);
+});
