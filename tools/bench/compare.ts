@@ -103,25 +103,11 @@ export async function compare(
   options: ComparisonOptions,
   log: (line: string) => void,
 ): Promise<ComparisonRow[]> {
-  const load = { valueBytes: 256, keys: 10_000 };
-  const measure = async (
-    cluster: BenchCluster,
-    { target, ...workload }: Workload,
-    seconds = options.seconds,
-  ): Promise<Measurement> => {
-    const members = await cluster.members();
-    const targets = target === "all" ? members : members.slice(0, 1);
-    const addresses = targets.map(({ address }) => address);
-    const before = members.map(({ pid }) => cpuTimeUs(pid));
-    const { trust } = cluster;
-    const result = await client.run({ ...load, ...workload, seconds, addresses, trust });
-    const used = members.map(({ pid }, at) => cpuTimeUs(pid) - before[at]!);
-    return { ...result, processorUs: used.map((us) => us / result.count) };
-  };
   // Warm up every operation first, so that no cluster is measured cold.
   for (const operation of options.operations) {
     const warming = { operation, target: "all", clients: 256 } as const;
-    for (const cluster of clusters) await measure(cluster, warming, options.warmUpSeconds);
+    for (const cluster of clusters)
+      await measureRound(cluster, client, warming, options.warmUpSeconds);
   }
   const rows: ComparisonRow[] = [];
   for (const operation of options.operations) {
@@ -131,7 +117,9 @@ export async function compare(
         const results = new Map(clusters.map((cluster) => [cluster, [] as Measurement[]]));
         for (let round = 0; round < options.rounds; round += 1) {
           for (const cluster of round % 2 === 0 ? clusters : clusters.toReversed()) {
-            results.get(cluster)!.push(await measure(cluster, workload));
+            results
+              .get(cluster)!
+              .push(await measureRound(cluster, client, workload, options.seconds));
           }
         }
         const row = rowOf(workload, results);
@@ -141,6 +129,23 @@ export async function compare(
     }
   }
   return rows;
+}
+
+export async function measureRound(
+  cluster: BenchCluster,
+  client: LoadClient,
+  { target, ...workload }: Workload,
+  seconds: number,
+): Promise<Measurement> {
+  const load = { valueBytes: 256, keys: 10_000 };
+  const members = await cluster.members();
+  const targets = target === "all" ? members : members.slice(0, 1);
+  const addresses = targets.map(({ address }) => address);
+  const before = members.map(({ pid }) => cpuTimeUs(pid));
+  const { trust } = cluster;
+  const result = await client.run({ ...load, ...workload, seconds, addresses, trust });
+  const used = members.map(({ pid }, at) => cpuTimeUs(pid) - before[at]!);
+  return { ...result, processorUs: used.map((us) => us / result.count) };
 }
 
 const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);

@@ -184,7 +184,7 @@ export async function measureEmbeddedIdle(directory: string, log: Log) {
 }
 
 /** Builds the library as it is published. Its host program runs without V8 flags. */
-async function buildLibrary(
+export async function buildLibrary(
   directory: string,
   checkout = join(import.meta.dirname, "../../.."),
 ): Promise<string[]> {
@@ -210,7 +210,7 @@ async function buildGo(directory: string, log: Log): Promise<string[] | null> {
 
 type Cluster = Awaited<ReturnType<typeof startWorkers>>;
 
-async function startWorkers([program = "", ...args]: readonly string[], directory: string) {
+export async function startWorkers([program = "", ...args]: readonly string[], directory: string) {
   const addresses = (await freePorts(3)).map((port) => `127.0.0.1:${port}`).join(",");
   const workers = ["1", "2", "3"].map((id) => {
     const child = spawn(program, [...args, id, addresses, join(directory, id)], {
@@ -239,8 +239,8 @@ async function startWorkers([program = "", ...args]: readonly string[], director
   };
 }
 
-async function runRound(
-  { cluster, role }: Subject,
+export async function runRound(
+  { cluster, role }: Omit<Subject, "name">,
   inFlight: number,
   seconds: number,
 ): Promise<Round> {

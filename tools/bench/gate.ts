@@ -1,0 +1,133 @@
+/**
+ * The release gate, which compares the CPU time per request with that of another checkout. Both
+ * clusters are under load at once, so that changes in the host's speed cancel. Each trial has new
+ * processes, because V8 optimizes equal code differently from one process to the next.
+ */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { startCluster } from "../../test/e2e/processes/cluster.ts";
+import type { Baseline } from "./baseline.ts";
+import { RATIOS, benchClusters, measureRound } from "./compare.ts";
+import { buildLibrary, runRound, startWorkers } from "./embedded/measure.ts";
+import { createLoadClient, type LoadClient } from "./go-client.ts";
+import { formatRatio, ratioOf, type Ratio } from "./ratio.ts";
+
+const CLIENTS = 64;
+const WARM_UP_SECONDS = 5;
+const SECONDS = 5;
+const TRIALS_MIN = 4;
+const TRIALS_MAX = 12;
+/** A ratio above this fails once its interval excludes equal cost. */
+const RATIO_MAX = 1.05;
+/** A pass requires an interval that excludes this ratio. */
+const REGRESSION_RATIO = 1.1;
+
+type Log = (line: string) => void;
+type Verdict = "passed" | "slower" | "inconclusive";
+
+export interface GateRow {
+  readonly workload: string;
+  readonly ratio: Ratio;
+  readonly verdict: Verdict;
+}
+
+interface Subject<Workload> extends AsyncDisposable {
+  /** Runs a workload, and returns the CPU time of the whole cluster per request. */
+  cpuUs(workload: Workload, seconds: number): Promise<number>;
+}
+
+type Starter<Workload> = (directory: string) => Promise<Subject<Workload>>;
+
+export function verdictOf({ value, low, high }: Ratio): Verdict {
+  if (value > RATIO_MAX) return low > 1 ? "slower" : "inconclusive";
+  return high < REGRESSION_RATIO ? "passed" : "inconclusive";
+}
+
+export async function runGate(directory: string, baseline: Baseline, log: Log): Promise<GateRow[]> {
+  const client = await createLoadClient(directory);
+  const stores = [startCluster, baseline.startCluster].map((start) => storeStarter(start, client));
+  const embedded = [
+    await buildLibrary(join(directory, "ours")),
+    await buildLibrary(join(directory, "theirs"), baseline.directory),
+  ].map(embeddedStarter);
+  log(`CPU time per request from ${CLIENTS} clients, as a ratio to ${baseline.commit}`);
+  const data = join(directory, "data");
+  const rows = [
+    ...(await runTrials(["put", "get", "cas"], stores, data, log)),
+    ...(await runTrials(["leader", "follower"], embedded, data, log)),
+  ];
+  for (const { workload, ratio, verdict } of rows) {
+    log(`${workload.padEnd(10)}${formatRatio(ratio)}  ${verdict}`);
+  }
+  return rows;
+}
+
+/** Repeats trials until every workload has a verdict. The first starter is ours. */
+async function runTrials<Workload extends string>(
+  workloads: readonly Workload[],
+  starters: readonly Starter<Workload>[],
+  directory: string,
+  log: Log,
+): Promise<GateRow[]> {
+  const samples = workloads.map((workload) => ({
+    workload,
+    ours: [] as number[],
+    theirs: [] as number[],
+  }));
+  for (let trial = 1; ; trial += 1) {
+    rmSync(directory, { recursive: true, force: true });
+    await using stack = new AsyncDisposableStack();
+    const subjects: Subject<Workload>[] = [];
+    for (const start of starters) {
+      subjects.push(stack.use(await start(join(directory, String(subjects.length)))));
+    }
+    for (const { workload, ours, theirs } of samples) {
+      const load = (seconds: number): Promise<number[]> =>
+        Promise.all(subjects.map((subject) => subject.cpuUs(workload, seconds)));
+      await load(WARM_UP_SECONDS);
+      const [oursUs = Number.NaN, theirsUs = Number.NaN] = await load(SECONDS);
+      ours.push(oursUs);
+      theirs.push(theirsUs);
+      log(`  trial ${trial}, ${workload}: ${oursUs.toFixed(1)} µs to ${theirsUs.toFixed(1)} µs`);
+    }
+    const rows = samples.map(({ workload, ours, theirs }) => {
+      const ratio = ratioOf(ours, theirs);
+      return { workload, ratio, verdict: verdictOf(ratio) };
+    });
+    const isDecided = rows.every(({ verdict }) => verdict !== "inconclusive");
+    if (trial >= (isDecided ? TRIALS_MIN : TRIALS_MAX)) return rows;
+  }
+}
+
+function storeStarter(
+  start: typeof startCluster,
+  client: LoadClient,
+): Starter<"put" | "get" | "cas"> {
+  return async (directory) => {
+    const nodes = await start(3, { log: { level: "warn" } }, directory);
+    const cluster = benchClusters(nodes, null)[0]!;
+    return {
+      async cpuUs(operation, seconds) {
+        const workload = { operation, target: "all", clients: CLIENTS } as const;
+        const measured = await measureRound(cluster, client, workload, seconds);
+        if (measured.errors > 0) {
+          throw new Error(
+            `expected every request to succeed, got "${measured.firstError}"; use an idle host`,
+          );
+        }
+        return RATIOS["processor time"](measured);
+      },
+      [Symbol.asyncDispose]: () => nodes.close(),
+    };
+  };
+}
+
+function embeddedStarter(command: readonly string[]): Starter<"leader" | "follower"> {
+  return async (directory) => {
+    const cluster = await startWorkers([...command, "defined"], directory);
+    return {
+      cpuUs: async (role, seconds) => (await runRound({ cluster, role }, CLIENTS, seconds)).cpuUs,
+      [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+    };
+  };
+}
