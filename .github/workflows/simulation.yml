@@ -55,13 +55,14 @@ jobs:
   tests:
     name: pnpm ${{ matrix.script }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         script: ["test:nightly", "release:check"]
     env:
       SCRIPT: ${{ matrix.script }}
+      UPGRADE_FROM: all
     steps:
       - uses: actions/checkout@v7.0.0
         with:

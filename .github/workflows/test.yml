@@ -17,7 +17,7 @@ jobs:
   test:
     name: pnpm ${{ matrix.script }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:

@@ -1,5 +1,6 @@
 /** Runs the previous release's tests against today's code, to find breaks that no recorded name shows. */
 import { spawnSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { install, WORKING_TREE } from "../../tools/release/checkout.ts";
 import { releaseRecords } from "../../tools/release/records.ts";
 import { print } from "../support/command.ts";
@@ -25,6 +26,9 @@ const FILTERS = [
   "test/e2e/see/see.",
 ];
 
+/** These tests pass internal structures to the drill's formatters. */
+const EXCLUDED = "apps/drill/src/report/report.e2e.test.ts";
+
 /** Git's pathspecs for the release's files. Today's helpers and examples may be adapted to a break. */
 const RESTORED = [
   "*.test.ts",
@@ -40,11 +44,12 @@ export function runPreviousTests(directory: string, filters: readonly string[]):
   const head = WORKING_TREE.run("git", "rev-parse", "--short", "HEAD");
   print(`Running the tests of ${version} against commit ${head}, without uncommitted changes.`);
   const checkout = install(head, directory);
-  // Packing checks types, which fails once the old tests of internals are restored.
+  // The package must have today's examples, so it is packed before the old ones are restored.
   checkout.run(process.execPath, "apps/raftarium/pack/main.ts", "--out", "packed");
   const env = { ...process.env, PACKED: checkout.path(checkout.find("packed/*.tgz")[0]!) };
   // This also deletes the tests that the release did not have.
   checkout.run("git", "restore", `--source=${commit}`, "--", ...RESTORED);
+  if (filters.length === 0) rmSync(checkout.path(EXCLUDED));
   const vitest = checkout.path("node_modules/.bin/vitest");
   const args = ["run", ...(filters.length > 0 ? filters : FILTERS)];
   return spawnSync(vitest, args, { cwd: checkout.root, stdio: "inherit", env }).status ?? 1;
