@@ -1,12 +1,15 @@
 /**
- * Ends Vitest's output with the reasons for skipped tests, the names of the failed ones, and the
- * line `N passed, N failed`. It also deletes the process logs of the files that passed.
+ * Ends Vitest's output with the time of each slow folder, the reasons for skipped tests, the names
+ * of the failed ones, and the line `N passed, N failed`. It also deletes the process logs of the
+ * files that passed.
  */
 import { existsSync, rmSync } from "node:fs";
-import { relative } from "node:path";
+import { dirname, relative, sep } from "node:path";
 import type { Reporter, TestModule } from "vitest/node";
 import { print } from "./command.ts";
 import { logDirectory } from "./reports.ts";
+
+const PRINTED_FOLDER_MS_MIN = 5_000;
 
 export default class SummaryReporter implements Reporter {
   onTestModuleEnd(module: TestModule): void {
@@ -14,6 +17,7 @@ export default class SummaryReporter implements Reporter {
   }
 
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly { message: string }[]): void {
+    printFolderTimes(modules);
     const tests = modules.flatMap((module) => [...module.children.allTests()]);
     for (const { type, message } of tests.flatMap((test) => test.annotations())) {
       if (type === "notice") print(`note: ${message}`);
@@ -36,6 +40,21 @@ export default class SummaryReporter implements Reporter {
     const passed = results.filter(({ state }) => state === "passed").length;
     const skipped = skips.length === 0 ? "" : `, ${skips.length} skipped`;
     print(`${passed} passed, ${failures.length} failed${skipped}`);
+  }
+}
+
+/** Files run in parallel, so the times add up to more than the duration of the run. */
+function printFolderTimes(modules: readonly TestModule[]): void {
+  const times = new Map<string, number>();
+  for (const module of modules) {
+    const parts = dirname(relative("", module.moduleId)).split(sep);
+    const folder = parts.slice(0, parts[0] === "test" ? 3 : 2).join("/");
+    const { collectDuration, duration } = module.diagnostic();
+    times.set(folder, (times.get(folder) ?? 0) + collectDuration + duration);
+  }
+  for (const [folder, ms] of [...times].toSorted(([, a], [, b]) => b - a)) {
+    if (ms >= PRINTED_FOLDER_MS_MIN)
+      print(`time: ${(ms / 1000).toFixed(0).padStart(5)} s  ${folder}`);
   }
 }
 

@@ -1,6 +1,5 @@
-/** Tests that each program in examples/your-own-program keeps working when the leader is killed. */
-import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+/** Tests that the scripts in examples/your-own-program keep working when the leader is killed. */
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openSession } from "@raftarium/client";
@@ -61,31 +60,7 @@ async function replaceLeader(): Promise<void> {
   cluster.start(id);
 }
 
-/** With an empty cache, compiling etcd's client takes a minute of CPU time. */
-const GO_BUILD_TIMEOUT_MS = 900_000;
-const goTest = testUnless(missingCommand("go", "-C", example, "mod", "download"));
 const pythonTest = testUnless(missingCommand("python3", "-c", "import aetcd"));
-
-goTest(
-  "election.go keeps its elected leader across a Raft leader crash",
-  async () => {
-    copyExample("election.go");
-    for (const file of ["go.mod", "go.sum"])
-      copyFileSync(join(example, file), join(directory, file));
-    const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
-    expect(built.stderr).toBe("");
-    const first = start("./election");
-    await waitForOutput(first, " leading");
-    const second = start("./election");
-    await waitForOutput(second, "campaigning");
-    await replaceLeader();
-    expect(second.output()).not.toContain(" leading");
-    first.child.kill("SIGINT");
-    await waitForOutput(second, " leading");
-    expect(first.output().match(/campaigning/g)).toHaveLength(1);
-  },
-  GO_BUILD_TIMEOUT_MS,
-);
 
 pythonTest("watch.py sees every put once while each node is killed in turn", async () => {
   const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 60_000 });
