@@ -5,6 +5,12 @@ import type { Disk, DiskCallback, DiskError, DiskFile } from "@raftarium/storage
 const IO_ERROR: DiskError = { code: "EIO", message: "EIO: i/o error (injected)" };
 const NO_SPACE_ERROR: DiskError = { code: "ENOSPC", message: "ENOSPC: no space left (injected)" };
 
+/**
+ * The wall time that a failing write takes. The error ends the process, which must first send its
+ * buffered observations, or observers would never learn of the entry that it was writing.
+ */
+const FAILURE_DELAY_MS = 150;
+
 /** Runs `task` after `delayMs` milliseconds of cluster time. */
 export type DelayScheduler = (delayMs: number, task: () => void) => void;
 
@@ -122,7 +128,8 @@ class FaultyFile implements DiskFile {
     write: () => void,
   ): void {
     if (this.#disk.takeFailure()) {
-      setImmediate(() => done(IO_ERROR));
+      // On a busy host, all timers fire in one turn, and sockets are written only after them.
+      setTimeout(() => setImmediate(() => done(IO_ERROR)), FAILURE_DELAY_MS);
       return;
     }
     const end = buffers.reduce((sum, buffer) => sum + buffer.length, position);

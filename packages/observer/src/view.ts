@@ -56,6 +56,11 @@ export const EDITED = "edited";
 /** The `cause` of a process that an exception or a failed assertion ended. */
 export const UNCAUGHT_ERROR_CAUSE = "exit 70";
 
+/** Returns true if a process ended with the message of a real or simulated disk's failure. */
+export function isDiskErrorExit(exit: Pick<ClusterNode, "cause" | "lastWords">): boolean {
+  return exit.cause === "exit 1" && /the disk (?:returned|has failed)/u.test(exit.lastWords);
+}
+
 /** A node's self-reported state (`NodeView`) combined with what its supervisor reports. */
 export interface ClusterNode extends NodeView, HostFaults {
   /**

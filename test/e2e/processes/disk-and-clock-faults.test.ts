@@ -1,6 +1,6 @@
 /** Tests injected disk and clock faults on real node processes. */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { nodeById, type ClusterNode } from "@raftarium/observer";
+import { isDiskErrorExit, nodeById, type ClusterNode } from "@raftarium/observer";
 import { NodeClient } from "./node-client.ts";
 import { base64Of, type NodeStatus } from "./playground.ts";
 import { eventually, retryOn } from "./spawn.ts";
@@ -72,6 +72,11 @@ test("an injected disk failure crashes the node, and the restarted node has a he
     return node.health === "crashed" ? node : undefined;
   });
   expect(ended.lastWords).toContain("EIO");
+  expect(isDiskErrorExit(ended)).toBe(true);
+  // The web UI needs the entry's index to tell whether the followers committed the write.
+  const requests = [...(await playground.view()).requests.values()];
+  const write = requests.find(({ description }) => description.includes("during"));
+  expect(write?.index).toBeGreaterThan(0);
   await playground.electLeader([leader.id]);
   await playground.call("RestartNode", { nodeId: leader.id });
   await waitForNode(leader.id, ({ disk }) => !disk.fail);
@@ -83,11 +88,9 @@ test("an injected disk failure crashes the node, and the restarted node has a he
 test("a leader with an injected full disk transfers leadership, and writes continue", async () => {
   const leader = await playground.leader();
   await playground.call("SetDisk", { nodeId: leader.id, full: true });
-  const big = "x".repeat(1_000_000);
-  await retryOn(/leader changed|transfer/, "the leader to step down", async () => {
-    await putAt(leader, "big", big);
-    return (await playground.nodes()).some(({ term }) => term !== leader.term);
-  });
+  await eventually("the leader steps down without a write", async () =>
+    (await playground.nodes()).some(({ term }) => term !== leader.term),
+  );
   const next = await playground.successor();
   expect(next.id).not.toBe(leader.id);
   await playground.put("after", "taken");
@@ -98,25 +101,28 @@ test("a leader with an injected full disk transfers leadership, and writes conti
 
 test("the cluster rejects writes while all disks are full and accepts them once space is available", async () => {
   const leader = await playground.leader();
-  const ids = [1, 2, 3];
-  for (const nodeId of ids) await playground.call("SetDisk", { nodeId, full: true });
-  const big = "x".repeat(1_000_000);
-  // Writes can still succeed until the preallocated space is used up.
+  await putAt(leader, "key", "kept");
+  const ids = ["1", "2", "3"];
+  const fill = (nodeId: string) => playground.call("SetDisk", { nodeId, full: true });
+  for (const nodeId of ids) if (nodeId !== leader.id) await fill(nodeId);
+  // The leader learns of the full disks from the followers' next responses.
   const errorMessage = await eventually("a write is rejected", () =>
-    putAt(leader, "big", big).then(
+    putAt(leader, "key", "kept").then(
       () => undefined,
       (error: Error) => error.message,
     ),
   );
   expect(errorMessage).toContain("space exceeded");
-  expect(await playground.get("big")).toBe(big);
+  await fill(leader.id);
+  await expect(putAt(leader, "key", "lost")).rejects.toThrow("space exceeded");
+  expect(await playground.get("key")).toBe("kept");
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId });
   await retryOn(/space exceeded/, "writes succeed again", async () => {
-    await putAt(leader, "big", "small");
+    await putAt(leader, "key", "new");
     return true;
   });
-  expect(await playground.get("big")).toBe("small");
-  // The leader transfers leadership if its disk is the first to fill up or the last to recover.
+  expect(await playground.get("key")).toBe("new");
+  // The leader transfers leadership if its disk is the last to recover.
   await playground.electLeader();
 });
 

@@ -86,8 +86,9 @@ export function createClusterController(options: ClusterOptions) {
     // Send the settings, because the process may have been resumed externally. If `resume` resumed
     // it instead, the two sends are coalesced into one Configure call.
     else if (health === "running") sendSettings(nodeId);
-    if (pid === 0) settings.ended(nodeId);
     reportHealth(options, process);
+    // The exit is reported first, so that the end of its faults does not look like a repair.
+    if (pid === 0) settings.ended(nodeId);
   }
 
   async function restart(nodeId: number): Promise<void> {

@@ -244,10 +244,10 @@ describe("disks", () => {
 
   test("a leader is diagnosed as having a full disk when all disks are full", () => {
     const sim = new DiagnosedCluster(3);
-    const [a = 0] = sim.ids;
     const disk = { ...NO_DISK_FAULT, full: true };
     for (const nodeId of sim.ids) sim.begin({ kind: "disk", nodeId, disk });
-    sim.run(1);
+    // The first leader hands over before it learns that the other disks are full too.
+    const a = sim.run(1).leaderId;
     expect(sim.diagnoseNode(a)).toBe(`Node ${a} has a full disk: it takes only what frees space`);
   });
 });

@@ -88,7 +88,7 @@ export class SnapshotHeadroom {
   onWrite(bytes: number): void {
     this.#bytesSinceSnapshot += bytes;
     this.#uncheckedBytes += bytes;
-    if (this.#uncheckedBytes >= this.#bytesPerCheck) this.#check();
+    if (this.#uncheckedBytes >= this.#bytesPerCheck) this.check();
   }
 
   tick(reportedBytes?: number, count = 1): void {
@@ -96,7 +96,7 @@ export class SnapshotHeadroom {
     this.#settlingTicks = Math.max(0, this.#settlingTicks - count);
     if (this.#uncheckedBytes === 0) return;
     this.#ticks += count;
-    if (this.#ticks >= TICKS_PER_CHECK.value) this.#check();
+    if (this.#ticks >= TICKS_PER_CHECK.value) this.check();
   }
 
   onSnapshotStarted(): void {
@@ -123,12 +123,13 @@ export class SnapshotHeadroom {
     this.isLow = false;
   }
 
-  #check(): void {
+  /** Marks the disk as full if the next snapshot would leave less than `spareBytesMin`. */
+  check(spareBytesMin = 0): void {
     if (this.#settlingTicks > 0) return;
     this.#uncheckedBytes = 0;
     this.#ticks = 0;
     this.#measure((spareBytes) => {
-      if (spareBytes < 0) this.#io.markFull();
+      if (spareBytes < spareBytesMin) this.#io.markFull();
     });
   }
 
