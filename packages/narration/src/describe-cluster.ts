@@ -2,7 +2,10 @@
 import {
   NO_HOST_FAULTS,
   byHostFaultChange,
+  hasProcess,
   isSetTo,
+  type AnyHostFault,
+  type FaultParameters,
   type HostFaultKind,
   currentDivergenceOf,
   isKnownViolation,
@@ -71,6 +74,17 @@ function describeHealth({
   }
 }
 
+/** Returns true if a fault merely ended with the node's process, which is not a repair. */
+function isResetByExit(
+  { node }: HostFaultChange,
+  fault: AnyHostFault,
+  parameters: FaultParameters,
+): boolean {
+  if (node === undefined || hasProcess(node) || fault.afterExit === undefined) return false;
+  const remaining = fault.toFields(fault.afterExit(fault.fromFields(node)));
+  return isSetTo({ ...node, ...remaining }, fault, parameters);
+}
+
 export const clusterDescribers: ObservationDescribers = {
   "health-changed": describeHealth,
   "node-removed": ({ nodeId }) => feedEvent(nodeId, [strong("was removed")]),
@@ -79,6 +93,7 @@ export const clusterDescribers: ObservationDescribers = {
   ...byHostFaultChange((fault) => (change: HostFaultChange) => {
     const parameters = fault.fromObservation(change.body);
     if (isSetTo(change.node ?? NO_HOST_FAULTS, fault, parameters)) return null;
+    if (isResetByExit(change, fault, parameters)) return null;
     return feedEvent(change.nodeId, richText`${fault.event(parameters)}`);
   }),
   "replacement-changed"({ body: { lostId, successorId, problem, wiped } }) {

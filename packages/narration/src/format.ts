@@ -6,6 +6,7 @@ import {
   EDITED,
   hasProcess,
   nodesStoringEntry,
+  isDiskErrorExit,
   isExcluded,
   formatList,
   displayedRoleOf,
@@ -71,6 +72,7 @@ function baseStatusOf(node: ClusterNode): string {
     case "crashed":
       if (node.clockErrorUs !== undefined) return "ended";
       if (node.cause === "halted") return "halted";
+      if (isDiskErrorExit(node)) return "crashed (disk error)";
       return SIGNALS[node.cause] ?? (node.cause === "" ? "crashed" : `crashed (${node.cause})`);
     case "stopped":
       return "stopped";

@@ -73,7 +73,7 @@ function clusterClaims(title: string): SentenceChecks {
     [/stopped hearing from node (\d+)/, someFact((_, [id]) => `^${subjectId} follows ${id} `)],
     [/knew no leader/, someFact(() => `^${subjectId} follows null`)],
     [/granted node (\d+) a PreVote.* term (\d+)$/, fact("$1 voted for $1 in $2")],
-    [/^Nodes? (.*) campaigned (?:too|without winning)$/, each(hasCampaigned)],
+    [/^Nodes? (.*) campaigned (?:too|without winning(?:, \d+ times)?)$/, each(hasCampaigned)],
     [
       /^Nodes? (.*) (?:is a candidate|are candidates) for term (\d+)$/,
       each(({ running }, id, [, of]) =>

@@ -175,7 +175,9 @@ export function writeMarkOf(
     };
   if (node.role === "leader" && hasProcess(node)) return progressMark(view, node, write);
   if (!isStored(node, write)) return null;
-  const wordings = [`stored ${name}`, "stored"] as const;
+  const wordings: Mark["wordings"] = node.disk.full
+    ? [`stored ${name} in reserved space`, "in reserved space", "stored"]
+    : [`stored ${name}`, "stored"];
   // This explains why the node still shows the previous value.
   const isUnapplied = state === "committed" && node.appliedIndex < index;
   return {

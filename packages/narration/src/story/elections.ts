@@ -1,6 +1,7 @@
 /**
  * Gives each election one line, from the first timeout until a node wins or all that campaigned
- * follow a leader again. Split votes and repeated PreVotes belong to the same line.
+ * follow a leader again. Split votes and repeated PreVotes belong to the same line. So do
+ * the PreVotes that fail under one leader, until a fault or a setting changes.
  */
 import {
   diagnoseNode,
@@ -19,6 +20,7 @@ import { capitalized, formatNodes, formatSubject } from "../format.ts";
 import { knownVotersOf } from "../marks/election.ts";
 import { formatRefusals } from "../refusals.ts";
 import { richText, strong, strongTerm, type TextSpan } from "../spans.ts";
+import { FAULT_KINDS } from "./faults.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
 type Change = ObservationInContext<"role-changed">;
@@ -37,6 +39,15 @@ interface Campaign {
   readonly fromUs: number;
 }
 
+/** The failed campaigns that share a line. */
+interface Defeats {
+  readonly id: string;
+  readonly leaderId: NodeId;
+  readonly term: Term;
+  readonly nodeIds: ReadonlySet<NodeId>;
+  readonly count: number;
+}
+
 export function victoryTitle(nodeId: NodeId, term: Term): readonly TextSpan[] {
   return richText`${strong(`Node ${nodeId} won `)}${strongTerm(term)}`;
 }
@@ -51,8 +62,24 @@ export class ElectionLines {
   #wonTerm = 0;
   /** The start of the open election. */
   #fromUs = Infinity;
+  /** The number of campaigns that have failed in the open election. */
+  #failedCount = 0;
+  /** While this is set, an open election has no line, because it will probably fail too. */
+  #defeats: Defeats | null = null;
 
-  take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
+  take(observation: Observation, viewBefore: () => ClusterView): StoryLine | null {
+    const hasChanged = this.#defeats !== null && endsDefeats(observation, this.#defeats);
+    if (hasChanged) this.#defeats = null;
+    const line = this.#takeRole(observation, viewBefore);
+    if (line === null && hasChanged && this.#contenders.size > 0)
+      return this.#undecided(observation.timeUs);
+    return this.#defeats !== null && line?.topic === "campaign" ? null : line;
+  }
+
+  #takeRole(
+    { nodeId, timeUs, body }: Observation,
+    viewBefore: () => ClusterView,
+  ): StoryLine | null {
     if (body.kind !== "role-changed") return null;
     const view = viewBefore();
     const change = { nodeId, timeUs, body, view, node: nodeById(view, nodeId) };
@@ -81,8 +108,7 @@ export class ElectionLines {
   }
 
   #undecided(atUs: number): StoryLine {
-    const subject = strong(formatSubject([...this.#contenders.keys()]));
-    const title = richText`${subject} campaigned without winning`;
+    const title = defeatTitle(this.#contenders.keys());
     const replay = { kind: "election", fromUs: this.#fromUs } as const;
     return { id: `election ${this.#count}`, topic: "campaign", atUs, title, steps: [], replay };
   }
@@ -90,6 +116,7 @@ export class ElectionLines {
   #followed({ nodeId, timeUs, body, node }: Change): StoryLine | null {
     this.#campaigns.delete(nodeId);
     if (body.leaderId === null || !this.#contenders.has(nodeId)) return null;
+    if (this.#contenders.get(nodeId) === false) this.#failedCount += 1;
     this.#contenders.set(nodeId, true);
     if ([...this.#contenders.values()].includes(false)) return null;
     const election = node?.election;
@@ -101,7 +128,14 @@ export class ElectionLines {
       refused,
       `Node ${nodeId} accepted node ${body.leaderId} as the leader of term ${body.term}`,
     );
-    return this.#close(nodeId, { ...this.#undecided(timeUs), steps });
+    const line = this.#undecided(timeUs);
+    const id = this.#defeats?.id ?? line.id;
+    const nodeIds = new Set([...(this.#defeats?.nodeIds ?? []), ...this.#contenders.keys()]);
+    const count = (this.#defeats?.count ?? 0) + this.#failedCount;
+    this.#defeats = { id, leaderId: body.leaderId, term: body.term, nodeIds, count };
+    const times = count > nodeIds.size ? `, ${count} times` : "";
+    const title = richText`${defeatTitle(nodeIds)}${times}`;
+    return this.#close(nodeId, { ...line, id, title, steps });
   }
 
   #won({ nodeId, timeUs, body: { term, why }, node }: Change): StoryLine {
@@ -151,9 +185,20 @@ export class ElectionLines {
     const replay = { kind: "election", nodeId, fromUs: this.#fromUs, toUs: line.atUs } as const;
     this.#fromUs = Infinity;
     this.#count += 1;
+    this.#failedCount = 0;
     this.#contenders.clear();
     return { ...line, topic: "election", replay };
   }
+}
+
+function defeatTitle(nodeIds: Iterable<NodeId>): readonly TextSpan[] {
+  return richText`${strong(formatSubject([...nodeIds]))} campaigned without winning`;
+}
+
+/** Returns true if the next campaign may have another cause or outcome than the failed ones. */
+function endsDefeats({ nodeId, body }: Observation, { leaderId, term }: Defeats): boolean {
+  if (body.kind !== "role-changed") return FAULT_KINDS.has(body.kind);
+  return body.term > term || (body.role === "leader") !== (nodeId === leaderId);
 }
 
 function causeOf(change: Change): Cause {

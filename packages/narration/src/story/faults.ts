@@ -2,6 +2,7 @@
 import {
   HOST_FAULTS,
   nodeById,
+  isDiskErrorExit,
   isParticipating,
   mostUpToDateNode,
   UNCAUGHT_ERROR_CAUSE,
@@ -19,7 +20,7 @@ import { describeObservation } from "../describe.ts";
 import { richText, spansToText, strong } from "../spans.ts";
 import { sentences, type StoryLine } from "./line.ts";
 
-const KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
+export const FAULT_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "health-changed",
   "links-changed",
   ...HOST_FAULTS.map(({ kind }) => `${kind}-changed` as const),
@@ -31,6 +32,17 @@ const KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "client-finding",
   "invariant-violated",
 ]);
+
+const FULL_DISK_EXPLANATION = {
+  caveat: "It still stores entries in reserved log space.",
+  steps: sentences(
+    "It tries to free space by taking snapshots",
+    "As a leader, it hands over to a node with free space",
+    "Puts fail while no majority has free space",
+  ),
+};
+const DISK_ERROR_CAVEAT =
+  "It exits instead of retrying, because it cannot know what the disk kept.";
 
 /** Returns the verb for a change of health, or null if the change needs no line. */
 function healthVerb(before: ClusterNode, health: Health): string | null {
@@ -57,8 +69,7 @@ function healthVerb(before: ClusterNode, health: Health): string | null {
 function hasFailed(before: ClusterNode, { health, cause }: BodyOf<"health-changed">): boolean {
   if (health !== "crashed" || before.pid === 0 || before.clockErrorUs !== undefined) return false;
   // V8 aborts a process that runs out of memory.
-  if (cause === UNCAUGHT_ERROR_CAUSE || cause === "SIGABRT") return true;
-  return before.health === "starting" && cause === "exit 1";
+  return [UNCAUGHT_ERROR_CAUSE, "SIGABRT", "exit 1"].includes(cause);
 }
 
 /** Returns a line for a snapshot that keeps no trailing entries, unlike a periodic one. */
@@ -129,11 +140,14 @@ export class FaultLines {
 
   take(observation: Observation, viewBefore: () => ClusterView): StoryLine | null {
     const { nodeId, incarnation, timeUs: atUs, body } = observation;
-    // Other implementations have no address, and report a received snapshot in the same way.
-    if (body.kind === "log-compacted" && nodeById(viewBefore(), nodeId)?.address !== "")
-      return snapshotLine(observation);
+    if (body.kind === "log-compacted") {
+      const node = nodeById(viewBefore(), nodeId);
+      // Other implementations have no address, and report a received snapshot in the same way. A
+      // node with a full disk takes a snapshot after every entry.
+      return node?.address === "" || node?.disk.full === true ? null : snapshotLine(observation);
+    }
     const lostQuorum = body.kind === "role-changed" && body.why?.kind === "heard-no-majority";
-    if (!KINDS.has(body.kind) && !lostQuorum) return deposedLine(observation, viewBefore);
+    if (!FAULT_KINDS.has(body.kind) && !lostQuorum) return deposedLine(observation, viewBefore);
     if (body.kind === "replacement-changed" && body.wiped === true) return null;
     const view = viewBefore();
     const event = describeObservation(observation, view);
@@ -157,12 +171,18 @@ export class FaultLines {
         title: richText`${strong(`Node ${nodeId} stepped down`)} without a majority`,
       };
     }
+    if (body.kind === "disk-changed" && body.disk.full)
+      return { ...line, ...FULL_DISK_EXPLANATION };
     if (body.kind !== "health-changed") return line;
     const node = nodeById(view, nodeId);
     const verb = node === undefined ? null : healthVerb(node, body.health);
     // The line of a removal already implies that the node stops.
     if (verb === null || (verb === "stopped" && isRemoved(view, nodeId))) return null;
     const role = node?.role === "leader" && node.health === "running" ? " as the leader" : "";
+    if (isDiskErrorExit(body)) {
+      const title = richText`${strong(`Node ${nodeId} crashed on a disk error`)}${role}`;
+      return { ...line, steps, title, caveat: DISK_ERROR_CAVEAT };
+    }
     if (hasFailed(node!, body)) {
       const title = richText`${strong(`Node ${nodeId} failed with an error`)}${role}`;
       return { ...line, steps, title, caveat: body.lastWords };

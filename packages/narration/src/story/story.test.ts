@@ -199,3 +199,11 @@ test("a node that an exception ended is told apart from a crashed one, and shows
   expect(titlesAt(-1)).toEqual(["Node 3 failed with an error", "Node 2 crashed"]);
   expect(story.linesAt(view).map(({ caveat }) => caveat)).toEqual([lastWords, undefined]);
 });
+
+test("a repeated campaign gets its own line once a fault may change its outcome", () => {
+  const campaign: ObservationSpec = [3, role("pre-candidate", 1)];
+  const defeat: ObservationSpec = [3, role("follower", 1, { leaderId: 1 })];
+  const { titlesAt } = storyOf(campaign, defeat, campaign, defeat, campaign, [1, killed]);
+  expect(titlesAt(-2)).toEqual(["Node 3 campaigned without winning, 2 times"]);
+  expect(titlesAt(-1)[0]).toBe("Node 3 is campaigning");
+});
