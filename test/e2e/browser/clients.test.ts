@@ -46,7 +46,6 @@ test("a client can be named, cut off and restored by keyboard, and its outage is
   await button("Client: <b>cache").press("Enter");
   await choose("Refuse connections");
   await inspector.getByText("Fault: connections refused.").waitFor();
-  await button("Faults and settings").click();
   await button("stop them").click();
   await expect.poll(() => button("stop them").getAttribute("aria-disabled")).toBe("true");
   await button("Client: <b>cache, connections refused").waitFor({ state: "detached" });

@@ -1,5 +1,5 @@
 /** Tests that a laptop's screen shows the result of the latest action, on a simulated cluster. */
-import type { Locator, Page } from "playwright-core";
+import type { Locator, Page, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { isInView } from "./bounding-boxes.ts";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
@@ -31,10 +31,14 @@ test("the invitation leads through a failover, and old requests make room for th
   await page.getByText(/^Watch the rings/).waitFor();
   await press("Unfreeze");
   await page.getByText(/^Now press Get/).waitFor();
+  expect(await line("won term").getAttribute("data-caption")).toMatch(/^After your result/);
+  expect(await line("won term 1").getAttribute("data-caption")).toBe("Before your result");
   await press("Get");
   await page.getByText(/^Now press the election's Replay/).waitFor();
   await expectReplayInView("Read");
   await expectReplayInView("won term");
+  const titles = await page.locator(".story-title").allInnerTexts();
+  expect(titles.join()).toMatch(/Read.*won term.*crashed.*Committed.*won term 1/s);
   await press("Partition");
   await line("without a majority").waitFor();
   await expect.poll(() => page.locator('[data-topic="election"]').count()).toBe(3);
@@ -71,4 +75,36 @@ test("a waiting read stays in view, and a double click sends one command", async
   await line("restarted").waitFor();
   expect(await page.locator(".notice").allInnerTexts()).toEqual([]);
   expect(await isInView(line(/Waiting get/))).toBe(true);
+});
+
+test("the form, the nodes, the result and the newest event are in view beside Faults and settings", async () => {
+  await startWithPut();
+  await press("Faults and settings");
+  await page.getByLabel("Disk of node 2").selectOption({ label: "full" });
+  await page.locator("[name=value]").fill("kiwi");
+  await press("Put");
+  await expectReplayInView(/Committed.*kiwi/);
+  await page.locator(".node .outcome", { hasText: "in reserved space" }).waitFor();
+  await press("add a watcher");
+  const nodes = await page.locator(".node-button").all();
+  for (const part of [
+    buttonOf(page, "Client: watcher-1"),
+    buttonOf(page, "Put"),
+    line("is full"),
+    ...nodes,
+  ])
+    await expect.poll(() => isInView(part)).toBe(true);
+});
+
+test("the walkthrough's code loads before the first Replay, which responds meanwhile", async () => {
+  page = await openPage();
+  const requested = Promise.withResolvers<Route>();
+  await page.route("**/assets/walkthrough-*.js", requested.resolve, { times: 1 });
+  await page.goto("?simulate=7");
+  await press("Put");
+  const download = await requested.promise;
+  await press("Replay");
+  await buttonOf(page, "Opening…").waitFor();
+  await download.continue();
+  await page.getByRole("region", { name: "Walkthrough" }).waitFor();
 });

@@ -12,7 +12,7 @@ const PHONE = { width: 390, height: 667 };
 const MARKS = `.node-button, .node .word, .node .value, .node .outcome, .wall-label, .stage-corner,
   .stage-notes, .clients-title, .client-name, .client-state, .autopilot`;
 const BARS = `.wordmark, .sentence, .controls > .button, .toolbar > *, .stage, .side, .log-area,
-  .tape-area, .status-bar`;
+  .settings-area, .tape-area, .status-bar`;
 
 let page: Page;
 let visit: (query: string) => Promise<void>;
@@ -94,6 +94,9 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
       .first()
       .waitFor();
     await expectCleanLayout("partitioned");
+    await button("Faults and settings").click();
+    await button("Autopilot").waitFor();
+    await expect.poll(layoutProblems, { message: "beside the settings" }).toEqual([]);
   },
 );
 

@@ -81,10 +81,10 @@ test("the web UI reconnects to a new playground on the same port and discards th
   expect(errors).toEqual([]);
 });
 
-test("after a reload, a read keeps its value, and the pinned label is above the write", async () => {
+test("after a reload, a read keeps its value, and stays above the earlier write", async () => {
   await page.getByRole("button", { name: "Get", exact: true }).click();
   await expect.poll(result).toContain("Read fruit = pear");
   await page.reload();
   await page.getByRole("listitem").filter({ hasText: "Read fruit = pear" }).waitFor();
-  expect(await page.locator(".pinned + * > li").first().textContent()).toContain("Committed");
+  expect(await page.locator(".story-line").first().textContent()).toContain("Read");
 });

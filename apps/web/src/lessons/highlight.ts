@@ -96,8 +96,7 @@ export function useHighlight(
     if (current?.kind === "setting") {
       hasOpenedPanel.current = true;
       openPanelsStore.change({ networkOpen: true });
-    } else if (current?.kind === "request" || (hasOpenedPanel.current && (current || !isActing))) {
-      // Close the settings panel, which is shown in place of the client form.
+    } else if (hasOpenedPanel.current && (current || !isActing)) {
       hasOpenedPanel.current = false;
       openPanelsStore.change({ networkOpen: false });
     }

@@ -1,6 +1,8 @@
 /** The root component: a grid that holds the bars, the cluster diagram and the panels. */
+import { useEffect } from "react";
 import { BottomPanels } from "./bottom.tsx";
 import { useBriefFirstScreen } from "../panels/first-screen.ts";
+import { Settings } from "./settings.tsx";
 import { SidePanels } from "./side.tsx";
 import { TimelineBar } from "../panels/history/history-bar.tsx";
 import { ErrorBoundary, PageArea } from "../ui/error-boundary.tsx";
@@ -45,6 +47,10 @@ function Playground() {
   const autopilotSeed = useSelector(uiStore, (state) => state.autopilotSeed);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   const isBrief = useBriefFirstScreen();
+  const offersReplay = !isBrief && view === null && !IS_IN_IFRAME;
+  useEffect(() => {
+    if (offersReplay) void Walkthrough.preload();
+  }, [offersReplay]);
   return (
     <div
       className="page"
@@ -57,6 +63,7 @@ function Playground() {
         <TopBar />
         <Toolbar />
       </ErrorBoundary>
+      <Settings place="column" />
       <PageArea as="main" className="stage-area" label="The cluster">
         {stage ?? (isLogEnlarged ? <EnlargedLog /> : <Stage />)}
         {autopilotSeed === null ? null : <RunningAutopilot seed={autopilotSeed} />}

@@ -17,12 +17,12 @@ import { LazyPendingEventsPanel } from "../panels/pending-events/lazy-panel.tsx"
 import { StoryPanel } from "../panels/what-happened/story-panel.tsx";
 import { Inspector } from "../panels/inspector/inspector.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
+import { Settings } from "./settings.tsx";
 
 const ConnectPanel = lazyComponent(() => import("../panels/connect/connect-panel.tsx"));
 const FeedPanel = lazyComponent(() => import("../panels/what-happened/feed-panel.tsx"));
 const FindingsPanel = lazyComponent(() => import("../panels/findings/findings-panel.tsx"));
 const MachinePanel = lazyComponent(() => import("../panels/client/machine-panel.tsx"));
-const NetworkPanel = lazyComponent(() => import("../panels/faults-and-settings/network-panel.tsx"));
 const RequestsPanel = lazyComponent(() => import("../panels/requests/requests-panel.tsx"));
 const RulesPanel = lazyComponent(() => import("../rules/rules-panel.tsx"));
 const Challenges = lazyComponent(() => import("../challenges/challenges.tsx"));
@@ -42,9 +42,8 @@ function ClientForm({ hasResult }: { readonly hasResult: boolean }) {
 }
 
 export function SidePanels() {
-  const { networkOpen, findingsOpen, connectOpen, list, rulesOpen } = useStore(openPanelsStore);
+  const { findingsOpen, connectOpen, list, rulesOpen } = useStore(openPanelsStore);
   useRequestsReset();
-  const isCovered = networkOpen || findingsOpen;
   const { shown } = useStore(lessonNavigation);
   const challenge = useStore(challengeNavigation);
   const view = useDirectedView();
@@ -52,22 +51,27 @@ export function SidePanels() {
   const showsStory = view === null && list === "story" && !rulesOpen && !isSlide;
   // The client panel is hidden instead of unmounted, so that it keeps its input.
   const client = (
-    <Activity mode={isCovered && view === null ? "hidden" : "visible"}>
+    <Activity mode={findingsOpen && view === null ? "hidden" : "visible"}>
       <ClientForm hasResult={!showsStory} />
     </Activity>
   );
-  const cover = networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null;
+  const opened = (
+    <>
+      <Settings place="side" />
+      {findingsOpen ? <FindingsPanel /> : null}
+    </>
+  );
   const rules = rulesOpen ? <RulesPanel /> : null;
   return (
     <>
       {shown !== "nothing" ? <Lessons /> : challenge.shown === "nothing" ? null : <Challenges />}
-      {view === null ? cover : null}
+      {view === null ? opened : null}
       {client}
       {view === null ? (
         <>
           <LazyPendingEventsPanel />
           {rules}
-          {isCovered ? null : connectOpen ? (
+          {findingsOpen ? null : connectOpen ? (
             <ConnectPanel />
           ) : shown === "nothing" ? (
             <Inspector />
@@ -76,7 +80,7 @@ export function SidePanels() {
         </>
       ) : (
         <div className="drawer scrolls">
-          {cover}
+          {opened}
           {view.controls.includes("pending") ? <LazyPendingEventsPanel /> : null}
           {rules ?? (view.controls.includes("inspector") ? <Inspector /> : null)}
         </div>

@@ -73,17 +73,15 @@ function FirstLessonOffer() {
 }
 
 function ConnectButton() {
-  const { connectOpen, networkOpen, findingsOpen } = useStore(openPanelsStore);
-  const isShown = connectOpen && !networkOpen && !findingsOpen;
+  const { connectOpen, findingsOpen } = useStore(openPanelsStore);
+  const isShown = connectOpen && !findingsOpen;
   return (
     <button
       type="button"
       id="connect-button"
       className="status-button"
       aria-expanded={isShown}
-      onClick={() =>
-        openPanelsStore.change({ connectOpen: !isShown, networkOpen: false, findingsOpen: false })
-      }
+      onClick={() => openPanelsStore.change({ connectOpen: !isShown, findingsOpen: false })}
     >
       Connect your program
     </button>

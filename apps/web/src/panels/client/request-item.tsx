@@ -56,6 +56,7 @@ function Figures({ response, write }: Readonly<{ response: ClientResponse; write
 
 interface RequestItemProps extends RequestProps {
   readonly detail: StoryDetail;
+  readonly caption?: string | undefined;
 }
 
 /** Moves the focus from a remedy, which disappears once it has worked, to its line. */
@@ -67,13 +68,14 @@ function keepFocusOnLine({ currentTarget }: MouseEvent): void {
 }
 
 export function RequestItem(props: RequestItemProps) {
-  const { line, view, tracked, detail } = props;
+  const { line, view, tracked, detail, caption } = props;
   const response = tracked === undefined ? null : responseAt(tracked, view);
   const isOk = tracked !== undefined && response?.outcome === "ok";
   return (
     <StoryItem
       line={line}
       detail={detail}
+      caption={caption}
       figures={isOk ? <Figures response={response} write={line.write} /> : null}
       title={
         <>

@@ -2,7 +2,7 @@
 import { useEffect } from "react";
 import { useSelector, useTimeline } from "../../state/hooks.ts";
 import { showNotice } from "../../state/ui.ts";
-import { areFindingsVisible, openPanelsStore, showFindings } from "../../state/open-panels.ts";
+import { openPanelsStore, showFindings } from "../../state/open-panels.ts";
 import { clientFindingKey, useFindings } from "./use-findings.ts";
 
 /** The key of the last announced finding. */
@@ -10,13 +10,13 @@ let announced = "";
 
 export default function FindingsStatus() {
   const findings = useFindings();
-  const isOpen = useSelector(openPanelsStore, areFindingsVisible);
+  const isOpen = useSelector(openPanelsStore, (state) => state.findingsOpen);
   const isConnected = useTimeline(({ connection }) => connection.state === "open");
   const newest = findings.at(-1);
   useEffect(() => {
     if (newest === undefined || clientFindingKey(newest) === announced) return;
     announced = clientFindingKey(newest);
-    if (!isConnected || areFindingsVisible(openPanelsStore.get())) return;
+    if (!isConnected || openPanelsStore.get().findingsOpen) return;
     // Identical notices replace each other, so a burst of findings shows only one. The notice has
     // no button, because it would then stay open and cover the status bar.
     showNotice("There is a new finding about a client. Open Findings in the status bar.");

@@ -1,7 +1,7 @@
 /** One line of 'What happened': its outcome, which expands to its steps and a replay. */
 import type { ReplaySubject, Story, StoryLine } from "@raftarium/narration";
 import { useEffect, useId, useRef, useState, type ReactNode } from "react";
-import { useServices } from "../../state/hooks.ts";
+import { useSelector, useServices } from "../../state/hooks.ts";
 import { walkthroughStore } from "../../state/walkthrough.ts";
 import { Button } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
@@ -14,6 +14,8 @@ export type StoryDetail = "title" | "summary" | "steps";
 interface StoryItemProps {
   readonly line: StoryLine;
   readonly detail: StoryDetail;
+  /** A heading for this line and those below it. */
+  readonly caption?: string | undefined;
   /** Replaces the line's title. */
   readonly title?: ReactNode;
   /** Figures that follow the steps. */
@@ -25,11 +27,14 @@ interface StoryItemProps {
 /** The ids of the lines that the user expanded. A request is remounted when it leaves the Result. */
 const expandedIds = new WeakMap<Story, Set<string>>();
 
-export function StoryItem({ line, detail, title, figures = null, children }: StoryItemProps) {
+export function StoryItem(props: StoryItemProps) {
+  const { line, detail, caption, title, figures = null, children } = props;
   const titleId = useId();
   const { story } = useServices().timeline.recording();
   const [wasExpanded] = useState(() => expandedIds.get(story)?.has(line.id) === true);
   const [choice, setChoice] = useState<boolean | null>(null);
+  // The line stays visible only until the walkthrough's code has loaded.
+  const isOpening = useSelector(walkthroughStore, (state) => state.line?.id === line.id);
   const item = useRef<HTMLLIElement>(null);
   // The steps of a line at the bottom of the list would otherwise open out of sight.
   useEffect(() => {
@@ -52,7 +57,14 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
   const isSummarized = !isOpen && detail === "summary";
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
   return (
-    <li ref={item} className="story-line" data-topic={line.topic} tabIndex={-1} data-line={line.id}>
+    <li
+      ref={item}
+      className="story-line"
+      data-topic={line.topic}
+      tabIndex={-1}
+      data-line={line.id}
+      data-caption={caption}
+    >
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
         {line.topic === "load" || line.topic === "omission" ? null : (
@@ -96,7 +108,7 @@ export function StoryItem({ line, detail, title, figures = null, children }: Sto
               title="Steps through the decisions that led to this"
               onClick={() => openWalkthrough(replay)}
             >
-              Replay
+              {isOpening ? "Opening…" : "Replay"}
             </Button>
           )}{" "}
           <span>{figures}</span> <MomentButton atUs={line.atUs} />

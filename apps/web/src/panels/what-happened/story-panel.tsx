@@ -44,6 +44,23 @@ function requestLinesOf(
   ];
 }
 
+/**
+ * Marks the result's place among the lines, if any of them is newer. The result stays above the
+ * list, where it would otherwise look like the newest line.
+ */
+function captionsOf(
+  result: RequestLine | undefined,
+  lines: readonly StoryLine[],
+): ReadonlyMap<StoryLine | undefined, string> {
+  if (result === undefined || result.outcome === "waiting") return new Map();
+  const newerCount = lines.filter((line) => newestFirst(line, result) < 0).length;
+  if (newerCount === 0) return new Map();
+  return new Map([
+    [lines[0], "After your result, newest first"],
+    [lines[newerCount], "Before your result"],
+  ]);
+}
+
 export function StoryPanel() {
   const { story } = useServices().timeline.recording();
   const shown = useSentRequests();
@@ -73,22 +90,18 @@ export function StoryPanel() {
   const isResultBrief = isPhone || (result !== undefined && isSuperseded(result, events));
   const lastWrite = requests.find(({ write }) => write);
   const lastWaiting = requests.find(({ outcome }) => outcome === "waiting");
-  // The stage shows the outcome of the user's last write, and a waiting request is still current.
+  // A waiting request has no outcome yet, so it is more recent than every event.
   const isPinned = (line: StoryLine): boolean =>
-    (line === lastWrite || line === lastWaiting) && isFromWebUi({ requestId: line.id });
+    line === lastWaiting && isFromWebUi({ requestId: line.id });
   const all: readonly (StoryLine | RequestLine)[] = [...requests, ...events];
   const [newest] = all.toSorted(newestFirst);
   const lines = all
     .filter(({ id }) => id !== resultKey)
     .toSorted((a, b) => Number(isPinned(b)) - Number(isPinned(a)) || newestFirst(a, b));
-  const pinned = [
-    resultKey && "request",
-    ...lines.filter(isPinned).map((line) => (line === lastWrite ? "write" : "waiting request")),
-  ].filter(Boolean);
-  const pinnedLabel =
-    pinned.length > 0 && !isPhone ? (
-      <p className="pinned">Pinned: your latest {pinned.join(" and ")}</p>
-    ) : null;
+  const captions = captionsOf(
+    result,
+    lines.filter((line) => !isPinned(line)),
+  );
   const invitation =
     canAct &&
     !isLoadingHistory &&
@@ -100,7 +113,7 @@ export function StoryPanel() {
         What happened
       </h2>
       <div className="scrolls" ref={scroller}>
-        {resultKey === undefined ? null : pinnedLabel}
+        {result === undefined || isPhone ? null : <p className="pinned">Your latest result</p>}
         <Result {...shown} detail={isResultBrief ? "summary" : "steps"}>
           {canAct && lastWrite === undefined ? (
             <p className="invitation">
@@ -111,7 +124,6 @@ export function StoryPanel() {
         </Result>
         {invitation ? <p className="invitation">{invitation}</p> : null}
         {view.nodes.length === 0 ? <NoClusterData /> : null}
-        {resultKey === undefined ? pinnedLabel : null}
         <ol aria-labelledby="story-title" {...ROVING_FOCUS}>
           {lines
             .slice(0, showsAll ? undefined : INITIAL_LINES)
@@ -120,12 +132,18 @@ export function StoryPanel() {
                 <RequestItem
                   key={line.id}
                   line={line}
+                  caption={captions.get(line)}
                   view={view}
                   tracked={sent.find(({ requestId }) => requestId === line.id)}
                   detail={requestDetailOf(line, lastWrite, newest, events)}
                 />
               ) : (
-                <MemoizedItem key={line.id} line={line} detail={eventDetailOf(line, events)} />
+                <MemoizedItem
+                  key={line.id}
+                  line={line}
+                  caption={captions.get(line)}
+                  detail={eventDetailOf(line, events)}
+                />
               ),
             )}
         </ol>
