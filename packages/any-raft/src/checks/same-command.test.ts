@@ -28,6 +28,10 @@ test.each([
   [{ ...PUT, receivedAt: 1 }, { ...PUT, receivedAt: 2 }, "no violation"],
   [{ op: "noop", at: 1 }, { op: "noop", key: "", value: "", at: 2 }, "no violation"],
   [{ key: "k", client: 7 }, { key: "k", value: "", client: 7 }, "no violation"],
+  [{ action: "add", value: 1 }, { action: "set", value: 1 }, "violation"],
+  [{ type: "PUT", key: "k", value: "a" }, { key: "k", value: "a" }, "no violation"],
+  [{ type: "PUT", value: 1 }, { value: 1 }, "no violation"],
+  [{ ...PUT, kind: 1, at: 1 }, { ...PUT, kind: "1", at: 2 }, "no violation"],
 ])("the flat entries %j and %j have the verdict %s", (one, other, verdict) => {
   expect(verdictOf(store(one, other))).toBe(verdict);
 });
@@ -47,6 +51,14 @@ test.each([
     expect(verdictOf(runsWith("applied", ordered))).toBe(verdict);
   }
 });
+
+test.each(["operation", "Action", "cmd", "type", "kind", "method", "op_type", "OpCode"])(
+  "flat entries that differ only in the field %s are a violation",
+  (name) => {
+    const [run] = store(...["put", "append"].map((op) => ({ [name]: op, key: "k", value: "a" })));
+    expect(spansToText(run!.findings[0]!.sentence)).toMatch(/has append k=a .* stored put k=a,/);
+  },
+);
 
 test("a violation of log matching names both nodes and both commands", () => {
   const [run] = store(PUT, { key: "b", value: 0 });

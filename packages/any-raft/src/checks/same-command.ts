@@ -31,6 +31,13 @@ function omitsOnlyDefaults(sparse: unknown, full: unknown, depth: number): boole
   );
 }
 
+/** Compares only the fields that both copies have, because protobuf omits an enum's first value. */
+function isSameOperation(one: ParsedEntry, other: ParsedEntry): boolean {
+  return Object.entries(one.operation ?? {}).every(([name, value]) =>
+    isSameCommand(value, other.operation?.[name] ?? value),
+  );
+}
+
 export interface EntryCopy {
   readonly nodeId: NodeId;
   readonly entry: ParsedEntry;
@@ -54,7 +61,7 @@ export class FirstCopies {
     }
     const isSame =
       first.description === entry.description ||
-      isSameCommand(first.command, entry.command) ||
+      (isSameCommand(first.command, entry.command) && isSameOperation(first, entry)) ||
       // An omitted field can change which fields of an entry are taken for its command.
       isSameCommand(first.printed, entry.printed);
     return isSame ? first : entry;
