@@ -50,6 +50,8 @@ const VALUE_END = 8;
 /** Formats a value. A long one is shortened to its start and end, which usually identify it. */
 export function formatValue(value: Value): string {
   if (value === null) return "nothing";
+  // A history from JavaScript may have other primitives.
+  if (typeof value !== "string") return String(value);
   if (value.length <= VALUE_MAX) return JSON.stringify(value);
   const begin = value.slice(0, VALUE_MAX - VALUE_END);
   return JSON.stringify(`${begin}…${value.slice(-VALUE_END)}`);
