@@ -145,3 +145,16 @@ test("a fast path has one identity, and the text of its built-in method", () => 
   });
   expect(outcome).toEqual({ value: [true, "function find() { [native code] }"] });
 });
+
+test("only a long array is scanned by a fast path", () => {
+  const stackOf = (length: number) =>
+    replicaOf(listOf(length)).apply((list) => {
+      let stack: string | undefined;
+      list.find(() => (stack = new Error().stack));
+      return stack;
+    }).outcome;
+  expect(stackOf(FAST_LENGTH_MIN)).toEqual({ value: expect.stringContaining("array-methods.ts") });
+  expect(stackOf(FAST_LENGTH_MIN - 1)).toEqual({
+    value: expect.not.stringContaining("array-methods.ts"),
+  });
+});

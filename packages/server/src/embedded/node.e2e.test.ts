@@ -8,6 +8,7 @@ import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../config/load.ts";
+import { PeerConnection } from "../rpc/peer-connection.ts";
 import {
   singleNodeOptions,
   expectRaftError,
@@ -334,6 +335,16 @@ describe("a test cluster", () => {
     for (const error of await Promise.all(errors)) {
       expect(error).toMatchObject({ code: "no-leader", outcome: "failed" });
     }
+  });
+
+  test("a follower forwards a proposal on the peer stream instead of in its own call", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing: stable });
+    const leader = await cluster.leader();
+    const follower = cluster.nodes.find((node) => node !== leader)!;
+    await follower.propose({ add: 1 });
+    using call = vi.spyOn(PeerConnection.prototype, "call");
+    expect(await follower.propose({ add: 1 })).toBe(2);
+    expect(call.mock.calls.map(([{ path }]) => path).join()).not.toContain("/Propose");
   });
 
   test("a leader that stops hands leadership over", async () => {
