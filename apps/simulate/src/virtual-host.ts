@@ -43,7 +43,45 @@ export function installVirtualHost(): void {
     },
     apply: (target) => new target(current?.nowMs("Date()") ?? real.now()).toString(),
   });
+  redirectTemporal();
   watchLocale();
+}
+
+/** The parts of `Temporal` that are used here. Node.js has it from version 26. */
+interface TemporalApi {
+  readonly Now: Record<string, (zone?: unknown) => unknown>;
+  readonly ZonedDateTime: new (epochNs: bigint, zone: string) => ZonedTime;
+}
+
+interface ZonedTime extends Record<
+  "toInstant" | "toPlainDateTime" | "toPlainDate" | "toPlainTime",
+  () => unknown
+> {
+  withTimeZone(zone: unknown): ZonedTime;
+}
+
+const TEMPORAL_CLOCKS: Record<string, (time: ZonedTime) => unknown> = {
+  instant: (time) => time.toInstant(),
+  zonedDateTimeISO: (time) => time,
+  plainDateTimeISO: (time) => time.toPlainDateTime(),
+  plainDateISO: (time) => time.toPlainDate(),
+  plainTimeISO: (time) => time.toPlainTime(),
+};
+
+function redirectTemporal(): void {
+  const temporal = Reflect.get(globalThis, "Temporal") as TemporalApi | undefined;
+  if (temporal === undefined) return;
+  const { Now, ZonedDateTime } = temporal;
+  const hostZone = Now["timeZoneId"]!();
+  for (const [name, convert] of Object.entries(TEMPORAL_CLOCKS)) {
+    const real = Now[name]!;
+    Now[name] = (zone) => {
+      if (current === null) return real(zone);
+      const epochNs = BigInt(current.nowMs(`Temporal.Now.${name}()`)) * 1_000_000n;
+      return convert(new ZonedDateTime(epochNs, "UTC").withTimeZone(zone ?? hostZone));
+    };
+  }
+  watch(Now, "timeZoneId", "Temporal.Now.timeZoneId()");
 }
 
 /** Returns true for a text that `Date` reads in the host's time zone. A date alone is read as UTC. */

@@ -34,6 +34,20 @@ test.each([
   expect(warnings[0]).toContain(`use ${replacement}`);
 });
 
+test("each method of Temporal.Now is reported, and then restored", ({ onTestFinished }) => {
+  // Before Node.js 26, a program may install a polyfill.
+  if (!("Temporal" in globalThis)) vi.stubGlobal("Temporal", { Now: { instant: () => 0 } });
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const { Now } = Reflect.get(globalThis, "Temporal") as { Now: Record<string, () => unknown> };
+  const before = Object.getOwnPropertyDescriptors(Now);
+  for (const name of Object.keys(before)) {
+    expect(run(() => Now[name]!()).warnings).toEqual([
+      expect.stringContaining(`Temporal.Now.${name}() at ${import.meta.filename}:`),
+    ]);
+  }
+  expect(Object.getOwnPropertyDescriptors(Now)).toEqual(before);
+});
+
 test("deterministic uses of Date get no warning, and see the real class", () => {
   const apply = () => {
     const date = new Date(Date.UTC(2030));

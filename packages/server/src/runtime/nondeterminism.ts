@@ -14,6 +14,8 @@ export const CHECKED_COMMANDS = 100;
 const INSPECTIONS_PER_COMMAND_MAX = 50;
 
 const USE_RANDOM = "use context.random, or put the value into the command";
+const USE_INSTANT =
+  "use Temporal.Instant.fromEpochMilliseconds(context.timeMs) and a fixed time zone";
 
 interface CallSite {
   readonly file: string;
@@ -69,7 +71,12 @@ function interceptGlobals(): () => void {
     reportDate();
     return realDate;
   };
+  // Node.js has `Temporal` from version 26.
+  const temporalNow = (globalThis as { Temporal?: { Now?: object } }).Temporal?.Now ?? {};
   const restores = [
+    ...Object.getOwnPropertyNames(temporalNow).map((key) =>
+      interceptCalls(temporalNow, key, reporter(`Temporal.Now.${key}()`, USE_INSTANT)),
+    ),
     interceptCalls(Date, "now", reporter("Date.now()", "use context.timeMs")),
     interceptCalls(Math, "random", reporter("Math.random()", "use context.random.fraction()")),
     ...["randomUUID", "getRandomValues"].map(random(crypto.webcrypto)),
