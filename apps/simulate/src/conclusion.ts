@@ -70,12 +70,18 @@ function formatWithoutViolation(
   const {
     unfinished: { length },
     skipped,
+    differences,
   } = summary.sequences;
   const unfinished = length === 0 ? "" : `, but ${pluralize(length, "sequence")} did not finish`;
   const rest = skipped === 0 ? "" : `, and the timeouts caused ${skipped} more to be skipped`;
   return [
     ...formatRejections(summary),
     ...formatUnchecked(summary),
+    ...(differences.length === 0
+      ? []
+      : [
+          `A result differs from plain JavaScript in ${pluralize(differences.length, "sequence")}; see the warning.`,
+        ]),
     `No invariant was violated in ${pluralize(summary.seeds, "seed")}${unfinished}${rest}.`,
   ].join("\n");
 }

@@ -7,12 +7,12 @@ const MESSAGE_CHARACTERS_MAX = 1000;
 /**
  * Returns a description of the violation, or null if there is none.
  *
- * @param withState calls its argument with the value that the invariant checks
+ * @param getState returns the value that the invariant checks
  * @throws Error if a resource has run out, which says nothing about the state
  */
 export function runInvariant(
   invariant: ((state: object) => unknown) | null,
-  withState: (read: (state: object) => string | null) => string | null,
+  getState: () => object,
   onUnchecked: (reason: string) => void = () => {},
 ): string | null {
   if (invariant === null) {
@@ -20,17 +20,15 @@ export function runInvariant(
     return null;
   }
   try {
-    return withState((state) => {
-      const verdict = invariant(state);
-      if (verdict === false) return "the invariant returned false";
-      if (typeof verdict === "string") return verdict;
-      const ignored = nameOfIgnored(verdict);
-      if (ignored !== null)
-        onUnchecked(
-          `it returned ${ignored}, which counts as a pass; return false or a message for a violation`,
-        );
-      return null;
-    });
+    const verdict = invariant(getState());
+    if (verdict === false) return "the invariant returned false";
+    if (typeof verdict === "string") return verdict;
+    const ignored = nameOfIgnored(verdict);
+    if (ignored !== null)
+      onUnchecked(
+        `it returned ${ignored}, which counts as a pass; return false or a message for a violation`,
+      );
+    return null;
   } catch (error) {
     if (exhaustionOf(error) !== undefined) throw error;
     const { message = error } = Object(error) as { message?: unknown };

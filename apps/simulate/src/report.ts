@@ -340,7 +340,7 @@ export function toJsonReport(
   { shrunk, story }: Inspection,
   sequence: FailingSequence | null = null,
 ): unknown {
-  const { unfinished, warnings } = summary.sequences;
+  const { unfinished, warnings, differences } = summary.sequences;
   const smallestRun = shrunk && {
     seed: shrunk.options.seed,
     runs: shrunk.runCount,
@@ -359,6 +359,7 @@ export function toJsonReport(
       ...summary.sequences,
       unfinished: unfinished.toSorted(bySeed),
       warnings: warnings.toSorted(bySeed),
+      differences: differences.toSorted(bySeed),
     },
     linearizabilityUnknownSeeds: summary.linearizabilityUnknownSeeds.toSorted((a, b) => a - b),
     probesNeverReached: probesNeverReached(summary),

@@ -71,6 +71,22 @@ test("a shard's failing sequence is reduced, and merging it ends with the same c
   expect([part.status, merged.status]).toEqual([1, 1]);
 });
 
+test("a difference from plain JavaScript is a warning that survives a merge, and explains a failure", () => {
+  const header = 'import { types } from "node:util";';
+  const apply = "apply: (state) => (state.count = types.isProxy(state) ? 1 : 2),";
+  const text =
+    "differs from plain JavaScript: after command 1, `0`, state.count is 1 on a node, but 2";
+  writeMachine(apply, header);
+  const part = run(`${SHORT_RUNS} --seeds 1 --shard 1/1 --commands 5 --json`);
+  writeFileSync(join(directory, "part.json"), part.stdout);
+  const merged = run("--merge part.json");
+  expect(merged.stderr).toContain(text);
+  expect(merged.stdout).toMatch(/differs from plain JavaScript in 1 sequence.*\nNo invariant was/);
+  expect([part.status, merged.status]).toEqual([0, 0]);
+  writeMachine(`${apply} invariant: ({ count }) => count !== 1,`, header);
+  expect(run(`${SHORT_RUNS} --seed 1`).stdout).toContain(text);
+});
+
 test("a failure that depends on a module-level variable is reduced on new instances of the module", () => {
   writeMachine(
     `apply: (state, roll) => roll === 20 && !seen.has(roll) && seen.add(roll).size,

@@ -38,10 +38,12 @@ export function formatSequenceTotals(totals: SequenceTotals): readonly string[] 
 export function formatSequenceWarnings({
   unfinished,
   warnings,
+  differences,
 }: SequenceTotals): readonly string[] {
   return [
     ...formatFirstNote(unfinished, "is unfinished"),
     ...formatFirstNote(warnings, "may have lost data"),
+    ...formatFirstNote(differences, "has a result that differs from plain JavaScript"),
   ];
 }
 
@@ -57,6 +59,7 @@ function formatFirstNote(notes: readonly SeedNote[], predicate: string): readonl
 /** @param listsAll true to list every step of a long sequence */
 export function formatSequence(sequence: FailingSequence, listsAll: boolean): string {
   const { invariant, explanation } = sequence.violation;
+  const { difference } = sequence;
   const isCut = sequence.transcript.steps.some(({ description }) =>
     formatCell(description).endsWith("…"),
   );
@@ -65,6 +68,9 @@ export function formatSequence(sequence: FailingSequence, listsAll: boolean): st
     formatSteps(sequence, listsAll),
     isCut ? ["  Long commands are cut off. With --json, smallest.commands has them in full."] : [],
     formatStates(sequence.transcript),
+    difference
+      ? [`A result differs from plain JavaScript: ${escapeControlCharacters(difference)}.`]
+      : [],
     [
       `This sequence violates ${formatInvariant(invariant)}: ${escapeControlCharacters(explanation)}`,
     ],

@@ -4,6 +4,7 @@ import type { StateMachine } from "@raftarium/node";
 import type { SimulatedStateMachine } from "@raftarium/simulator";
 import {
   commandCountOf,
+  compareWithPlain,
   generateSequence,
   matchFailure,
   reduceSequence,
@@ -42,6 +43,8 @@ export interface TranscribedFailure {
   readonly transcript: Transcript;
   /** False if the commands give the same report at other times. */
   readonly dependsOnTime: boolean;
+  /** A difference from plain JavaScript, which may be why the invariant fails. */
+  readonly difference?: string | null;
 }
 
 /** The result of each kind of task. Null means that the failure did not recur. */
@@ -83,15 +86,22 @@ async function generate(
     (explanation) => (sequences.warnings[0] ??= { seed, explanation }),
   );
   onProgress(null);
-  const { violation, counts, errors, unchecked } = await withReplicas(custom, (tracked) =>
+  const outcome = await withReplicas(custom, (tracked) =>
     generateSequence(tracked, seed, work.commands, false, (number, description) =>
       writePosition(position, `command ${number}, \`${description}\``),
     ),
   ).finally(() => probeSharedState(custom));
+  const { violation, counts, errors, unchecked } = outcome;
   if (violation?.exhaustion !== undefined) {
     throw new Error(
       `it ran out of memory or another resource after ${counts.commands} commands (${violation.exhaustion})`,
     );
+  }
+  if (violation === null) {
+    onProgress(null);
+    writePosition(position, "the comparison with plain JavaScript");
+    const explanation = compareWithPlain(custom, outcome);
+    if (explanation !== null) sequences.differences.push({ seed, explanation });
   }
   const shortened = violation === null && counts.commands < work.commands ? 1 : 0;
   return {
@@ -160,7 +170,11 @@ async function confirm(
       () => true,
     );
   }
-  return { violation: outcome.violation!, transcript: outcome.transcript!, dependsOnTime };
+  const violation = outcome.violation!;
+  onProgress(null);
+  const difference =
+    violation.invariant === "application invariant" ? compareWithPlain(custom, outcome) : null;
+  return { violation, transcript: outcome.transcript!, dependsOnTime, difference };
 }
 
 /**

@@ -25,6 +25,8 @@ export interface SequenceTotals extends Record<(typeof COUNTERS)[number], number
   readonly unfinished: SeedNote[];
   /** The sequences whose migration may have lost data. */
   readonly warnings: SeedNote[];
+  /** The sequences in which a result differs from plain JavaScript. */
+  readonly differences: SeedNote[];
   /** The most frequent errors of each sequence's rejected commands. */
   readonly errors: Record<string, number>;
   /** The checks that were not possible, with their reasons. */
@@ -42,6 +44,7 @@ export function emptySequenceTotals(): SequenceTotals {
     upgrades: 0,
     unfinished: [],
     warnings: [],
+    differences: [],
     errors: {},
     unchecked: {},
   };
@@ -52,17 +55,24 @@ export function addSequences(totals: SequenceTotals, given: Partial<SequenceTota
   for (const name of COUNTERS) totals[name] += added[name];
   for (const note of added.unfinished) totals.unfinished.push(note);
   for (const note of added.warnings) totals.warnings.push(note);
+  for (const note of added.differences) totals.differences.push(note);
   addCounts(totals.errors, Object.entries(added.errors));
   addCounts(totals.unchecked, Object.entries(added.unchecked));
 }
 
 export function isSequenceTotals(value: unknown): value is SequenceTotals {
   // The results of older releases lack these fields.
-  const totals = { skipped: 0, errors: {}, unchecked: {}, ...(value as Partial<SequenceTotals>) };
+  const totals = {
+    skipped: 0,
+    differences: [],
+    errors: {},
+    unchecked: {},
+    ...(value as Partial<SequenceTotals>),
+  };
   return (
     [totals.errors, totals.unchecked].every(isCounts) &&
     COUNTERS.every((name) => Number.isFinite(totals[name])) &&
-    [totals.unfinished, totals.warnings].every(
+    [totals.unfinished, totals.warnings, totals.differences].every(
       (notes) => Array.isArray(notes) && notes.every(isSeedNote),
     )
   );

@@ -8,6 +8,10 @@ export interface MachineViolation extends Violation, Pick<MachineError, "exhaust
   readonly detail?: string;
 }
 
+/** A built-in method of Map or Set refuses a proxy, so it works only if the drafts implement it. */
+const MISSING_METHOD =
+  /^TypeError: Method (?:get )?(?:Map|Set)\.prototype\.\S+ called on incompatible receiver/;
+
 /** V8 gives its errors no code, so these patterns follow its wording closely. */
 const PROGRAMMING_ERRORS = [
   /^ReferenceError: (?:\S+ is not defined|Cannot access '.*' before initialization$|Must call super)/,
@@ -17,6 +21,7 @@ const PROGRAMMING_ERRORS = [
   /^TypeError: (?:Assignment to constant variable|Reduce of empty array)/,
   /^RangeError: (?:Invalid (?:(?:array|array buffer|string) length|time value$|time zone specified)|Maximum call stack|Division by zero$|.* to a BigInt)/,
   /^TypeError: .*(?:use plain data instead|the state cannot hold|got a promise|deeper or a circular one)/,
+  MISSING_METHOD,
 ];
 
 /** The complete messages of the RangeErrors with which V8 reports that a value is too large. */
@@ -55,6 +60,13 @@ export function formatMachineError({ text, location }: MachineError): string {
 /** @param text an error's name and message */
 export function isProgrammingError(text: string): boolean {
   return PROGRAMMING_ERRORS.some((pattern) => pattern.test(text));
+}
+
+/** Returns the remedy for a programming error in `apply`. */
+export function adviceFor({ text }: MachineError): string {
+  return MISSING_METHOD.test(text)
+    ? "The state's Maps and Sets are proxies that do not support this call, so use their own has, get, set or add"
+    : "To reject a command on purpose, check it and throw an error of your own";
 }
 
 export function exhaustionOf(error: unknown): string | undefined {

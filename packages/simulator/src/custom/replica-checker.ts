@@ -10,7 +10,7 @@ import { capitalized } from "@raftarium/narration";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { classifyError, formatMachineError, type MachineViolation } from "./errors.ts";
+import { adviceFor, classifyError, formatMachineError, type MachineViolation } from "./errors.ts";
 import type { MachineError, SimulatedStateMachine } from "./machine.ts";
 import { ObservedMachine, type ObservedState } from "./observed-machine.ts";
 
@@ -343,7 +343,7 @@ export class ReplicaChecker {
     if (!rejection.isBug || release !== this.custom) return;
     const explanation =
       `${this.#nameOf(index)} fails with ${formatMachineError(rejection)}, which looks like a programming error. ` +
-      "To reject a command on purpose, check it and throw an error of your own";
+      adviceFor(rejection);
     this.#reportError(null, explanation, rejection);
   }
 

@@ -4,6 +4,7 @@
  */
 export { exhaustionOf, isProgrammingError, locationOf } from "../custom/errors.ts";
 export { generateSequence } from "./generate.ts";
+export { compareWithPlain } from "./plain-comparison.ts";
 export { reduceSequence } from "./reduce.ts";
 export type { Reduction } from "./reduce.ts";
 export { replaySequence } from "./run.ts";

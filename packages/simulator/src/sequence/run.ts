@@ -17,6 +17,8 @@ const MESSAGES_MAX = 20;
 /** The steps that were executed, which end at the violation if there is one. */
 export interface SequenceOutcome extends Sequence {
   readonly violation: MachineViolation | null;
+  /** True if the machine is a definition, and false if it is a byte-level machine. */
+  readonly isDefined: boolean;
   /** The sizes of the state, the command and its result, summed over all commands. */
   readonly workBytes: number;
   readonly counts: Readonly<Record<"commands" | "rejected" | "snapshots" | "upgrades", number>>;
@@ -69,6 +71,11 @@ export class SequenceRun {
     return this.#violations.length > 0;
   }
 
+  get #isDefined(): boolean {
+    const { reference, release } = this.checker;
+    return release.versionsOf(reference.machine) !== null;
+  }
+
   /** Executes a step, unless the sequence has already failed. */
   execute(step: SequenceStep): void {
     if (this.hasFailed) return;
@@ -110,6 +117,7 @@ export class SequenceRun {
       ...this.#origin,
       steps: this.#steps,
       violation: this.#violations[0] ?? null,
+      isDefined: this.#isDefined,
       workBytes: this.workBytes,
       counts: {
         commands: this.checker.commandCount,
@@ -175,8 +183,7 @@ export class SequenceRun {
         result: result && release.formatResult(result),
       };
     });
-    const isDefined = release.versionsOf(reference.machine) !== null;
-    return { steps, isDefined, before, after: readRows(reference) };
+    return { steps, isDefined: this.#isDefined, before, after: readRows(reference) };
   }
 }
 

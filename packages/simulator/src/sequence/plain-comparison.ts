@@ -1,0 +1,78 @@
+/**
+ * Compares a definition's drafts with plain JavaScript. All replicas use drafts, so they agree even if
+ * a library misreads a proxy.
+ */
+import { EntryContext } from "@raftarium/node";
+import { decodeOutcome, findDifference, formatValue } from "@raftarium/node/machine";
+import type { DefinedReplica } from "@raftarium/node/machine";
+import { createRng } from "../base/rng.ts";
+import type { SimulatedStateMachine } from "../custom/machine.ts";
+import { ObservedMachine } from "../custom/observed-machine.ts";
+import type { SequenceOutcome } from "./run.ts";
+
+/** A comparison copies the state, so a sequence with more work than this is only sampled. */
+const COMPARED_BYTES = 512 * 1024;
+
+/**
+ * Replays a sequence, and describes the first difference, or returns null. The replay is
+ * separate so that the additional calls of `apply` cannot affect the verdict.
+ */
+export function compareWithPlain(
+  custom: SimulatedStateMachine,
+  { seed, steps, workBytes, isDefined }: SequenceOutcome,
+): string | null {
+  if (!isDefined) return null;
+  const rng = createRng(seed);
+  const replica = new ObservedMachine(custom.upgradeFrom ?? custom, seed, rng, () => 0);
+  let number = 0;
+  for (const step of steps) {
+    if (!("context" in step)) continue;
+    const { index, term, timeMs, randomSeed } = step.context;
+    const context = new EntryContext(index, term, timeMs, randomSeed);
+    if (step.kind === "upgrade") {
+      replica.changeRelease(custom);
+      replica.migrate(custom.versionsOf(replica.machine)!.latest, context);
+      continue;
+    }
+    number += 1;
+    // Early commands are preferred, because they may use up the initial state.
+    const isSampled = rng.fraction() < COMPARED_BYTES / workBytes + 1 / number;
+    // The earlier release cannot be corrected.
+    if (!isSampled || replica.release !== custom) {
+      replica.apply(step.command, context);
+      continue;
+    }
+    const difference = applyAndCompare(replica, step.command, context);
+    if (difference === null) continue;
+    const description = replica.read(() => replica.machine.describe(step.command));
+    return (
+      `after command ${number}, \`${description}\`, ${difference}. The state in apply is a proxy; ` +
+      'see "Differences from plain JavaScript" in the reference on state machines'
+    );
+  }
+  return null;
+}
+
+function applyAndCompare(
+  replica: ObservedMachine,
+  command: Uint8Array,
+  context: EntryContext,
+): string | null {
+  const machine = replica.machine as DefinedReplica;
+  const plain = replica.change(() => machine.applyToCopy(command, context));
+  const { result } = replica.apply(command, context);
+  const [found, expected] = [decodeOutcome(result), decodeOutcome(plain.result)];
+  if ("rejection" in found && "rejection" in expected) return null;
+  if ("rejection" in found || "rejection" in expected) {
+    const { release } = replica;
+    return contrast("the result", release.formatResult(result), release.formatResult(plain.result));
+  }
+  const pair =
+    findDifference({ path: "state", left: machine.copyState(), right: plain.state }) ??
+    findDifference({ path: "result", left: found.value, right: expected.value });
+  return pair && contrast(pair.path, formatValue(pair.left), formatValue(pair.right));
+}
+
+function contrast(subject: string, found: string, expected: string): string {
+  return `${subject} is ${found} on a node, but ${expected} on plain data`;
+}
