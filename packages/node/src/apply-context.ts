@@ -21,7 +21,8 @@ export interface ApplyContext {
   readonly term: number;
   /**
    * The leader's clock when it appended the command, in milliseconds since the Unix epoch. It never
-   * decreases, unless the operator resets it. It is 0 while a member runs Raftarium 0.2.0.
+   * decreases, unless the operator resets it. It is 0 while a member runs Raftarium 0.2.0, and
+   * always under `startRaftNode`, which logs no times. Put the time into the command there.
    */
   readonly timeMs: number;
   /** Returns the same numbers for this command on every replica and in every replay. */

@@ -1,4 +1,5 @@
 /** Validation of the options passed to `createRaft`. */
+import { formatFound, requireBytes } from "./inputs.ts";
 import { isValidConfiguration } from "./quorum.ts";
 import type { RaftOptions } from "./types.ts";
 
@@ -38,13 +39,14 @@ export function validateOptions(options: RaftOptions): void {
   const { hardState, entries } = options.recovered;
   atLeast("recovered.hardState.commitIndex", hardState.commitIndex, 0);
   if (hardState.votedFor !== null) atLeast("recovered.hardState.votedFor", hardState.votedFor, 1);
+  for (const { data } of entries) requireBytes(data, "a recovered entry's data");
   // An entry is never written before the hard state of its term.
   atLeast("recovered.hardState.term", hardState.term, entries.at(-1)?.term ?? 0);
 }
 
 function atLeast(name: string, value: number, min: number): void {
   if (!Number.isSafeInteger(value) || value < min) {
-    throwInvalidOption(name, `a whole number from ${min} up`, String(value));
+    throwInvalidOption(name, `a whole number from ${min} up`, formatFound(value));
   }
 }
 

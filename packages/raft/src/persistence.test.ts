@@ -277,3 +277,27 @@ describe("state changes while a write is pending", () => {
     expect(node.raft.status().durableIndex).toBe(2);
   });
 });
+
+test("a write in the documented order survives a crash after each of its steps", () => {
+  const before = recovered(1, logOf(1, 1), { commitIndex: 1 });
+  const committed = logOf(1, 2, 2);
+  // This request brings a new term, replaces an entry and commits the replacement.
+  const request = { ...append(2, [1, 1], committed.slice(1)), leaderCommit: 3 };
+  const node = new Driver(optionsFor(1, { recovered: before }), false);
+  const { hardState, entries } = only(node.receive(2, request), "persist")[0]!;
+  const { commitIndex, ...termAndVote } = hardState!;
+  const disk = { ...before, hardState: { ...before.hardState }, entries: [...before.entries] };
+  const steps = [
+    () => Object.assign(disk.hardState, termAndVote),
+    () => disk.entries.splice(entries[0]!.index - 1),
+    ...entries.map((entry) => () => disk.entries.push(entry)),
+    () => Object.assign(disk.hardState, { commitIndex }),
+  ];
+  for (const step of steps) {
+    step();
+    const restarted = new Driver(optionsFor(1, { recovered: structuredClone(disk) }));
+    restarted.tick();
+    restarted.receive(2, request);
+    expect(only(restarted.effects, "apply").flatMap((each) => each.entries)).toEqual(committed);
+  }
+});

@@ -36,6 +36,12 @@ describe("persistence", () => {
     });
   });
 
+  test("an entry whose data are not bytes is refused", () => {
+    const rig = new StorageFixture();
+    const write = { entries: [{ ...entry(1, 1), data: "add 15" as never }] };
+    expect(() => rig.persist(rig.open(), write)).toThrow("to be a Uint8Array, got a string");
+  });
+
   test("entries from a new leader overwrite the log from their first index", () => {
     const rig = new StorageFixture();
     const storage = rig.open();
