@@ -271,7 +271,9 @@ export class ReplicaChecker {
   #applyToReference(command: Uint8Array, context: ApplyContext): void {
     const { index } = context;
     const reference = this.#reference;
-    this.#ports.onStep?.({ kind: "command", command, context });
+    // A node finishes its batch after a violation, but those commands are not part of the failure.
+    if (this.#ports.checker.violations.length === 0)
+      this.#ports.onStep?.({ kind: "command", command, context });
     const before = reference.read(() => reference.beginSnapshot()());
     const finishSnapshot = reference.read(() => reference.beginSnapshot());
     const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
