@@ -95,7 +95,7 @@ export function startServices(
     publish(service, guard(service, handlers), true);
   const closeKv =
     hosted.kind === "kv" && quota !== null
-      ? serveKv({ hosted, host, requests, quota, ...parts }, serve, serveLocally)
+      ? serveKv({ hosted, host, requests, quota, requireLeader, ...parts }, serve, serveLocally)
       : serveKvAsUnimplemented(serveLocally, headers);
   serve(
     StateMachineService,

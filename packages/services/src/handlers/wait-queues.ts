@@ -17,10 +17,11 @@ import type {
 } from "@raftarium/kv";
 import { KV, Lease, type RangeResponse, type ResponseHeader } from "@raftarium/protocol/etcd";
 import { fromKvResponse, toRangeRequest, toTxnRequest } from "@raftarium/protocol/kv-client";
-import { failed, failureOf } from "../base/errors.ts";
+import { ERROR_MESSAGES, failed, failureOf, unknown } from "../base/errors.ts";
 import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
 import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 import type { ServiceHost } from "../rpc/host.ts";
+import type { RequireLeaderCheck } from "../rpc/require-leader.ts";
 
 /** The TTL in seconds of the lease that is granted for a request without one. */
 const DEFAULT_LEASE_TTL = 60n;
@@ -47,8 +48,9 @@ export class WaitQueues {
   readonly #leases: ServiceHandlers<typeof Lease>;
   readonly #host: ServiceHost;
   readonly #watches: Watches;
-  /** The wake-up function of each waiting call. */
-  readonly #waiting = new Set<() => void>();
+  readonly #requireLeader: RequireLeaderCheck;
+  /** The waiting calls, by their wake-up functions. */
+  readonly #waiting = new Map<() => void, Call>();
   /** The calls that have seen a change and wait for their turn to continue. */
   readonly #woken = new FifoSet<() => void>();
   #isWaking = false;
@@ -59,11 +61,18 @@ export class WaitQueues {
     leases: ServiceHandlers<typeof Lease>,
     watches: Watches,
     host: ServiceHost,
+    requireLeader: RequireLeaderCheck,
   ) {
     this.#host = host;
     this.#kv = kv;
     this.#leases = leases;
     this.#watches = watches;
+    this.#requireLeader = requireLeader;
+    requireLeader.whileLeaderless(() => {
+      for (const [wake, call] of this.#waiting) {
+        if (requireLeader.isStranded(call)) this.#wakeInTurn(wake);
+      }
+    });
   }
 
   /**
@@ -72,7 +81,7 @@ export class WaitQueues {
    */
   close(): void {
     this.#isClosed = true;
-    for (const wake of this.#waiting) wake();
+    for (const wake of this.#waiting.keys()) wake();
   }
 
   /**
@@ -150,7 +159,7 @@ export class WaitQueues {
     let stopListening = ignore;
     yield* waitFor((resolve) => {
       wake = resolve;
-      this.#waiting.add(wake);
+      this.#waiting.set(wake, call);
       stopListening = call.onClose(wake);
       const add = (): void => this.#wakeInTurn(wake);
       const listener = { isFull: false, add, flush: ignore, compacted: add, synced: ignore };
@@ -179,10 +188,13 @@ export class WaitQueues {
     this.#host.loop.soon(() => this.#wakeSome());
   }
 
-  /** @throws RpcError if the call was canceled or the node is stopping */
+  /** @throws RpcError if the call was canceled, or has to continue at another node */
   assertActive(call: Call): void {
     if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");
+    // The outcome is unknown, because the caller's entry stays in the queue for its retry.
+    if (this.#requireLeader.isStranded(call))
+      throw unknown(ERROR_MESSAGES.noLeader, Status.UNAVAILABLE);
   }
 
   /**

@@ -1,7 +1,7 @@
 /**
  * Implements etcd's `hasleader: true` header, with which a client prefers failing over to waiting
  * at a node without a leader. As in etcd, a unary request is rejected immediately, while a stream
- * survives an election.
+ * survives an election. Unlike in etcd, a call that waits for a lock or an election ends like a stream.
  */
 import type { DescService } from "@bufbuild/protobuf";
 import { LeaderlessTimer } from "@raftarium/node";
@@ -20,6 +20,7 @@ export class RequireLeaderCheck {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
   readonly #streams = new Set<ServerStreamCall>();
+  readonly #listeners: (() => void)[] = [];
   readonly #leaderless = new LeaderlessTimer();
   readonly close: Cancel;
   #isLeaderlessTooLong = false;
@@ -37,10 +38,21 @@ export class RequireLeaderCheck {
 
   wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
     return withPrecheck(service, handlers, (method) => (call) => {
-      if (call.caller.header("hasleader") !== "true") return;
+      if (!requiresLeader(call)) return;
       if (method === Auth.method.authenticate) this.#admitLogin();
       else this.#admit(call, method.methodKind !== "unary");
     });
+  }
+
+  /** Returns true if the call requires a leader, and the node has had none for too long. */
+  isStranded(call: Call): boolean {
+    if (!this.#isLeaderlessTooLong || !requiresLeader(call)) return false;
+    return this.#node.basicStatus().leaderId === null && this.#host.frozen?.() !== true;
+  }
+
+  /** Calls `listener` periodically while the node has had no leader for too long. */
+  whileLeaderless(listener: () => void): void {
+    this.#listeners.push(listener);
   }
 
   /**
@@ -82,9 +94,14 @@ export class RequireLeaderCheck {
     if (!this.#isLeaderlessTooLong) return;
     for (const call of this.#streams) call.end(this.#noLeaderError());
     this.#streams.clear();
+    for (const listener of this.#listeners) listener();
   }
 
   #noLeaderError(): RpcError {
     return exclusionErrorOf(this.#node) ?? failureOf("no-leader");
   }
+}
+
+function requiresLeader({ caller }: Call): boolean {
+  return caller.header("hasleader") === "true";
 }
