@@ -1,6 +1,8 @@
 /** Tests lease renewal and lock acquisition with fake timers. */
+import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { RaftClient } from "./client.ts";
+import type { Endpoint } from "./calls.ts";
+import { createRaftClient, type RaftClient } from "./client.ts";
 import { holdLease, lock } from "./lease.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -55,7 +57,7 @@ test("lock fails if its lease was not renewed in time, even though its key still
         else setTimeout(done, localName === "lock" ? 2500 : 100, { outcome: "ok", value });
       }),
   } as unknown as RaftClient;
-  const locking = lock(client, new Uint8Array(), { ttlSeconds: 2 });
+  const locking = lock(client, new Uint8Array(), { ttlSeconds: 2, timeoutMs: 2700 });
   await vi.advanceTimersByTimeAsync(5000);
   expect(await locking).toMatchObject({ outcome: "failed", code: "aborted" });
 });
@@ -95,4 +97,96 @@ test("the timeout passed to lock() does not limit how long the lock is held", as
   const locked = await lock(clientWith({}), new Uint8Array(), { timeoutMs: 100 });
   await vi.advanceTimersByTimeAsync(60_000);
   expect(locked).toMatchObject({ outcome: "ok", value: { lost: { aborted: false } } });
+});
+
+/**
+ * Creates a client of fake nodes, which grant leases with a TTL of 3 s. Each node is a function that
+ * returns its latency for a method. `answered` lists the calls that got a response.
+ */
+function clusterOf(...nodes: readonly ((method: string) => number)[]) {
+  const answered: string[] = [];
+  let leaseCount = 0n;
+  const endpoints = nodes.map((latencyMsOf, at): Endpoint => {
+    const unary: Transport["unary"] = ({ localName }, signal, timeoutMs, _headers, request) =>
+      new Promise((resolve, reject) => {
+        const fail = (code: Code): void => reject(new ConnectError("no response", code));
+        signal?.addEventListener("abort", () => fail(Code.Canceled));
+        setTimeout(fail, timeoutMs, Code.DeadlineExceeded);
+        const latencyMs = latencyMsOf(localName);
+        if (latencyMs === Infinity) return;
+        setTimeout(() => {
+          if (localName === "leaseGrant") leaseCount += 1n;
+          const { lease = leaseCount, ID = lease } = request as { ID?: bigint; lease?: bigint };
+          answered.push(`${localName} ${ID}`);
+          const key = Uint8Array.of(1);
+          resolve({ message: { ID, TTL: 3n, key, kvs: [{ key, createRevision: 7n }] } } as never);
+        }, latencyMs);
+      });
+    return { name: `node ${at}`, transport: { unary } as Transport };
+  });
+  return { client: createRaftClient({ endpoints }), endpoints, answered };
+}
+
+const only =
+  (...methods: string[]) =>
+  (method: string) =>
+    methods.includes(method) ? 100 : Infinity;
+const NAME = Uint8Array.of(1);
+
+/** Advances the time, and returns the promise's value, or "pending". */
+async function after<Value>(ms: number, promise: Promise<Value>): Promise<Value | "pending"> {
+  await vi.advanceTimersByTimeAsync(ms);
+  return Promise.race([promise, "pending" as const]);
+}
+
+test("a lease's TTL counts from the sending of the successful attempt", async () => {
+  const holding = holdLease(clusterOf(only(), only("leaseGrant")).client);
+  expect(await after(2000 + 2999, holding)).toMatchObject({ value: { lost: { aborted: false } } });
+  expect(await after(1, holding)).toMatchObject({ value: { lost: { aborted: true } } });
+});
+
+test.each([
+  ["its node is paused", [only("leaseGrant"), only("renew"), only("renew")]],
+  ["every node is slow", [() => 1200, () => 1200, () => 1200]],
+])("a lease with a TTL of 3 s is kept if %s", async (_, nodes) => {
+  const holding = holdLease(clusterOf(...nodes).client);
+  expect(await after(30_000, holding)).toMatchObject({ value: { lost: { aborted: false } } });
+});
+
+test("a waiter replaces its lease after an outage, but a holder does not", async () => {
+  let node = only("leaseGrant");
+  const { client, answered } = clusterOf(
+    (method) => node(method),
+    (method) => node(method),
+  );
+  const locking = lock(client, NAME, { timeoutMs: Infinity });
+  expect(await after(6000, locking)).toBe("pending");
+  node = only("leaseGrant", "leaseRevoke", "lock", "range");
+  expect(await after(2000, locking)).toMatchObject({ value: { lost: { aborted: false } } });
+  expect(await after(60_000, locking)).toMatchObject({ value: { lost: { aborted: true } } });
+  expect(answered).toEqual(["leaseGrant 1", "leaseRevoke 1", "leaseGrant 2", "lock 2", "range 2"]);
+});
+
+test.each([2000, 8000])(
+  "a timeout or an abort after %i ms of an outage ends a wait within a second",
+  async (timeoutMs) => {
+    const { client } = clusterOf(only("leaseGrant"), only());
+    const aborting = new AbortController();
+    setTimeout(() => aborting.abort(), timeoutMs);
+    const waits = [{ timeoutMs }, { signal: aborting.signal }].map((end) =>
+      lock(client, NAME, end),
+    );
+    expect(await after(timeoutMs + 1000, Promise.all(waits))).toMatchObject([
+      { outcome: "unknown", code: "deadline exceeded" },
+      { outcome: "unknown", code: "canceled" },
+    ]);
+  },
+);
+
+test("a wait that the client's signal aborts revokes its lease, although the next node is paused", async () => {
+  const { endpoints } = clusterOf(only("leaseGrant", "leaseRevoke"), only());
+  const aborting = new AbortController();
+  setTimeout(() => aborting.abort(), 500);
+  const locking = lock(createRaftClient({ endpoints, signal: aborting.signal }), NAME);
+  expect(await after(1500, locking)).toMatchObject({ outcome: "failed", code: "canceled" });
 });

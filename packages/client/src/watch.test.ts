@@ -1,7 +1,7 @@
 /** Tests how a watch resumes after a node fails, and which errors end it. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import { CompactedError, watch, type Change } from "./watch.ts";
 
@@ -53,6 +53,48 @@ test("a watch resumes at the next node after the last revision that it received"
   expect(await take(watch(client, { key }), 3)).toEqual([9n, 9n, 12n]);
   expect(starts).toEqual([0n, 8n, 10n]);
 });
+
+test("a watch resumes after a progress response, but never moves back or trusts a later creation", async () => {
+  const { client, starts } = scripted(
+    [{ created: true, header: { revision: 7n } }, { header: { revision: 20n } }],
+    [{ created: true, header: { revision: 15n } }, { header: { revision: 15n } }],
+    [{ created: true, header: { revision: 30n } }],
+    [{ events: [put(25n)] }],
+  );
+  await take(watch(client, { key }), 1);
+  expect(starts).toEqual([0n, 21n, 21n, 21n]);
+});
+
+test("a watch requests progress every ten seconds", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const kinds: unknown[] = [];
+  const transport = createRouterTransport(({ service }) => {
+    service(Watch, {
+      async *watch(requests: AsyncIterable<WatchRequest>) {
+        for await (const { requestUnion } of requests) {
+          kinds.push(requestUnion.case);
+          yield {};
+        }
+      },
+    });
+  });
+  void watch(createRaftClient({ endpoints: [{ name: "node", transport }] }), { key }).next();
+  await vi.advanceTimersByTimeAsync(25_000);
+  expect(kinds).toEqual(["createRequest", "progressRequest", "progressRequest"]);
+});
+
+test.each(["call", "watch"])(
+  "a new watch avoids the endpoint at which a %s has failed",
+  async (kind) => {
+    const [first, second] = scripted([], [{ events: [put(4n)] }]).endpoints;
+    const ready = vi.fn(() => Promise.reject(new ConnectError("silent", Code.Unavailable)));
+    const client = createRaftClient({ endpoints: [{ ...first!, ready }, second!] });
+    await (kind === "call" ? client.range({ key }) : take(watch(client, { key }), 1));
+    await take(watch(client, { key }), 1);
+    expect(ready).toHaveBeenCalledOnce();
+  },
+);
 
 test("a watch fails over to another node if its node has no leader", async () => {
   const isolated = createRouterTransport(({ service }) => {

@@ -9,5 +9,20 @@ export interface Signal {
 
 export interface Controller<S extends Signal = Signal> {
   readonly signal: S;
-  abort(): void;
+  abort(reason?: string): void;
+}
+
+/**
+ * Calls `listener` when one of the signals is aborted, or at once if one already is. Returns a
+ * function that removes the listener.
+ */
+export function onAbort(
+  signals: readonly (Signal | undefined)[],
+  listener: () => void,
+): () => void {
+  for (const signal of signals) signal?.addEventListener("abort", listener);
+  if (signals.some((signal) => signal?.aborted === true)) listener();
+  return () => {
+    for (const signal of signals) signal?.removeEventListener("abort", listener);
+  };
 }

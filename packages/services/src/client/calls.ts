@@ -7,8 +7,8 @@ import type {
 } from "@bufbuild/protobuf";
 import { Retries, type CallKind } from "@raftarium/node/client";
 import { ADVICE_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
-import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
-import { sleep, type Coroutine } from "../base/coroutine.ts";
+import { RpcError, Status, type HeaderMap } from "@raftarium/protocol/rpc";
+import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 import type { Timers } from "../base/event-loop.ts";
 import type { Signal } from "../base/signal.ts";
 import { causeOfAttempt, nameOfCode, outcomeOfAttempt } from "./outcome.ts";
@@ -48,10 +48,28 @@ export interface RetryOptions {
   readonly retryMs?: number;
 }
 
+/** The endpoint that a client's next call or watch tries first. */
+export class PreferredEndpoint {
+  index = 0;
+  readonly #count: number;
+
+  constructor(count: number) {
+    this.#count = count;
+  }
+
+  /** Moves on from an endpoint that failed, unless another one is already preferred. */
+  avoid(index: number): void {
+    if (this.index === index % this.#count) this.index = (index + 1) % this.#count;
+  }
+}
+
 export interface CallerOptions extends RetryOptions {
   readonly endpoints: readonly CallEndpoint[];
   readonly timers: Timers;
   readonly signal?: Signal;
+  readonly preferred?: PreferredEndpoint;
+  /** Returns the signal that the client's next `close()` aborts. */
+  readonly lifetime?: (() => Signal) | undefined;
   /** Replaces the retry policy, so that a simulation can plant a bug in it. */
   readonly Retries?: typeof Retries | undefined;
 }
@@ -71,6 +89,10 @@ export interface CallSettings {
 export interface InternalCallSettings extends CallSettings {
   /** Gives a session's write a new sequence number, and returns the headers that replace `headers`. */
   readonly renumber?: () => HeaderMap;
+  /** Called just before each attempt is sent. */
+  readonly onSend?: () => void;
+  /** The number of endpoints to skip, starting with the preferred one. */
+  readonly skipCount?: number;
 }
 
 /** Makes a unary call, retrying as `Retries` allows. Failures are returned as outcomes, not thrown. */
@@ -86,6 +108,10 @@ export const DEFAULT_READ_ATTEMPT_MS = 2000;
 const RETRY_MS = 50;
 /** How long a unary call waits for an endpoint to become ready before it tries the next one. */
 const READY_TIMEOUT_MS = 1000;
+/** The grpc-timeout header has at most eight digits. */
+const ATTEMPT_MS_MAX = 99_999_999;
+
+const ABORTED = new RpcError(Status.CANCELLED, "This operation was aborted");
 
 /**
  * Creates the function that makes unary calls. Each call first tries the endpoint that responded
@@ -101,7 +127,7 @@ export function createCaller(options: CallerOptions): UnaryCaller {
   if (endpoints.length === 0) {
     throw new Error("cannot create a client: expected at least one endpoint, got none");
   }
-  let preferred = 0;
+  const { preferred = new PreferredEndpoint(endpoints.length) } = options;
 
   const indexOf = (name: string): number => {
     const index = endpoints.findIndex((endpoint) => endpoint.name === name);
@@ -115,8 +141,10 @@ export function createCaller(options: CallerOptions): UnaryCaller {
     const deadlineMs = startedMs + (settings.timeoutMs ?? timeoutMs);
     const { signal = options.signal, attemptsMax = Infinity, renumber } = settings;
     let { headers } = settings;
+    const closed = options.lifetime?.();
+    const isAborted = (): boolean => signal?.aborted === true || closed?.aborted === true;
     const chosen = settings.endpoint === undefined ? null : indexOf(settings.endpoint);
-    const first = chosen ?? preferred;
+    const first = chosen ?? preferred.index + (settings.skipCount ?? 0);
     const endpointCount = chosen === null ? endpoints.length : 1;
     const limits = { startedMs, deadlineMs, retryMs, readAttemptMs, connectMs, attemptsMax };
     const retries = new (options.Retries ?? Retries)({ kind, endpointCount, ...limits });
@@ -124,20 +152,23 @@ export function createCaller(options: CallerOptions): UnaryCaller {
       const { attempts } = retries;
       const at = chosen ?? (first + attempts - 1) % endpoints.length;
       const endpoint = endpoints[at]!;
-      const remainingMs = (): number => Math.max(1, Math.ceil(deadlineMs - timers.nowMs()));
+      const remainingMs = (): number =>
+        Math.min(Math.max(1, Math.ceil(deadlineMs - timers.nowMs())), ATTEMPT_MS_MAX);
       const hasAlternative = endpointCount > 1 && attempts < attemptsMax;
       let wasSent = false;
       try {
+        if (isAborted()) throw ABORTED;
         const readyMs = Math.min(remainingMs(), hasAlternative ? READY_TIMEOUT_MS : Infinity);
         yield* endpoint.ready(readyMs, signal);
         wasSent = true;
+        settings.onSend?.();
         const attemptMs = Math.min(remainingMs(), retries.attemptTimeoutMs);
         const value = yield* endpoint.unary(method, request, {
           signal,
           timeoutMs: attemptMs,
           headers,
         });
-        if (chosen === null) preferred = at;
+        if (chosen === null) preferred.index = at;
         return { outcome: "ok", value, endpoint: endpoint.name, attempts };
       } catch (reason) {
         const error = reason as AttemptError;
@@ -149,9 +180,7 @@ export function createCaller(options: CallerOptions): UnaryCaller {
           isRemoved: error.trailers[REASON_HEADER] === "removed",
         };
         // Make the next call start at another endpoint, even if this call cannot be retried.
-        if (attempt.cause === "temporary" && chosen === null && preferred === at) {
-          preferred = (at + 1) % endpoints.length;
-        }
+        if (attempt.cause === "temporary" && chosen === null) preferred.avoid(at);
         // Later writes have overtaken this one, and the session has discarded its number. A new
         // number is safe only if no earlier attempt can have been applied.
         const isOvertaken = error.code === Status.ALREADY_EXISTS && retries.outcome === "failed";
@@ -168,10 +197,36 @@ export function createCaller(options: CallerOptions): UnaryCaller {
           endpoint: endpoint.name,
           attempts,
         };
-        if (pauseMs === null || signal?.aborted === true) return failure;
-        if (pauseMs > 0) yield* sleep(timers, pauseMs, signal);
+        if (pauseMs === null || isAborted()) return failure;
+        if (pauseMs > 0) yield* sleep(timers, pauseMs, signal ?? closed);
         if (retries.isTooLate(pauseMs, timers.nowMs())) return failure;
       }
     }
   };
+}
+
+/**
+ * Makes a hedged call, which must be safe to repeat: after each `intervalMs` without a result, the
+ * call is also sent to the next endpoint. Returns the first result. Unlike a short timeout, this
+ * passes over a paused node without discarding the response of a slow one.
+ */
+export function hedge<Result>(
+  timers: Timers,
+  { timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
+  send: (settings: InternalCallSettings) => Coroutine<Result>,
+): Coroutine<Result> {
+  const deadlineMs = timers.nowMs() + timeoutMs;
+  return waitFor((resolve, reject) => {
+    let cancelNext: (() => void) | undefined;
+    const finish = (result: Result): void => {
+      cancelNext?.();
+      resolve(result);
+    };
+    const start = (skipCount: number): void => {
+      const leftMs = deadlineMs - timers.nowMs();
+      if (leftMs > intervalMs) cancelNext = timers.after(intervalMs, () => start(skipCount + 1));
+      spawn(send({ timeoutMs: leftMs, skipCount }), finish, reject);
+    };
+    start(0);
+  });
 }

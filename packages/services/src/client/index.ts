@@ -4,9 +4,10 @@
  */
 export { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 export type { Timers } from "../base/event-loop.ts";
-export type { Controller, Signal } from "../base/signal.ts";
+export { onAbort, type Controller, type Signal } from "../base/signal.ts";
 export * from "./calls.ts";
 export * from "./lease.ts";
+export * from "./lock.ts";
 export * from "./outcome.ts";
 export * from "./session.ts";
 export * from "./watch.ts";

@@ -28,7 +28,7 @@ export const STALE_TOKEN_ERRORS: readonly string[] = [
 ];
 /** Matches the prefix of the cancel reason of a watch that lacks a login or a permission. */
 const GO_ERROR_PREFIX = /^rpc error: code = \w+ desc = /;
-/** Asks a node to end the stream once it has lost its leader, because it then misses new changes. */
+/** Asks a node to end a stream or a wait once it has lost its leader, and so misses new changes. */
 export const REQUIRE_LEADER = { hasleader: "true" };
 /** The status codes with which a stream ends when its node shuts down or is killed. */
 const RETRYABLE_CODES = new Set<number>([
@@ -60,5 +60,9 @@ export function resumeRevision(response: WatchResponse, next: bigint): bigint {
   }
   const last = events.at(-1)?.kv?.modRevision;
   if (last !== undefined) return last + 1n;
-  return created && next === 0n ? (header?.revision ?? 0n) + 1n : next;
+  const following = (header?.revision ?? 0n) + 1n;
+  // A resumed watch is created before its backlog is sent, so its creation proves no progress.
+  if (created) return next === 0n ? following : next;
+  // A progress response follows all events up to its revision, but its node may be behind the client.
+  return following > next ? following : next;
 }

@@ -13,8 +13,10 @@ import { REJECTION_MESSAGES, prefixEnd } from "@raftarium/kv";
 import { Auth } from "@raftarium/protocol/etcd";
 import { OPERATOR_HEADER } from "@raftarium/protocol/headers";
 import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
-import { sleep, waitFor, type AttemptError, type Coroutine } from "@raftarium/services/client";
+import { sleep, waitFor } from "@raftarium/services/client";
+import type { AttemptError, Controller, Coroutine } from "@raftarium/services/client";
 import { NO_LINK_FAULT } from "@raftarium/faults";
+import { createController } from "../base/controller.ts";
 import { decodeAscii, encodeAscii } from "../base/text.ts";
 import type { OpenCall } from "../base/calls.ts";
 import type { RunContext } from "../clients/run-context.ts";
@@ -51,13 +53,18 @@ export class ApiClient {
   readonly run: RunContext;
   readonly connection: VirtualClient;
   stepCount = 0;
-  isStopped = false;
+  /** Aborted when the scripts have to end. */
+  readonly stopping: Controller = createController();
   /** The node that the script has cut off, at which a step runs only on request. */
   #isolatedId = 0;
 
   constructor(run: RunContext, peer = "script") {
     this.run = run;
     this.connection = new VirtualClient(run, peer);
+  }
+
+  get isStopped(): boolean {
+    return this.stopping.signal.aborted;
   }
 
   /** Makes a call that must succeed. */
@@ -169,11 +176,14 @@ export class ApiClient {
   /** Runs steps while one follower is cut off. Returns undefined if no majority would remain. */
   *withIsolatedNode<Result>(
     steps: (nodeId: number) => Coroutine<Result>,
+    chosenId?: number,
   ): Coroutine<Result | undefined> {
     const { fleet, network, rng } = this.run;
     const followers = fleet.all.filter((process) => !process.isLeader());
     if (fleet.all.length < 3 || followers.length === 0) return undefined;
-    const { nodeId } = yield* this.#findCurrentNode({ nodeId: rng.pick(followers).nodeId });
+    const { nodeId } = yield* this.#findCurrentNode({
+      nodeId: chosenId ?? rng.pick(followers).nodeId,
+    });
     const links = fleet.all
       .filter((other) => other.nodeId !== nodeId)
       .flatMap((other) => [

@@ -38,6 +38,10 @@ test("every script completes in a cluster without faults", () => {
     "RangeStream at",
     "is not provided",
     "not confirmed",
+    "lock after the partition",
+    "lock after the outage",
+    "lock after the pause",
+    "lock after the election",
   ]);
   const onEvent = (_timeUs: number, text: string): void =>
     unseen.forEach((marker) => text.includes(marker) && unseen.delete(marker));

@@ -23,6 +23,7 @@ import {
   sessionScript,
   sharedNodeScript,
 } from "./store-scripts.ts";
+import { waiterScript } from "./waiter-script.ts";
 import { DEFAULT_SERVICE_SETTINGS } from "../server/virtual-server.ts";
 
 /** These scripts use only keys of their own, so another can follow even if one is abandoned. */
@@ -40,6 +41,8 @@ const INDEPENDENT_SCRIPTS = [
 ];
 /** These scripts affect the whole cluster. */
 const FINAL_SCRIPTS = [authScript, authScript, partitionScript, quotaScript, membershipScript];
+/** These scripts stop nodes themselves, and another fault could restart one too early. */
+const FAULT_SCRIPTS = [shutdownScript, waiterScript, waiterScript];
 /** The faults that leave the membership and the free space to the scripts. */
 const SCRIPT_FAULTS: readonly FaultKind[] = [
   "crash",
@@ -102,8 +105,7 @@ export class ApiScripts {
     for (const script of [
       ...first,
       ...rng.shuffled(INDEPENDENT_SCRIPTS).slice(0, 3),
-      // A fault could restart a node in the middle of its shutdown.
-      rng.pick(swarm.faults.length === 0 ? [...FINAL_SCRIPTS, shutdownScript] : FINAL_SCRIPTS),
+      rng.pick(swarm.faults.length === 0 ? [...FINAL_SCRIPTS, ...FAULT_SCRIPTS] : FINAL_SCRIPTS),
     ]) {
       try {
         yield* script(this.#api);
@@ -140,7 +142,7 @@ export class ApiScripts {
   }
 
   stop(): void {
-    this.#api.isStopped = true;
+    this.#api.stopping.abort();
   }
 
   /** The scripts end with the faults, so there is nothing to pause. */

@@ -65,7 +65,7 @@ function* keysUnder(api: ApiClient, prefix: string): Coroutine<Uint8Array[]> {
   return (yield* api.call(KV.method.range, under(prefix))).kvs.map(({ key }) => key);
 }
 
-function* waitForQueue(api: ApiClient, name: string, length: number): Coroutine {
+export function* waitForQueue(api: ApiClient, name: string, length: number): Coroutine {
   for (let count = 0; (yield* keysUnder(api, `${name}/`)).length !== length; count += 1) {
     if (count === 20)
       throw new Abandoned(`the queue of ${name} did not reach the length ${length}`);

@@ -6,7 +6,9 @@ import {
   acquireLock,
   sleep,
   waitFor,
+  type Controller,
   type Coroutine,
+  type Signal,
   type UnaryCaller,
 } from "@raftarium/services/client";
 import { createController } from "../base/controller.ts";
@@ -20,6 +22,12 @@ const HOLD_MS = 1500;
 /** Timers and timeouts are rounded up to whole milliseconds. */
 const ROUNDING_MS = 3;
 
+interface LibraryLease {
+  /** The latest time at which the library may report the loss. */
+  expiryMs: number;
+  lost?: Signal;
+}
+
 /** @param hasExited returns true once the client's process should make no further call */
 export function* holdWithLibrary(
   run: RunContext,
@@ -31,37 +39,50 @@ export function* holdWithLibrary(
   const { rng, counts, checker, responseChecker } = run;
   const { timers } = client;
   const caller = client.createCaller({ timeoutMs: 3000, readAttemptMs: 500, retryMs: 200 });
-  const lost = createController();
   const fail = (explanation: string): void =>
     checker.report({ invariant: "locks exclude", explanation, nodeIds: [] });
-  let cancelCheck: (() => void) | undefined;
-  const checkLost = (): void => {
-    if (!lost.signal.aborted && !hasExited())
+  const granted = new Map<bigint, LibraryLease>();
+  const checkLost = ({ expiryMs, lost }: LibraryLease): void => {
+    if (timers.nowMs() >= expiryMs + ROUNDING_MS - 1 && !lost!.aborted && !hasExited())
       fail("the client library has not reported the loss of a lease that may have ended");
   };
+  // The first controller that the library creates after a grant is that of the lease's `lost`.
+  const trackController = (): Controller => {
+    const controller = createController();
+    for (const lease of granted.values()) lease.lost ??= controller.signal;
+    return controller;
+  };
 
-  const call: UnaryCaller = function* (method, request, ...rest) {
+  const call: UnaryCaller = function* (method, request, kind, settings) {
     if (hasExited()) yield* waitFor(() => undefined);
-    const [sentMs, sentTicks] = [timers.nowMs(), leases.now()];
+    let [sentMs, sentTicks] = [timers.nowMs(), leases.now()];
+    const onSend = (): void => {
+      [sentMs, sentTicks] = [timers.nowMs(), leases.now()];
+      settings?.onSend?.();
+    };
     const is = (other: DescMethod): boolean => other === method;
     if (is(Lease.method.leaseRevoke)) leases.giveUp((request as unknown as { ID: bigint }).ID);
-    const reply = yield* caller(method, request, ...rest);
+    const reply = yield* caller(method, request, kind, { ...settings, onSend });
     const isGrant = is(Lease.method.leaseGrant);
     if (reply.outcome !== "ok" || !(isGrant || is(RenewalService.method.renew))) return reply;
     const { ID, TTL: ttl } = reply.value as unknown as { ID: bigint; TTL: bigint };
     if (isGrant) leases.begin(ID, TTL);
-    if (ttl > 0n) leases.renewed(ID, sentTicks);
-    cancelCheck?.();
-    const leftMs = Math.max(0, sentMs + 1000 * Number(ttl) - timers.nowMs());
-    cancelCheck = timers.after(leftMs + ROUNDING_MS, checkLost);
+    const lease = granted.get(ID) ?? { expiryMs: 0 };
+    granted.set(ID, lease);
+    const expiryMs = sentMs + 1000 * Number(ttl);
+    // The responses to hedged renewals can arrive out of order.
+    if (ttl === 0n || expiryMs < lease.expiryMs) return reply;
+    lease.expiryMs = expiryMs;
+    leases.renewed(ID, sentTicks);
+    timers.after(Math.max(0, expiryMs - timers.nowMs()) + ROUNDING_MS, () => checkLost(lease));
     return reply;
   };
 
   const candidate = rng.happens(0.5) ? encodeAscii("candidate") : null;
-  const ports = { timers, call, createController: () => lost };
+  const ports = { timers, call, createController: trackController };
   const locked = yield* acquireLock(ports, encodeAscii(name), candidate, {
     ttlSeconds: TTL,
-    timeoutMs: 3000,
+    timeoutMs: 5000,
   });
   if (locked.outcome !== "ok") return;
   const { key, fence, lease } = locked.value;

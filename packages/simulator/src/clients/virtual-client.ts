@@ -156,10 +156,16 @@ export class VirtualClient {
     };
   }
 
-  /** Returns the client library's function for unary calls, with the current nodes as its endpoints. */
-  createCaller(options: RetryOptions = {}): UnaryCaller {
+  /**
+   * Returns the client library's function for unary calls, with the current nodes as its endpoints.
+   *
+   * @param firstId the node to try first, by default a random one
+   */
+  createCaller(options: RetryOptions = {}, firstId?: number): UnaryCaller {
     const { fleet, rng, sabotage } = this.#ports;
-    const nodes = rng?.shuffled(fleet.all) ?? fleet.all;
+    const nodes = (rng?.shuffled(fleet.all) ?? fleet.all).toSorted(
+      (a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId),
+    );
     const endpoints = nodes.map(({ nodeId }) => this.#endpoint(String(nodeId), () => nodeId));
     return createCaller({ ...options, endpoints, timers: this.timers, Retries: sabotage.Retries });
   }

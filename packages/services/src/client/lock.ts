@@ -1,0 +1,153 @@
+/** Waits for a lock or an election under one deadline, through failovers and outages. */
+import { Election } from "@raftarium/protocol/election";
+import { KV } from "@raftarium/protocol/etcd";
+import { Lock } from "@raftarium/protocol/lock";
+import { sleep, type Coroutine } from "../base/coroutine.ts";
+import { onAbort, type Signal } from "../base/signal.ts";
+import { hedge, type CallSettings } from "./calls.ts";
+import { RETRY_DELAY_MS, grantLease } from "./lease.ts";
+import type { GrantedLease, LeasePorts, LeaseSettings } from "./lease.ts";
+import type { Failure, Outcome } from "./outcome.ts";
+import { REQUIRE_LEADER } from "./watch.ts";
+
+const LOCK_TIMEOUT_MS = 10_000;
+/** The time for which a waiter that gives up tries to revoke its lease. */
+const REVOKE_TIMEOUT_MS = 1000;
+
+const LEASE_EXPIRED = {
+  outcome: "failed",
+  code: "aborted",
+  message: "the lease expired while waiting for the lock",
+} as const;
+
+export interface AcquiredLock<S extends Signal = Signal> {
+  readonly key: Uint8Array;
+  readonly fence: bigint;
+  readonly lease: GrantedLease<S>;
+}
+
+type Send<Value> = (settings: CallSettings) => Coroutine<Outcome<Value>>;
+
+/** Acquires a lock, or campaigns in an election if `candidate` is the value to publish. */
+export function* acquireLock<S extends Signal>(
+  ports: LeasePorts<S>,
+  name: Uint8Array,
+  candidate: Uint8Array | null,
+  options: LeaseSettings,
+): Coroutine<Outcome<AcquiredLock<S>>> {
+  const waiter = new Waiter(ports, options);
+  const grant = (settings: CallSettings) => grantLease(ports, { ...options, ...settings });
+  // The first grant is not repeated, so that `connectMs` still reports a wrong address.
+  let granted = yield* waiter.once(grant);
+  while (granted.outcome === "ok") {
+    const lease = granted.value;
+    const acquired = yield* waiter.waitInQueue(name, candidate, lease);
+    if (acquired.outcome === "ok") return acquired;
+    const hasLeaseEnded = acquired.message === LEASE_EXPIRED.message;
+    if (!hasLeaseEnded || waiter.isOver) return yield* giveUp(ports, lease, acquired);
+    // A new leader extends every lease, so the old entry could block the queue for another TTL.
+    const revoked = yield* waiter.repeat(lease.revoke);
+    if (revoked.outcome !== "ok" && !isLeaseMissing(revoked))
+      return yield* giveUp(ports, lease, revoked);
+    granted = yield* waiter.repeat(grant);
+  }
+  return granted;
+}
+
+/** Makes the calls of one `acquireLock`, which share its deadline and its signals. */
+class Waiter<S extends Signal> {
+  readonly #ports: LeasePorts<S>;
+  readonly #options: CallSettings;
+  readonly #deadlineMs: number;
+
+  constructor(ports: LeasePorts<S>, options: CallSettings) {
+    this.#ports = ports;
+    this.#options = options;
+    this.#deadlineMs = ports.timers.nowMs() + (options.timeoutMs ?? LOCK_TIMEOUT_MS);
+  }
+
+  get #isAborted(): boolean {
+    return this.#options.signal?.aborted === true || this.#ports.closed?.aborted === true;
+  }
+
+  /** True if the wait was aborted, or has no time left for a retry. */
+  get isOver(): boolean {
+    return this.#isAborted || this.#ports.timers.nowMs() + RETRY_DELAY_MS >= this.#deadlineMs;
+  }
+
+  /** Makes a call that ends with the wait, or when `lost` is aborted. */
+  *once<Value>(send: Send<Value>, lost?: Signal): Coroutine<Outcome<Value>> {
+    const { timers, closed, createController } = this.#ports;
+    const controller = createController();
+    const stopListening = onAbort([this.#options.signal, closed, lost], () => controller.abort());
+    const timeoutMs = Math.max(1, this.#deadlineMs - timers.nowMs());
+    try {
+      return yield* send({ ...this.#options, timeoutMs, signal: controller.signal });
+    } finally {
+      stopListening();
+    }
+  }
+
+  /** Like `once`, but repeats the call while the cluster is unavailable. */
+  *repeat<Value>(send: Send<Value>, lost?: Signal): Coroutine<Outcome<Value>> {
+    for (;;) {
+      const result = yield* this.once(send, lost);
+      if (result.outcome === "ok" || this.isOver || lost?.aborted === true) return result;
+      // An unknown outcome is retryable too: a node that is killed sends no response.
+      if (result.outcome === "failed" && result.code !== "unavailable") return result;
+      yield* sleep(this.#ports.timers, RETRY_DELAY_MS, this.#options.signal);
+    }
+  }
+
+  /** Waits for the lease's turn. The lease keeps its position if a retry goes to another node. */
+  *waitInQueue(
+    name: Uint8Array,
+    candidate: Uint8Array | null,
+    lease: GrantedLease<S>,
+  ): Coroutine<Outcome<AcquiredLock<S>>> {
+    const { call } = this.#ports;
+    const { id, lost } = lease;
+    // The request is sent as a write, because the short per-attempt timeout of reads would
+    // interrupt the wait.
+    function* join(given: CallSettings): Coroutine<Outcome<Uint8Array>> {
+      const settings = { ...given, headers: { ...given.headers, ...REQUIRE_LEADER } };
+      if (candidate === null) {
+        const locked = yield* call(Lock.method.lock, { name, lease: id }, "write", settings);
+        return locked.outcome === "ok" ? { ...locked, value: locked.value.key } : locked;
+      }
+      const request = { name, lease: id, value: candidate };
+      const elected = yield* call(Election.method.campaign, request, "write", settings);
+      if (elected.outcome !== "ok") return elected;
+      return { ...elected, value: elected.value.leader?.key ?? name };
+    }
+    const read = (key: Uint8Array) =>
+      this.repeat((settings) => call(KV.method.range, { key }, "read", settings), lost);
+
+    const joined = yield* this.repeat(join, lost);
+    const found = joined.outcome === "ok" ? yield* read(joined.value) : joined;
+    const expired = { ...LEASE_EXPIRED, endpoint: found.endpoint, attempts: found.attempts };
+    if (found.outcome !== "ok")
+      return !this.#isAborted && (lost.aborted || isLeaseMissing(found)) ? expired : found;
+    const [kv] = found.value.kvs;
+    if (kv === undefined || lost.aborted) return expired;
+    return { ...found, value: { key: kv.key, fence: kv.createRevision, lease } };
+  }
+}
+
+/**
+ * Revokes a waiter's lease, unless the client was closed. The wait has definitely failed only if the
+ * lease is gone, because until then its entry can reach the head of the queue.
+ */
+function* giveUp(ports: LeasePorts, lease: GrantedLease, failure: Failure): Coroutine<Failure> {
+  // This signal replaces the client's default one, which may be what ended the wait.
+  const { timers, closed: signal = ports.createController().signal } = ports;
+  if (signal.aborted) return { ...failure, outcome: "unknown" };
+  const limits = { timeoutMs: REVOKE_TIMEOUT_MS, intervalMs: REVOKE_TIMEOUT_MS / 2 };
+  const revoked = yield* hedge(timers, limits, (settings) => lease.revoke({ ...settings, signal }));
+  const isGone = revoked.outcome === "ok" || isLeaseMissing(revoked);
+  return { ...failure, outcome: isGone ? "failed" : "unknown" };
+}
+
+function isLeaseMissing({ code }: Failure): boolean {
+  return code === "not found";
+}

@@ -1,0 +1,107 @@
+/** The script that checks that a lock passes to its waiter whenever a majority is reachable. */
+import { KV, Lease } from "@raftarium/protocol/etcd";
+import { Lock } from "@raftarium/protocol/lock";
+import { REQUIRE_LEADER, acquireLock, sleep, spawn } from "@raftarium/services/client";
+import type { AcquiredLock, Coroutine, Outcome } from "@raftarium/services/client";
+import { createController } from "../base/controller.ts";
+import { encodeAscii } from "../base/text.ts";
+import { leaderOf } from "../environment/fleet.ts";
+import { Abandoned, under, type ApiClient } from "./api-client.ts";
+import { waitForQueue } from "./lease-scripts.ts";
+
+const NAME = "w";
+const name = encodeAscii(NAME);
+const TTL_MS = 3000;
+
+/** A lock with a holder, and the follower at which the next client waits. */
+interface Scene {
+  readonly nodeId: number;
+  readonly release: () => Coroutine<unknown>;
+}
+
+/** Injects faults of its own, so it needs a run without others. */
+export function* waiterScript(api: ApiClient): Coroutine {
+  const { fleet, rng, log } = api.run;
+  if (fleet.all.length < 3) return;
+  const { key } = yield* api.call(Lock.method.lock, { name });
+  const { nodeId } = rng.pick(fleet.all.filter((process) => !process.isLeader()));
+  const [fault, scenario] = rng.pick(Object.entries({ partition, outage, pause, election }));
+  yield* scenario(api, { nodeId, release: () => api.call(Lock.method.unlock, { key }) });
+  log?.(`script has its lock after the ${fault}`);
+}
+
+/** Queues a client of the library. Returns a function that waits until that client has the lock. */
+function* enqueue(api: ApiClient, nodeId: number): Coroutine<() => Coroutine<AcquiredLock>> {
+  const { connection } = api;
+  const call = connection.createCaller({ connectMs: 2000 }, nodeId);
+  const ports = { timers: connection.timers, call, createController, closed: api.stopping.signal };
+  const results: Outcome<AcquiredLock>[] = [];
+  const settings = { ttlSeconds: TTL_MS / 1000, timeoutMs: 60_000 };
+  spawn(acquireLock(ports, name, null, settings), (result) => results.push(result));
+  yield* waitForQueue(api, NAME, 2);
+  if (api.isStopped) throw new Abandoned("the faults have ended");
+  return function* () {
+    yield* api.until("a waiter to get a free lock", () => results.length > 0);
+    const result = results[0]!;
+    if (result.outcome !== "ok") throw new Abandoned(`a waiter gave up: ${result.message}`);
+    return result.value;
+  };
+}
+
+/** Lets a fault last for `ms`, but not into the run's final checks. */
+function* keepFault(api: ApiClient, ms: number): Coroutine {
+  if (!api.isStopped) yield* sleep(api.connection.timers, ms, api.stopping.signal);
+}
+
+/** The waiter leaves a node that is cut off, and keeps its lease and its position. */
+function* partition(api: ApiClient, { nodeId, release }: Scene): Coroutine {
+  const acquired = yield* enqueue(api, nodeId);
+  const { revision } = (yield* api.call(KV.method.range, under(NAME))).header!;
+  yield* api.withIsolatedNode(function* () {
+    yield* release();
+    yield* keepFault(api, api.run.fleet.find(nodeId)!.running!.server().host.requestTimeoutMs());
+    const { fence, lease } = yield* acquired();
+    api.expect("whether a waiter kept its position", fence <= revision, true);
+    yield* lease.revoke();
+  }, nodeId);
+}
+
+/** The waiter replaces a lease that it could not renew. */
+function* outage(api: ApiClient, { nodeId, release }: Scene): Coroutine {
+  const acquired = yield* enqueue(api, nodeId);
+  for (const process of api.run.fleet.all) process.kill();
+  yield* keepFault(api, 2 * TTL_MS);
+  for (const process of api.run.fleet.all) process.start();
+  yield* release();
+  yield* (yield* acquired()).lease.revoke();
+}
+
+/** The new holder keeps its lock while its node is paused. */
+function* pause(api: ApiClient, { nodeId, release }: Scene): Coroutine {
+  const acquired = yield* enqueue(api, nodeId);
+  yield* release();
+  const { lease } = yield* acquired();
+  const process = api.run.fleet.find(nodeId)!;
+  process.pause();
+  yield* keepFault(api, TTL_MS + 500);
+  process.resume();
+  if (lease.lost.aborted) throw new Abandoned("a paused follower cost a lock");
+  yield* lease.revoke();
+}
+
+/** A call that requires a leader keeps waiting through an election, without a retry. */
+function* election(api: ApiClient, { nodeId, release }: Scene): Coroutine {
+  const { ID: lease } = yield* api.call(Lease.method.leaseGrant, { TTL: 1000n });
+  const options = { nodeId, headers: REQUIRE_LEADER };
+  const waiter = yield* api.open(Lock.method.lock, { name, lease }, options);
+  yield* waitForQueue(api, NAME, 2);
+  // The follower must have seen the commit, or the election would make its write unknown.
+  yield* api.call(KV.method.range, under(NAME), { nodeId });
+  const leader = leaderOf(api.run.fleet);
+  if (leader === null || api.isStopped) throw new Abandoned("no leader could be stopped");
+  leader.kill();
+  yield* keepFault(api, 1500);
+  leader.start();
+  yield* release();
+  yield* api.responsesOf(waiter);
+}
