@@ -14,6 +14,7 @@ import {
   recovered,
   leader,
 } from "../test/driver.ts";
+import { FIGURE_7_FOLLOWERS, FIGURE_7_LEADER, Repair } from "../test/repair.ts";
 import { append, appendResponse } from "./testing/messages.ts";
 
 function rejection(rejectedIndex: number, hintIndex: number) {
@@ -26,6 +27,15 @@ function progressOf(node: Driver, nodeId: number) {
 }
 
 describe("probe and replicate", () => {
+  test.each(Object.entries({ ...FIGURE_7_FOLLOWERS, "with an empty log": [] }))(
+    "[14] fast backtracking repairs Figure 7 follower %s after at most two rejections",
+    (_, terms) => {
+      const { follower, rejectionCount } = new Repair(FIGURE_7_LEADER, terms).exchange(5);
+      expect(follower.terms).toEqual([...FIGURE_7_LEADER, 8]);
+      expect(rejectionCount).toBeLessThanOrEqual(2);
+    },
+  );
+
   test("the leader resends nothing when a follower with a slow disk acknowledges only part of the probed log", () => {
     const start = recovered(1, logOf(1, 1, 1));
     const node = new Driver(optionsFor(1, { recovered: start })).lead(2);
