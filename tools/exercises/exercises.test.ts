@@ -1,0 +1,129 @@
+/** Runs `pnpm exercises` on a copy of the core without Git. */
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeEach, expect, test } from "vitest";
+import { readSource, ROOT } from "../../apps/web/bin/extract-function.ts";
+import type { FunctionName } from "../../packages/raft/test/figure-2/index.ts";
+import { readOptions, runExercises } from "./command.ts";
+import { NAMES, PATHS, readFunction, readVersion } from "./source.ts";
+
+let root: string;
+
+beforeEach(() => {
+  root = realpathSync(mkdtempSync(join(tmpdir(), "exercises-")));
+  for (const folder of ["packages/raft/src", "packages/raft/test"]) {
+    cpSync(join(ROOT, folder), join(root, folder), { recursive: true });
+  }
+});
+
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+
+async function exercises(...args: string[]): Promise<{ exitCode: number; output: string }> {
+  const lines: string[] = [];
+  const exitCode = await runExercises(root, readOptions(args), (line) => lines.push(line));
+  return { exitCode, output: lines.join("\n") };
+}
+
+async function write(name: FunctionName, body: string): Promise<void> {
+  await exercises("--start", name);
+  const placeholder = `throw new Error("${name} is not written yet");`;
+  writeFileSync(join(root, PATHS[name]), read(PATHS[name]).replace(placeholder, body));
+}
+
+test("each solution equals the core's function, and each task has its signature", () => {
+  for (const name of NAMES) {
+    const { text } = readFunction(ROOT, name);
+    expect(readVersion(name, "solution"), `update tools/exercises/solutions/${name}.txt`).toBe(
+      text,
+    );
+    expect(readVersion(name, "task")).toContain(/^.*\{$/mu.exec(text)![0]);
+  }
+});
+
+test("each function is graded independently, and the first mistake is explained", async () => {
+  await exercises("--start", "all");
+  await exercises("--restore", "handleRequestVote");
+  await write(
+    "majorityValue",
+    "console.log(voters); return voters.map(valueOf).sort()[voters.length >> 1];",
+  );
+  await write("handleRejection", "progress.becomeProbe(progress.nextIndex - 1);");
+  const { exitCode, output } = await exercises();
+  expect(exitCode).toBe(1);
+  expect(output.split("\n")).toEqual([
+    "isUpToDate         not written yet",
+    "handleRequestVote  passed (our solution)",
+    "logMatches         not written yet",
+    "appendNew          not written yet",
+    "majorityValue      failed",
+    "maybeCommit        not written yet",
+    "handleRejection    passed",
+    "",
+    expect.stringMatching(/^majorityValue, at packages\/raft\/src\/quorum.ts:\d+$/u),
+    "  Situation: The voters have the ids 1, 3 and the values 8, 4.",
+    "  Expected:  4",
+    "  Actual:    8",
+    "  Logged:    [ 1, 3 ]",
+  ]);
+  expect(await exercises("handleRejection")).toMatchObject({ exitCode: 0 });
+});
+
+test.each([
+  ["an exception", "entries[9].index;", /Actual: +The code throws TypeError/u],
+  ["an endless loop", "for (;;);", /Actual: .*endless loop/u],
+  ["the end of the process", "process.exit(0);", /Actual: +The process ends/u],
+  ["a syntax error", "if (", /follower\.ts:\d+:\d+: ERROR/u],
+])("%s is reported as a failure", async (_, body, report) => {
+  await write("appendNew", body);
+  const { exitCode, output } = await exercises("appendNew");
+  expect(output).toMatch(report);
+  expect(exitCode).toBe(1);
+});
+
+test.each([
+  ["unindented braces", "if (mine) {\n}\nif (mine) {\n  }\n"],
+  ["a missing brace", "if (mine) {"],
+  ["an extra brace", "}\nmine();"],
+])("--restore saves a body with %s, and recreates the original file", async (_, body) => {
+  for (const name of NAMES) {
+    await write(name, body);
+    expect((await exercises("--restore", name)).output).toContain(`${name}-1.txt`);
+    expect(read(`.exercises/${name}-1.txt`)).toContain(body);
+    expect(read(PATHS[name])).toBe(readSource(PATHS[name]));
+  }
+});
+
+test("repeated starts and restores keep every version, and the file's other exercise", async () => {
+  await write("logMatches", "return other;");
+  await write("isUpToDate", "return first;");
+  await write("isUpToDate", "return second;");
+  for (const option of ["--restore", "--start", "--restore"]) await exercises(option, "isUpToDate");
+  expect(readdirSync(join(root, ".exercises")).map((file) => read(`.exercises/${file}`))).toEqual([
+    expect.stringContaining("return first;"),
+    expect.stringContaining("return second;"),
+  ]);
+  expect(read(PATHS.logMatches)).toContain("return other;");
+});
+
+test("--restore changes nothing if the student's version cannot be saved", async () => {
+  await write("appendNew", "mine();");
+  writeFileSync(join(root, ".exercises"), "");
+  expect(await exercises("--restore", "appendNew")).toMatchObject({ exitCode: 1 });
+  expect(read(PATHS.appendNew)).toContain("mine();");
+});
+
+test.each([
+  [["isUptodate"], 'got "isUptodate"'],
+  [["--start"], "got none"],
+  [["--start", "appendNew", "--restore", "logMatches"], "omit one of them"],
+])("the arguments %j are refused", (args, message) => {
+  expect(() => readOptions(args)).toThrow(message);
+});

@@ -1,0 +1,12 @@
+/** The `pnpm exercises` command, with which a student writes seven functions of the Raft core. */
+import { join } from "node:path";
+import { print, runCommand } from "../../test/support/command.ts";
+import { readOptions, runExercises, USAGE } from "./command.ts";
+
+const root = join(import.meta.dirname, "../..");
+
+await runCommand({
+  usage: USAGE,
+  readOptions,
+  run: (options) => runExercises(root, options, print),
+});
