@@ -1,5 +1,5 @@
 /**
- * Checks the reasons for every vote that a node grants (paper, sections 5.2 and 5.4.1), its election
+ * Checks why a node grants or refuses a vote (paper, sections 5.2 and 5.4.1), its election
  * timer, and the voter's side of a leader lease (thesis, sections 4.2.3 and 6.4.1).
  */
 import type { Message, NodeId, RaftOptions } from "@raftarium/raft";
@@ -62,6 +62,8 @@ export class ElectionChecks {
       case "request-vote":
         this.#onVoteRequest(message);
         if (core.votedFor === step.from && !message.preVote) return;
+        // A node that has just entered the candidate's term has neither a vote nor a leader in it.
+        if (core.term > step.termBefore && !message.preVote) this.#checkLogOf(message, false);
         break;
       case "request-vote-response":
         this.#onVoteResponse(message);
@@ -117,7 +119,7 @@ export class ElectionChecks {
       return this.#fail(`votes for node ${candidateId} in term ${term} without being asked to`);
     }
     this.#monitor.reach("a node grants its vote");
-    this.#checkLogOf(message);
+    this.#checkLogOf(message, true);
     const isLeading = roleBefore === "leader" && this.#options.checkQuorum;
     if (message.leadershipTransfer || !(isLeading || this.#isInLease)) return;
     this.#monitor.fail(
@@ -126,13 +128,14 @@ export class ElectionChecks {
     );
   }
 
-  /** Checks the election restriction for a vote or pre-vote that this node grants. */
-  #checkLogOf({ lastLogTerm, lastLogIndex }: VoteRequest): void {
+  /** Checks the election restriction for a vote or pre-vote that the candidate's log decided. */
+  #checkLogOf({ lastLogTerm, lastLogIndex }: VoteRequest, isGranted: boolean): void {
     const { from, lastTermBefore, lastIndexBefore } = this.#step;
-    if (lastLogTerm > lastTermBefore) return;
-    if (lastLogTerm === lastTermBefore && lastLogIndex >= lastIndexBefore) return;
+    const isUpToDate = (lastLogTerm - lastTermBefore || lastLogIndex - lastIndexBefore) >= 0;
+    if (isGranted === isUpToDate) return;
     this.#fail(
-      `supports candidate ${from}, whose log ends at index ${lastLogIndex} of term ${lastLogTerm}, ` +
+      `${isGranted ? "supports" : "refuses"} candidate ${from}, ` +
+        `whose log ends at index ${lastLogIndex} of term ${lastLogTerm}, ` +
         `although its own log ends at index ${lastIndexBefore} of term ${lastTermBefore}`,
     );
   }
@@ -157,8 +160,9 @@ export class ElectionChecks {
     if (received === null || to !== from) return;
     if (message.type === "append-entries-response") {
       if (received.type === "append-entries" && received.term === message.term) this.#heardLeader();
-    } else if (message.type === "request-vote-response" && message.voteGranted) {
-      if (received.type === "request-vote" && received.preVote) this.#checkLogOf(received);
+    } else if (message.type === "request-vote-response" && received.type === "request-vote") {
+      const isDecidedByLog = message.voteGranted || message.refusal?.why === "longer-log";
+      if (received.preVote && isDecidedByLog) this.#checkLogOf(received, message.voteGranted);
     }
   }
 

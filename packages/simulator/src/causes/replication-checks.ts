@@ -266,9 +266,11 @@ export class ReplicationChecks {
 
   /** Checks that a leader skips only the entries that a rejection rules out (paper, section 5.3). */
   #checkBacktracking(to: NodeId, prevLogIndex: LogIndex): void {
-    const { message, from } = this.#step;
+    const { message, from, nextIndexBefore } = this.#step;
     if (message?.type !== "append-entries-response" || message.success || from !== to) return;
     const skippedIndex = prevLogIndex + 1;
+    // Figure 2 decrements nextIndex after any rejection, without looking at its hint.
+    if (skippedIndex === nextIndexBefore - 1) return;
     if (skippedIndex > message.hintIndex || skippedIndex >= message.rejectedIndex) return;
     if (this.#core.log.term(skippedIndex)! > message.hintTerm) return;
     this.#monitor.fail(

@@ -112,8 +112,9 @@ export class CoreStep {
   configurationBefore: Configuration;
   configurationIndexBefore = 0;
   transferBefore: CoreView["transfer"] = null;
-  /** The matchIndex of the sender of `message` before the step. */
+  /** The matchIndex and nextIndex of the sender of `message` before the step. */
   matchIndexBefore = 0;
+  nextIndexBefore = 0;
 
   constructor(core: CoreView) {
     this.configurationBefore = core.configuration;
@@ -125,7 +126,9 @@ export class CoreStep {
     this.message = input.kind === "message" ? input.message : null;
     if (input.kind === "message") {
       this.from = input.from;
-      this.matchIndexBefore = core.peers.get(input.from)?.matchIndex ?? 0;
+      const peer = core.peers.get(input.from);
+      this.matchIndexBefore = peer?.matchIndex ?? 0;
+      this.nextIndexBefore = peer?.nextIndex ?? 0;
     } else if (input.kind === "tick") this.ticks += 1;
     this.roleBefore = core.role;
     this.termBefore = core.term;
