@@ -64,11 +64,15 @@ test("the metrics record WAL fsyncs, snapshot fsyncs and the round-trip time to 
   }
 });
 
-test("the quota metric matches the quota in the Status response", async () => {
+test("the quota metric matches the quota in the Status response, which is counted", async () => {
   const member = cluster.member(1);
   const quota = await read(member, "etcd_server_quota_backend_bytes");
   const status = await callUnary(member.client, Maintenance.method.status, {});
   expect(quota).toBeGreaterThan(Number(status.dbSize));
+  const labels = 'grpc_type="unary",grpc_service="etcdserverpb.Maintenance",grpc_method="Status"';
+  expect(await read(member, `grpc_server_handled_total{${labels},grpc_code="OK"}`)).toBeGreaterThan(
+    0,
+  );
   // Other programs use the same disk, so the two readings can differ a little.
   expect(quota / Number(status.dbSizeQuota)).toBeCloseTo(1, 0);
 });

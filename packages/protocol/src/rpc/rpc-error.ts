@@ -23,9 +23,11 @@ export const Status = {
 
 export type Status = (typeof Status)[keyof typeof Status];
 
+const STATUS_NAMES: readonly string[] = Object.keys(Status);
+
 /** Returns the name of a status code, such as `NOT_FOUND`. */
 export function statusName(code: number): string {
-  return Object.keys(Status)[code] ?? "UNKNOWN";
+  return STATUS_NAMES[code] ?? "UNKNOWN";
 }
 
 /** Request headers or trailers, by their lower-case names. */

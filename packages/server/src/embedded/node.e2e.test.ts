@@ -347,6 +347,28 @@ describe("a test cluster", () => {
     expect(call.mock.calls.map(([{ path }]) => path).join()).not.toContain("/Propose");
   });
 
+  test("the metrics count each failed proposal once, whether it was proposed, forwarded or queued", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing: stable });
+    const failedCounts = () =>
+      Promise.all(
+        cluster.nodes.map(async ({ address }) => {
+          const text = await (await fetch(`http://${address}/metrics`)).text();
+          return Number(/^etcd_server_proposals_failed_total (\d+)/m.exec(text)?.[1]);
+        }),
+      );
+    // Only node 2 opens a session, so a proposal at node 3 waits for one.
+    await cluster.node(2).propose({ add: 1 });
+    expect(await failedCounts()).toEqual([0, 0, 0]);
+    cluster.partition([await cluster.leader()]);
+    const options = { timeoutMs: 300 };
+    const requests = cluster.nodes.flatMap((node) => [
+      node.propose({ add: 1 }, options),
+      node.query(undefined, options),
+    ]);
+    await Promise.all(requests.map(expectRaftError));
+    expect(await failedCounts()).toEqual([1, 1, 1]);
+  });
+
   test("a leader that stops hands leadership over", async () => {
     await using cluster = await startCluster({ stateMachine: counter, timing: stable });
     await (await cluster.leader()).transferLeadership(2);

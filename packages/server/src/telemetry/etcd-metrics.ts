@@ -119,6 +119,13 @@ function peerLabel(peerId: NodeId): { To: string } {
   return { To: peerId.toString(16) };
 }
 
+/** As in etcd, a proposal has also failed if its caller stopped waiting. */
+const FAILED_PROPOSAL_CODES: ReadonlySet<string> = new Set([
+  "UNAVAILABLE",
+  "DEADLINE_EXCEEDED",
+  "CANCELLED",
+]);
+
 function addRequestMetrics(registry: Registry): RequestListener {
   const registers = [registry];
   const labelNames = ["grpc_type", "grpc_service", "grpc_method"];
@@ -145,7 +152,7 @@ function addRequestMetrics(registry: Registry): RequestListener {
   return (method, code, seconds, { isWrite, forwardedBy }) => {
     // As in etcd, only the node that the client contacted counts a request.
     if (forwardedBy !== null) return;
-    if (isWrite && (code === "UNAVAILABLE" || code === "DEADLINE_EXCEEDED")) failedProposals.inc();
+    if (isWrite && FAILED_PROPOSAL_CODES.has(code)) failedProposals.inc();
     const grpc_service = serviceOf.get(method);
     if (grpc_service === undefined) return;
     const labels = { grpc_type: "unary", grpc_service, grpc_method: method };

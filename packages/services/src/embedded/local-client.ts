@@ -108,6 +108,15 @@ const NO_HEADERS: HeaderMap = {};
 /** Further proposals wait in the node, so that a burst does not delay heartbeats. */
 const PROPOSALS_IN_FLIGHT_MAX = knob("embedded.proposalsInFlightMax", 4096, [1, 3]);
 const LOCAL_WRITE = { isWrite: true, forwardedBy: null };
+const LOCAL_READ = { isWrite: false, forwardedBy: null };
+/** The status with which the metrics count a request that ends without a response. */
+const ABANDONED_STATUS = {
+  "no-leader": Status.UNAVAILABLE,
+  timeout: Status.DEADLINE_EXCEEDED,
+  aborted: Status.CANCELLED,
+  overloaded: Status.DEADLINE_EXCEEDED,
+  stopped: Status.UNAVAILABLE,
+} as const;
 
 export class LocalClient {
   readonly #node: NodeApi<unknown>;
@@ -310,9 +319,10 @@ export class LocalClient {
     const onError = (error: RaftError): void => {
       this.#isOpeningSession = false;
       if (error.code !== "overloaded" && error.code !== "refused") return;
+      const status = error.code === "overloaded" ? Status.RESOURCE_EXHAUSTED : Status.UNAVAILABLE;
       for (const operation of [...this.#pausing, ...this.#waiting]) {
         if (operation.request.kind !== "proposal" || operation.slot !== null) continue;
-        this.#end(operation);
+        this.#end(operation, status);
         operation.reject(error);
       }
     };
@@ -349,16 +359,13 @@ export class LocalClient {
       if (operation.call !== attempt) return;
       operation.call = null;
       const error = errorOfOutcome(outcome);
-      const seconds = (this.#parts.host.loop.nowMs() - operation.startedMs) / 1000;
-      const code = error === null ? "OK" : statusName(error.code);
-      this.#parts.host.requestEnded?.("Propose", code, seconds, LOCAL_WRITE);
       if (error === null) this.#succeed(operation, outcome);
       else this.#onError(operation, error);
     });
   }
 
   #succeed(operation: Operation, response: object): void {
-    this.#end(operation);
+    this.#end(operation, Status.OK);
     operation.resolve(response as never);
     if (this.#waiting.size > 0) this.#startWaiting();
   }
@@ -402,7 +409,7 @@ export class LocalClient {
 
   #abandon(operation: Operation, code: keyof typeof REASONS, options?: ErrorOptions): void {
     this.#withdraw(operation);
-    this.#end(operation);
+    this.#end(operation, ABANDONED_STATUS[code]);
     const { request, state } = operation;
     operation.reject(
       createRequestError(request.action, code, state.outcome === "unknown", options),
@@ -410,15 +417,24 @@ export class LocalClient {
   }
 
   #fail(operation: Operation, error: RpcError): void {
-    this.#end(operation);
+    this.#end(operation, error.code);
     const { request, state } = operation;
     const message = `cannot ${request.action}: ${withoutEtcdPrefix(requestEndOf(error).detail)}`;
     const code = codeOf(error, request.method);
     operation.reject(new RaftError(code, state.outcome, message));
   }
 
-  #end(operation: Operation): void {
-    const { slot, signal } = operation;
+  /** Releases an operation, and counts it once in the metrics, however many attempts it took. */
+  #end(operation: Operation, status: RpcError["code"]): void {
+    const { request, slot, signal, startedMs } = operation;
+    const { requestEnded, loop } = this.#parts.host;
+    const kind = CALL_KINDS[request.kind] === "write" ? LOCAL_WRITE : LOCAL_READ;
+    requestEnded?.(
+      request.method.name,
+      statusName(status),
+      (loop.nowMs() - startedMs) / 1000,
+      kind,
+    );
     this.#operations.remove(operation.link!);
     this.#waiting.delete(operation);
     this.#pausing.delete(operation);

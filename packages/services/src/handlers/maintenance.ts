@@ -10,7 +10,7 @@ import { API_VERSION } from "../base/api-version.ts";
 import { activeAlarms, alarmHandler, alarmText, type AlarmParts } from "./alarms.ts";
 import { ERROR_MESSAGES, failed, kvFailure } from "../base/errors.ts";
 import { differenceText } from "../replica/reports.ts";
-import type { HostedStateMachine } from "../rpc/host.ts";
+import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
 import { snapshotHandler } from "./snapshot-stream.ts";
@@ -34,11 +34,13 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
   const header = () => headerToWire(revisionOf(hosted), headers.now());
   return {
     alarm: alarmHandler(parts),
-    status: (_call, done) =>
-      writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
+    status(_call, done) {
+      const respond = counted(host, "Status", () => done(null, statusOf(parts, node)));
+      writes.acknowledged.whenApplied(respond);
+    },
     // There is no file to rewrite, so this only waits until compacted history has been freed.
     defragment(_call, done) {
-      const respond = (): void => done(null, { header: header() });
+      const respond = counted(host, "Defragment", () => done(null, { header: header() }));
       if (parts.quota === null) respond();
       else parts.quota.whenReclaimed(respond);
     },
@@ -86,6 +88,16 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       done(failed(Status.UNAVAILABLE, text));
     });
   }
+}
+
+/** Wraps `respond` so that the metrics count a request that is neither a read nor a write. */
+function counted(host: ServiceHost, method: string, respond: () => void): () => void {
+  const startedMs = host.loop.nowMs();
+  return () => {
+    respond();
+    const seconds = (host.loop.nowMs() - startedMs) / 1000;
+    host.requestEnded?.(method, "OK", seconds, { isWrite: false, forwardedBy: null });
+  };
 }
 
 type MaintainedNode = Pick<

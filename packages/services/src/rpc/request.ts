@@ -293,6 +293,8 @@ export class Rpc extends OpenRequest<RpcError> {
   }
 
   #ended(code: string): void {
+    // An in-process call is only one attempt, and its client counts the whole request.
+    if ("track" in this.call) return;
     const { requestEnded } = this.requests.host;
     requestEnded?.(this.method.name, code, (this.requests.nowMs() - this.startedMs) / 1000, this);
   }
