@@ -1,4 +1,4 @@
-/** Periodically proposes the state machine's maintenance command, such as an MVCC compaction. */
+/** Proposes the state machine's maintenance command, such as an MVCC compaction, as the log grows. */
 import { knob } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/raft";
 import type { NodeApi } from "./api.ts";

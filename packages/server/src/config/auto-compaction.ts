@@ -30,13 +30,24 @@ export function historyLimitsOf(settings: AutoCompactionSettings): Partial<Limit
     if (settings.autoCompactionMode === undefined) return {};
     return "autoCompactionRetention: expected a value, since autoCompactionMode is set, got nothing";
   }
-  // As in etcd, 0 disables auto-compaction. Only clients and the memory limit then trigger
+  // As in etcd, any zero disables auto-compaction. Only clients and the memory limit then trigger
   // compactions.
-  if (/^0+$/.test(text)) return { historyRevisionsMax: 1, historyMsMin: Number.MAX_SAFE_INTEGER };
+  if (!/[1-9]/.test(text)) return { historyRevisionsMax: 1, historyMsMin: Number.MAX_SAFE_INTEGER };
   if (mode === "periodic") return { historyRevisionsMax: 1, historyMsMin: msOf(text) };
   return WHOLE_NUMBER.test(text)
     ? { historyRevisionsMax: Number(text), historyMsMin: 0 }
     : `autoCompactionRetention: expected a number of revisions, got ${JSON.stringify(text)}`;
+}
+
+/**
+ * Returns how many past revisions a scheduled compaction keeps regardless of their age, or undefined
+ * if no retention is configured.
+ */
+export function retainedRevisionsOf(
+  config: AutoCompactionSettings & { readonly limits: Limits },
+): number | undefined {
+  if (config.autoCompactionRetention === undefined) return undefined;
+  return config.autoCompactionMode === "revision" ? config.limits.historyRevisionsMax : 0;
 }
 
 function msOf(text: string): number {

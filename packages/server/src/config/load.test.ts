@@ -336,6 +336,8 @@ describe("files on disk", () => {
 
   test.each([
     [{ autoCompactionRetention: "8h" }, 1, 28_800_000],
+    [{ autoCompactionRetention: "0s" }, 1, Infinity],
+    [{ autoCompactionRetention: "0.0h0m" }, 1, Infinity],
     [{ autoCompactionRetention: 1 }, 1, 3_600_000],
     [{ autoCompactionMode: "periodic", autoCompactionRetention: "1h30m10s" }, 1, 5_410_000],
     [{ autoCompactionMode: "revision", autoCompactionRetention: 1000 }, 1000, 0],

@@ -12,7 +12,7 @@ import { RenewalService, TokenService } from "@raftarium/protocol/machine";
 import { TokenSync } from "./token-sync.ts";
 import { AuthService, disabledAuthService } from "./auth.ts";
 import { electionService } from "./election.ts";
-import { HistoryRetention } from "./auto-compaction.ts";
+import { startRetention } from "./auto-compaction.ts";
 import { kvService, type KvServiceParts } from "./kv.ts";
 import { LeaseService } from "./lease.ts";
 import { WaitQueues } from "./wait-queues.ts";
@@ -45,9 +45,8 @@ export function serveKv(
   const streamBudget = new StreamBudget(parts.requests.backpressure);
   const watchService = new WatchService({ ...parts, streamBudget });
   const leases = new LeaseService(parts);
-  const retention = new HistoryRetention(parts.hosted.machine, parts.host.historyMsMin);
   const { host, hosted } = parts;
-  const stopRetention = host.onTimeAdvance(() => retention.update(host.clusterMs()));
+  const stopRetention = startRetention(parts);
   const clientState = new ClientStateReporter({
     ...hosted,
     lessor: leases.lessor,
