@@ -69,3 +69,16 @@ test.each([
   const { note = "" } = parseDrillOptions([...flags, "--", "service"]);
   expect(note.includes("long-no-quorum")).toBe(hasNote);
 });
+
+test.each([
+  ["--list --json a", "--json is ignored with --list"],
+  ["--list -- ./orders", "'./orders' is ignored with --list"],
+  ["--open --port 1 --strict", "--strict is ignored with --open"],
+  ["--only pause --outage 5 -- ./orders", "--outage is ignored"],
+  ["--load a --load b --probe-key a --probe-key b -- ./orders", "--load is repeated"],
+])("%s warns: %s", (line, message) => {
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  parse(line);
+  expect(write.mock.calls).toEqual([[expect.stringContaining(message)]]);
+});

@@ -8,6 +8,8 @@ import {
   defineCommand,
   integerParser,
   parseArguments,
+  warnIgnored,
+  warnIgnoredExcept,
 } from "@raftarium/system/command-line";
 import { isSameFile } from "@raftarium/system/same-file";
 import { SCENARIOS, type Scenario, type UserCredentials } from "./scenarios/index.ts";
@@ -208,6 +210,10 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
   }
   if (flags.recording === STDOUT_FILE_NAME)
     command.error("error: expected a file for --recording, got -");
+  if (flags.list) warnIgnoredExcept(command, ["list", "only", "skip"], "with --list");
+  else if (!runsProgram) warnIgnoredExcept(command, ["open", "port"], "with --open");
+  else if (!scenarios.some(({ name }) => name === "long-outage" || name === "long-no-quorum"))
+    warnIgnored(command, ["outage"], "without the scenario long-outage or long-no-quorum");
   // Most programs accept the deletion of their key, so that fails a strict drill only on request.
   const tolerated = flags.strict && only === SCENARIOS ? ["key-not-restored"] : [];
   const allow = [...(flags.allow ?? []), ...tolerated];

@@ -1,6 +1,6 @@
 /** The prebuilt web UI and the bundled node program of the installed package. */
 import { fileURLToPath } from "node:url";
-import type { PlaygroundAssets } from "@raftarium/app-playground/assets";
+import type { AssetsFactory, PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { staticWebUi } from "@raftarium/app-playground/web-ui/page";
 import { DATA_DIR } from "./directories.ts";
 
@@ -10,4 +10,9 @@ export const packagedAssets: PlaygroundAssets = {
   freshDir: DATA_DIR,
   nodeProgram: async () => built("node.js"),
   page: async () => staticWebUi(built("page")),
+};
+
+export const createPackagedAssets: AssetsFactory = ({ dev, report }) => {
+  if (dev) report("warning: --dev is ignored, because it needs a clone of the repository");
+  return packagedAssets;
 };

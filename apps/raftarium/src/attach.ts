@@ -1,5 +1,5 @@
 /** Runs `raftarium attach` with the prebuilt web UI. */
 import { runAttached } from "@raftarium/app-playground/run";
-import { packagedAssets } from "./assets.ts";
+import { createPackagedAssets } from "./assets.ts";
 
-await runAttached(process.argv.slice(2), () => packagedAssets);
+await runAttached(process.argv.slice(2), createPackagedAssets);
