@@ -29,6 +29,15 @@ async function main(): Promise<number | null> {
     if (pod === null) rejectCopiedFile(args.config, loaded.config);
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
+      if (args.restore !== undefined) {
+        const { checkRestore } = await import("@raftarium/server/commands/restore");
+        const { operator } = await import("./operator.ts");
+        const founder = { ...loaded.config, ...(pod && { join: false }) };
+        printLine(
+          process.stdout,
+          await checkRestore(founder, args.restore, args.revisionBump, operator),
+        );
+      }
       printLine(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
       return 0;
     }

@@ -1,5 +1,13 @@
 /** Tests what the bundled `raftarium restore` keeps: indexes, terms, the time and state on disk. */
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -105,6 +113,24 @@ test("the index, the term and the time continue after each of several restores, 
     [saved, lost] = [first, (await node.propose(null)) as typeof saved];
     await node.stop();
   }
+});
+
+test("restore --check verifies the backup and writes nothing, and --recover is refused", async () => {
+  const { folder, start, save, run, restoreArguments } = await openFolder();
+  await (await start("old")).waitForLeader();
+  await save();
+  const restore = (flag: string) => run([...restoreArguments("new"), flag]);
+  expect(await restore("--check")).toMatchObject({
+    code: 0,
+    output: expect.stringContaining("is an intact snapshot"),
+  });
+  expect(await restore("--recover")).toMatchObject({ code: 64 });
+  truncateSync(join(folder, "backup.db"), 400);
+  expect(await restore("--check")).toMatchObject({
+    code: 1,
+    output: expect.stringContaining("is corrupt"),
+  });
+  expect(existsSync(join(folder, "new"))).toBe(false);
 });
 
 test("a put in a session from before a restore fails, also after a second restore", async () => {
