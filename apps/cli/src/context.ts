@@ -14,7 +14,7 @@ import { sanitizeOutput } from "@raftarium/system";
 import { EXIT_CODE, type ExitCode } from "./exit-code.ts";
 import type { CliIo } from "./io.ts";
 
-import { escapedJson, type TimeoutOption } from "./text.ts";
+import { createBytesFormatter, escapedJson, formatBytes, type TimeoutOption } from "./text.ts";
 import { createAuthenticator, type ClientCredentials } from "./authentication.ts";
 
 export interface GlobalOptions {
@@ -118,6 +118,8 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     failure,
     withClient,
     authenticate,
+    /** Formats a key or a value. With JSON output, that text is discarded, and needs no warning. */
+    format: asJson ? formatBytes : createBytesFormatter(io),
     /** Prints one result, as text or as JSON. */
     print: (text: string, value: object): void => (asJson ? json(value) : line(text)),
     /** Reports the failure of a command that is more than a single request. */

@@ -2,7 +2,7 @@
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { KV } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { jsonField, formatBytes } from "./text.ts";
+import { formatLeaseId, jsonField, type BytesFormatter } from "./text.ts";
 
 type Header = MessageShape<typeof KV.method.put.output>["header"];
 
@@ -21,9 +21,10 @@ export function keyValueJson(kv: KeyValue): object {
     createRevision: Number(kv.createRevision),
     modRevision: Number(kv.modRevision),
     version: Number(kv.version),
+    ...(kv.lease !== 0n && { lease: formatLeaseId(kv.lease) }),
   };
 }
 
-export function keyValueText({ key, value }: KeyValue): string {
-  return `${formatBytes(key)}=${formatBytes(value)}`;
+export function keyValueText({ key, value }: KeyValue, format: BytesFormatter): string {
+  return `${format(key)}=${format(value)}`;
 }

@@ -143,6 +143,26 @@ describe("requests and output", () => {
     expect(shown.output).toBe(`0x${Buffer.from("pear\u001B[31m").toString("hex")}\n`);
   });
 
+  test("a line break is \\n on a terminal, hexadecimal with one warning in a pipe, and intact in JSON", async () => {
+    const kvs = ["a", "b"].map((key) => ({
+      key: utf8Bytes(key),
+      value: utf8Bytes("on\n"),
+      lease: 31n,
+    }));
+    const client = await startFakeNodeCli({ range: (_call, done) => done(null, { kvs }) });
+    const get = ["get", "a", "c"];
+    expect(await client(get, { terminal: true })).toMatchObject({
+      output: "a=on\\n\nb=on\\n\n",
+      stderr: "",
+    });
+    expect(await client(get)).toMatchObject({
+      output: "a=0x6f6e0a\nb=0x6f6e0a\n",
+      stderr: expect.stringMatching(/^warning: .*--output json.*\n$/),
+    });
+    const { output } = await client([...get, "--output", "json"]);
+    expect(JSON.parse(output).kvs[0]).toMatchObject({ value: "on\n", lease: "1f" });
+  });
+
   test("get --output json prints the response header and each key's revisions", async () => {
     const client = await startFakeNodeCli({ range: stored });
     const { output } = await client(["--output", "json", "get", "fruit"]);

@@ -1,7 +1,8 @@
 /** Formats keys, values and tables for output, and parses the values of command-line options. */
 import { isUtf8 } from "node:buffer";
-import { hasControlCharacters } from "@raftarium/bytes";
+import { escapeControlCharacters, hasControlCharacters } from "@raftarium/bytes";
 import { InvalidArgumentError } from "commander";
+import type { CliIo } from "./io.ts";
 
 const encoder = new TextEncoder();
 
@@ -23,6 +24,29 @@ export function formatBytes(bytes: Uint8Array): string {
   return text === null || hasControlCharacters(text)
     ? `0x${Buffer.from(bytes).toString("hex")}`
     : text;
+}
+
+export type BytesFormatter = (bytes: Uint8Array) => string;
+
+/**
+ * Returns the formatter for the keys and values on standard output. A terminal shows a line break as
+ * `\n`. A pipe gets hexadecimal, which a script can decode, and one warning.
+ */
+export function createBytesFormatter(io: Pick<CliIo, "terminal" | "printError">): BytesFormatter {
+  let hasWarned = false;
+  return (bytes) => {
+    const text = utf8Of(bytes);
+    if (io.terminal && text !== null && !hasControlCharacters(text.replaceAll(/[\n\r\t]/g, "")))
+      return escapeControlCharacters(text);
+    const formatted = formatBytes(bytes);
+    if (!io.terminal && formatted !== text && !hasWarned) {
+      hasWarned = true;
+      io.printError(
+        "warning: a key or value with a line break or binary data is printed in hexadecimal; use --output json to read it",
+      );
+    }
+    return formatted;
+  };
 }
 
 /**
@@ -83,6 +107,11 @@ export function parseInteger(min: number): (text: string) => number {
     if (/^\d+$/.test(text) && Number.isSafeInteger(value) && value >= min) return value;
     throw new InvalidArgumentError(`expected an integer of at least ${min}, got ${text}`);
   };
+}
+
+/** Formats a lease id in hexadecimal, as etcdctl does. */
+export function formatLeaseId(lease: bigint): string {
+  return lease.toString(16);
 }
 
 /** Parses a signed 64-bit lease id in hexadecimal, as etcdctl prints it. Returns null if it is invalid. */

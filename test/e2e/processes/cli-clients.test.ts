@@ -53,7 +53,8 @@ function raftClientProcess(...argv: string[]): Promise<ProcessResult> {
 /** Runs the client in this process, because a process for each command is slow. */
 async function raftClient(...argv: string[]): Promise<ProcessResult> {
   if (argv[0] === "member" || argv[0] === "move-leader") await waitForMemberLists();
-  const { exitCode, output, stderr } = await runCli(["--endpoints", endpoints(), ...argv]);
+  const env = { RAFTARIUM_ENDPOINTS: endpoints() };
+  const { exitCode, output, stderr } = await runCli(argv, { env });
   return { exitCode, output: output + stderr };
 }
 

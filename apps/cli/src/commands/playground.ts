@@ -15,6 +15,7 @@ import {
 import { rpcCallOfAction, type ActionCall } from "@raftarium/protocol/actions";
 import { Health, Role } from "@raftarium/protocol/observer";
 import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/playground";
+import { warnIgnored } from "@raftarium/system/command-line";
 import type { Command } from "commander";
 import { HOST_FAULTS, type AnyHostFault } from "@raftarium/observer";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
@@ -169,8 +170,11 @@ function addLinkCommands(
     )
     .option("--both", "apply the faults in both directions")
     .addHelpText("after", "\nExample:\n  raft-client link 1 2 --delay 200ms --drop 0.1 --both")
-    .action((source: number, target: number, options: LinkOptions) =>
+    .action((source: number, target: number, options: LinkOptions, link: Command) =>
       run(async (context) => {
+        const { cut, delay, jitter, drop, duplicate } = options;
+        if (![cut, delay, jitter, drop, duplicate].some(Boolean))
+          warnIgnored(link, ["kinds"], "without a fault, so the whole link is healed");
         const exitCode = await setLink(context, source, target, options);
         if (options.both !== true || exitCode !== EXIT_CODE.ok) return exitCode;
         return setLink(context, target, source, options);
