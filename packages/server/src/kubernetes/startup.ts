@@ -1,5 +1,6 @@
 /** Determines which member a pod is, for its node and for the commands that work on its volume. */
 import { hostname } from "node:os";
+import { DataDirectoryError } from "@raftarium/disk";
 import { isBlank, isSameAddress } from "@raftarium/node";
 import { planPodStart, podOf } from "@raftarium/node/kubernetes";
 import type { Pod, PodPlan, PodSettings } from "@raftarium/node/kubernetes";
@@ -11,7 +12,12 @@ import { readFounders } from "../data-dir/founders.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
 import { connectToMembers } from "./membership-client.ts";
 import { readPodMembership, writePodMembership } from "./pod.ts";
-import { clearForFirstJoin, clearForRejoin, warnAboutOtherFiles } from "./volume.ts";
+import {
+  clearForFirstJoin,
+  clearForRejoin,
+  rejectReservedNames,
+  warnAboutOtherFiles,
+} from "./volume.ts";
 
 /** Describes this pod. Kubernetes sets a pod's name as the host name of each of its containers. */
 export function ownPod({ peers }: NodeConfig): Pod {
@@ -47,9 +53,11 @@ async function wasMember(config: NodeConfig, log: Log): Promise<boolean> {
     const founders = Object.entries(readFounders(dataDir));
     const [id] = founders.find(([, at]) => isSameAddress(ownPod(config).address, at)) ?? [];
     return id === undefined || !(await isLogBlank({ ...config, id: Number(id) }, log));
-  } catch {
-    // Damaged data must not prevent the rejoin that replaces it.
-    return true;
+  } catch (error) {
+    if (error instanceof DataDirectoryError) throw error;
+    // Damaged data must not prevent the join that replaces it. Without proof, the user's files stay.
+    log.warn(`cannot read the volume's log: ${(error as Error).message}`);
+    return readPodMembership(dataDir) !== null;
   }
 }
 
@@ -60,8 +68,11 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
   const isBlankVolume = await hasBlankLog(config, log);
   const plan = planOf(config, isBlankVolume);
   const isRejoin = plan.kind === "join" && !isBlankVolume && (await wasMember(config, log));
-  const isFirstStart = plan.kind === "resume" ? !hasStartedBefore(dataDir) : !isRejoin;
-  if (isFirstStart) warnAboutOtherFiles(dataDir, log);
+  // Once a custom state machine has run, the other files may be its own.
+  const mayHaveDatabase =
+    plan.kind === "resume" && config.stateMachine !== "kv" && hasStartedBefore(dataDir);
+  if (!isRejoin && !mayHaveDatabase) warnAboutOtherFiles(dataDir, log);
+  if (!isRejoin && plan.kind !== "resume") rejectReservedNames(dataDir);
   const others = peers
     .map(({ address }) => address)
     .filter((address) => !isSameAddress(pod.address, address));

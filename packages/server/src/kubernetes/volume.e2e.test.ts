@@ -1,5 +1,5 @@
 /** Tests which files a pod deletes when it joins a cluster. */
-import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Server } from "@grpc/grpc-js";
@@ -61,12 +61,18 @@ async function createPod() {
   };
 }
 
-test("a first join keeps the user's files, whatever their names are, and warns about a rejoin", async () => {
+test("a first join keeps the user's files, and warns about a rejoin", async () => {
   const pod = await createPod();
   writeFileSync(join(pod.dataDir, "addresses"), "mine");
-  expect(await pod.join()).toEqual(["addresses", "backups", "lost+found", "member.json"]);
+  await expect(pod.join()).rejects.toThrow("found addresses; move those away");
+  renameSync(join(pod.dataDir, "addresses"), join(pod.dataDir, "addresses.txt"));
+  pod.log.warn.mockClear();
+  expect(await pod.join()).toEqual(["addresses.txt", "backups", "lost+found", "member.json"]);
   expect(pod.log.warn.mock.calls).toEqual([
-    [{ files: ["addresses", "backups"] }, expect.stringContaining("will delete if it must rejoin")],
+    [
+      { files: ["addresses.txt", "backups"] },
+      expect.stringContaining("will delete if it must rejoin"),
+    ],
   ]);
 });
 

@@ -38,14 +38,32 @@ export function clearForFirstJoin(dataDir: string, log: Log): void {
 }
 
 export function warnAboutOtherFiles(dataDir: string, log: Log): void {
-  const own = listNodeFiles(dataDir);
-  const files = listFiles(dataDir).filter((name) => !own.includes(name));
+  const files = listOtherFiles(dataDir);
   if (files.length === 0) return;
   log.warn(
     { files },
     `${resolve(dataDir)} has other files than the node's, which this pod will delete if it must ` +
       "rejoin as a new member; move those that you need out of dataDir",
   );
+}
+
+/** Throws if the node would take a user's file for its own, and so misread or replace it. */
+export function rejectReservedNames(dataDir: string): void {
+  const names = listOtherFiles(dataDir).filter(isNodeFileName);
+  if (names.length === 0) return;
+  throw new Error(
+    `cannot start: expected the names of a node's files to be unused in ${resolve(dataDir)}, ` +
+      `found ${names.join(", ")}; move those away, or choose another dataDir`,
+  );
+}
+
+function isNodeFileName(name: string): boolean {
+  return isStorageFile(name) || NODE_FILES.includes(name.replace(/\.new$/, ""));
+}
+
+function listOtherFiles(dataDir: string): readonly string[] {
+  const own = listNodeFiles(dataDir);
+  return listFiles(dataDir).filter((name) => !own.includes(name));
 }
 
 function listFiles(dataDir: string): readonly string[] {
@@ -57,9 +75,7 @@ function listNodeFiles(dataDir: string): readonly string[] {
   const names = listFiles(dataDir);
   // A name such as `identity` is the user's if no node has opened the directory.
   if (!names.includes("lock.db") && !hasStartedBefore(dataDir)) return [];
-  return names
-    .filter((name) => isStorageFile(name) || NODE_FILES.includes(name.replace(/\.new$/, "")))
-    .filter((name) => lstatSync(join(dataDir, name)).isFile());
+  return names.filter(isNodeFileName).filter((name) => lstatSync(join(dataDir, name)).isFile());
 }
 
 function deleteFiles(dataDir: string, names: readonly string[], last: string): void {
