@@ -1,4 +1,6 @@
 /** Parses the command line of `pnpm chaos`. */
+import { existsSync, readdirSync } from "node:fs";
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { TimedAction } from "@raftarium/faults";
 import { readActionFile } from "@raftarium/faults/action-file";
@@ -78,8 +80,20 @@ export function readOptions(args: readonly string[]): Options {
     nodes: parseIntegerOption("--nodes", values.nodes, 3, 9),
     only: values.only.split(",").map(readKind),
     actions: values.actions === undefined ? null : readFile(values.actions),
-    out: values.out ?? `.raftarium/chaos-${seed}`,
+    out: values.out === undefined ? `.raftarium/chaos-${seed}` : readOut(values.out),
   };
+}
+
+/** A run replaces each `data-N`, which is an earlier run's only if `host-N.log` is beside it. */
+function readOut(directory: string): string {
+  const names = existsSync(resolve(directory)) ? readdirSync(resolve(directory)) : [];
+  const foreign = names.find(
+    (name) => /^data-\d$/.test(name) && !names.includes(`${name.replace("data", "host")}.log`),
+  );
+  if (foreign === undefined) return directory;
+  throw new Error(
+    `cannot use --out: expected only an earlier run's data, found ${foreign}; choose another directory`,
+  );
 }
 
 function readFile(file: string): readonly TimedAction[] {

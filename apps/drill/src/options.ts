@@ -1,4 +1,5 @@
 /** Parses the command line of `raftarium drill`. */
+import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { InvalidArgumentError, type Command } from "commander";
 import { SEVERITIES } from "@raftarium/drill";
@@ -170,6 +171,18 @@ function parseUser(text: string): UserCredentials {
   throw new InvalidArgumentError("Expected a name and a password, such as orders:secret.");
 }
 
+/** The first bytes of a script, and of an executable for Linux or macOS, in hexadecimal. */
+const PROGRAM_START = /^(?:2321|7f454c46|cffaedfe|cafebabe)/;
+
+/** Recognizes the program in `--json ./run.sh`, where the option lacks its value. */
+function isProgram(path: string): boolean {
+  try {
+    return statSync(path).isFile() && PROGRAM_START.test(readFileSync(path).toString("hex", 0, 4));
+  } catch {
+    return false;
+  }
+}
+
 type Flags = Omit<DrillOptions, "command" | "scenarios"> &
   Partial<Record<"only" | "skip", readonly Scenario[]>>;
 
@@ -202,10 +215,13 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
   if (new Set(files.map((file) => resolve(file))).size < files.length) {
     command.error("error: expected different files for --json, --junit and --recording");
   }
-  const input = files.find((file) => command.args.some((arg) => isSameFile(file, arg)));
+  const inputs = [...command.args, flags.setup, flags.ready, flags.load, flags.check];
+  const input = files.find(
+    (file) => isProgram(file) || inputs.some((each = "") => isSameFile(file, each)),
+  );
   if (input !== undefined) {
     command.error(
-      `error: expected an output file, got ${input}, which the program's command names; choose another`,
+      `error: expected an output file, got the program or input ${input}; name a file such as drill.json`,
     );
   }
   if (flags.recording === STDOUT_FILE_NAME)

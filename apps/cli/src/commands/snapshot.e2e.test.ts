@@ -80,3 +80,19 @@ test("snapshot save - warns that it writes a file of that name", async () => {
   const saved = await runCli(["--endpoints", await startNode("removed"), "snapshot", "save", "-"]);
   expect(saved.stderr).toContain("warning: this writes a file named '-'");
 });
+
+test("snapshot save leaves no file after SIGTERM", async () => {
+  const cwd = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+  const endpoint = await startNode("healthy", () => new Promise(() => void saving.child.kill()));
+  const args = [
+    join(import.meta.dirname, "../main.ts"),
+    "--endpoints",
+    endpoint,
+    "snapshot",
+    "save",
+    "backup.db",
+  ];
+  const saving = promisify(execFile)(process.execPath, args, { cwd });
+  await expect(saving).rejects.toMatchObject({ code: 1 });
+  expect(readdirSync(cwd)).toEqual([]);
+});

@@ -159,3 +159,11 @@ test("a playground's directory still opens after it has lost members.json", asyn
   rmSync(join(dataDir, "members.json"));
   expect((await start(0, true)).nodes()).toHaveLength(2);
 });
+
+test("an added node does not adopt the data of an earlier node with its id", async () => {
+  const { first, dataDir, fileOf } = await storedCluster();
+  writeFileSync(join(dataDir, "node-3.yaml"), fileOf(2));
+  mkdirSync(join(dataDir, "node-3", "old"), { recursive: true });
+  first.add(3, "127.0.0.1:20001");
+  expect(readdirSync(join(dataDir, "node-3.aside-1"))).toEqual(["old"]);
+});
