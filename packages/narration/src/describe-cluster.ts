@@ -138,7 +138,8 @@ export const clusterDescribers: ObservationDescribers = {
       const paper = preVote || checkQuorum ? "" : ", as in the paper";
       return feedEvent(null, richText`${strong("Elections now run")} ${rules}${paper}`);
     }
-    const silence = `${electionTimeoutMinMs} to ${electionTimeoutMaxMs} ms of silence`;
+    const range = electionTimeoutMaxMs > electionTimeoutMinMs ? ` to ${electionTimeoutMaxMs}` : "";
+    const silence = `${electionTimeoutMinMs}${range} ms of silence`;
     const times = `a heartbeat every ${heartbeatMs} ms, an election after ${silence}`;
     const asks = missing.length === 0 ? "" : `, ${without}`;
     const one = entriesPerAppendMax === 1 ? ", one entry per AppendEntries" : "";

@@ -196,8 +196,9 @@ function defeatTitle(nodeIds: Iterable<NodeId>): readonly TextSpan[] {
 }
 
 /** Returns true if the next campaign may have another cause or outcome than the failed ones. */
-function endsDefeats({ nodeId, body }: Observation, { leaderId, term }: Defeats): boolean {
+function endsDefeats({ nodeId, body }: Observation, { leaderId, term, nodeIds }: Defeats): boolean {
   if (body.kind !== "role-changed") return FAULT_KINDS.has(body.kind);
+  if (body.why?.kind === "told-to-campaign" && !nodeIds.has(nodeId)) return true;
   return body.term > term || (body.role === "leader") !== (nodeId === leaderId);
 }
 

@@ -178,7 +178,10 @@ export class FaultLines {
     const verb = node === undefined ? null : healthVerb(node, body.health);
     // The line of a removal already implies that the node stops.
     if (verb === null || (verb === "stopped" && isRemoved(view, nodeId))) return null;
-    const role = node?.role === "leader" && node.health === "running" ? " as the leader" : "";
+    // A leader that hands over may exit before it reports that it has stepped down.
+    const hasHandedOver = verb === "stopped" && view.nodes.some(({ term }) => term > node!.term);
+    const isLeading = node?.role === "leader" && node.health === "running" && !hasHandedOver;
+    const role = isLeading ? " as the leader" : "";
     if (isDiskErrorExit(body)) {
       const title = richText`${strong(`Node ${nodeId} crashed on a disk error`)}${role}`;
       return { ...line, steps, title, caveat: DISK_ERROR_CAVEAT };

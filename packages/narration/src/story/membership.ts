@@ -52,7 +52,8 @@ export class MembershipLines {
     if (changes.length === 0) return null;
     let earlier = this.#joining.get(voters.join());
     this.#joining.delete(voters.join());
-    if (this.#wipe?.hasSuccessor === false && without(learners, before.voters).length > 0) {
+    const hasJoined = without(learners, before.voters).length > 0;
+    if (this.#wipe?.hasSuccessor === false && hasJoined) {
       this.#wipe.hasSuccessor = true;
       earlier = this.#wipe.line;
     }
@@ -75,7 +76,7 @@ export class MembershipLines {
         toUs: timeUs,
       },
     };
-    if (learners.length > 0 && changes.length === 1) this.#joining.set(learners.join(), line);
+    if (hasJoined && changes.length === 1) this.#joining.set(learners.join(), line);
     for (const nodeId of removed) this.#removals.set(nodeId, line);
     return line;
   }

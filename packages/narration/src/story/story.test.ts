@@ -207,3 +207,27 @@ test("a repeated campaign gets its own line once a fault may change its outcome"
   expect(titlesAt(-2)).toEqual(["Node 3 campaigned without winning, 2 times"]);
   expect(titlesAt(-1)[0]).toBe("Node 3 is campaigning");
 });
+
+test("a forced campaign is not counted in another node's line", () => {
+  const defeat = role("follower", 1, { leaderId: 1 });
+  const forced = role("pre-candidate", 1, { why: { kind: "told-to-campaign" } });
+  const { titlesAt } = storyOf([3, forced], [3, defeat], [2, forced], [2, defeat]);
+  expect(titlesAt(-1)).toEqual([2, 3].map((id) => `Node ${id} campaigned without winning`));
+});
+
+test("a demotion keeps its line when the node is promoted again", () => {
+  const { titlesAt } = storyOf(
+    [1, configured([1, 2], { learners: [3] }, 3, true)],
+    [1, configured([1, 2, 3], {}, 4, true)],
+  );
+  expect(titlesAt(-1)).toEqual(["Node 3 became a voter", "Node 3 became a learner"]);
+});
+
+test("a leader that has handed over does not stop as the leader", () => {
+  const { titlesAt } = storyOf(
+    [1, health("running", { pid: 2 })],
+    [2, role("leader", 2)],
+    [1, health("stopped")],
+  );
+  expect(titlesAt(-1)).toEqual(["Node 1 stopped", "Node 2 won term 2"]);
+});
