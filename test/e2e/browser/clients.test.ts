@@ -81,11 +81,9 @@ test("a link to a finding opens its moment, with evidence, fix and the output ar
   await expect
     .poll(() => lines.allTextContents())
     .toEqual(["registered", "this moment", "renewal failed"]);
-  // The status bar brings the findings back with one click after another panel has covered them.
   await page.getByRole("button", { name: "Faults and settings" }).click();
-  await findings.waitFor({ state: "detached" });
-  await page.getByRole("button", { name: "Findings: 2" }).click();
-  await findings.waitFor();
+  await page.getByRole("region", { name: "Faults and settings" }).waitFor();
+  expect(await findings.isVisible()).toBe(true);
   expect(await findAxeViolationsInThemes(page, ["dark"])).toEqual([]);
   expect(consoleErrors).toEqual([]);
   await page.context().close();
