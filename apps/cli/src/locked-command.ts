@@ -12,24 +12,29 @@ const MARKER_VARIABLE = "RAFTARIUM_LOCK_IDS";
 const POLL_MS = 100;
 /** The number of polls after which the user is told why the tool has not exited. */
 const QUIET_POLLS = 20;
+/** The time that a command on a terminal has to clean up, before its children are signaled. */
+const CLEANUP_MS = 10_000;
+/** With these exit codes, a script reports SIGHUP, SIGINT or SIGTERM. */
+const SIGNALED_EXIT_CODES = [129, 130, 143];
 
 export interface LockedCommandOptions {
   readonly fence: bigint;
-  /** Terminates the command. */
-  readonly stop: AbortSignal;
+  /** Aborted when the tool gets a signal. */
+  readonly interrupted: AbortSignal;
+  readonly lost: AbortSignal;
   readonly warn: (text: string) => void;
 }
 
 /**
- * Resolves to the command's exit code. Unless the command exits normally before `stop` is aborted,
+ * Resolves to the command's exit code. Unless the command exits normally before an interruption or a loss,
  * its processes get SIGTERM, and the call waits until all of them have ended.
  */
 export async function runLockedCommand(
   program: string,
   args: readonly string[],
-  { fence, stop, warn }: LockedCommandOptions,
+  { fence, interrupted, lost, warn }: LockedCommandOptions,
 ): Promise<number> {
-  if (stop.aborted) return EXIT_CODE.failed;
+  if (interrupted.aborted || lost.aborted) return EXIT_CODE.failed;
   const marker = randomUUID();
   const env = {
     ...process.env,
@@ -46,25 +51,49 @@ export async function runLockedCommand(
   const tree = new ProcessTree(detached ? [pid] : [], marker);
   tree.add(pid);
 
-  await new Promise((resolve) => {
-    child.once("exit", resolve);
-    stop.addEventListener("abort", resolve, { once: true });
-  });
-  if (child.exitCode !== null) return child.exitCode;
+  const exit = new AbortController();
+  child.once("exit", () => exit.abort());
+  using _watchdog = detached ? killGroupIfToolDies(pid) : null;
 
+  await aborted(AbortSignal.any([exit.signal, interrupted, lost]));
+  if (child.exitCode !== null && !SIGNALED_EXIT_CODES.includes(child.exitCode))
+    return child.exitCode;
+
+  // Ctrl-C has reached the command too, so its children may already be the steps of a cleanup.
+  if (!detached && !lost.aborted && tree.pids().length > 0) {
+    child.kill();
+    const signal = AbortSignal.any([exit.signal, lost]);
+    await setTimeout(CLEANUP_MS, null, { signal }).catch(() => null);
+  }
   if (!tree.signal("SIGTERM")) child.kill();
   // A stopped process handles SIGTERM only once it continues.
   tree.signal("SIGCONT");
   for (let polls = 1; ; polls += 1) {
     await setTimeout(POLL_MS);
     const running = new Set(tree.pids());
-    if (child.exitCode === null && child.signalCode === null) running.add(pid);
+    if (!exit.signal.aborted) running.add(pid);
     if (running.size === 0) return child.exitCode ?? EXIT_CODE.failed;
     if (polls === QUIET_POLLS) {
       const pids = [...running].join(" ");
       warn(`The command is still running after SIGTERM. Wait, or run: kill -KILL ${pids}`);
     }
   }
+}
+
+/** A supervisor that kills the tool's process group expects the command to die with it. */
+function killGroupIfToolDies(groupPid: number): Disposable {
+  const watchdog = spawn("sh", ["-c", `read line || kill -KILL -${groupPid}`], {
+    detached: true,
+    stdio: ["pipe", "ignore", "ignore"],
+  });
+  // A container may have no shell.
+  watchdog.on("error", () => {});
+  watchdog.stdin.on("error", () => {});
+  return { [Symbol.dispose]: () => void watchdog.stdin.end("\n") };
+}
+
+export async function aborted(signal: AbortSignal): Promise<void> {
+  if (!signal.aborted) await once(signal, "abort");
 }
 
 /** Programs such as ssh prompt on /dev/tty even if all standard streams are redirected. */

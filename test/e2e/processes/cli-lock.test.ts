@@ -109,3 +109,35 @@ test("a normal exit releases the lock and leaves a background child alone", asyn
     undefined,
   ]);
 });
+
+test("SIGKILL for the tool's process group also ends the command", async () => {
+  const tool = start("lock killed -- sh -c 'sh worker.sh; true'");
+  const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
+  // The tool's second child is its watchdog.
+  await expect
+    .poll(() => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"))
+    .toMatch(/\d \d/);
+  process.kill(-pid, "SIGKILL");
+  await expect.poll(() => isRunning(worker)).toBe(false);
+});
+
+test("the children of a script that exits on a trapped signal are signaled", async () => {
+  const tool = start(
+    `lock trapped --ttl 600 -- sh -c 'trap "exit 143" TERM; echo "script $$"; sh worker.sh & wait'`,
+  );
+  await tool.pidOf("worker");
+  process.kill(await tool.pidOf("script"), "SIGTERM");
+  await expect.poll(tool.signals).toBe(1);
+  tool.finish();
+  expect(await tool.ended).toBe(143);
+});
+
+test("on a terminal, the command can let its child finish after Ctrl-C", async () => {
+  const job = `sh -c 'trap "" INT; trap "echo cleaning; wait; exit 5" TERM; sh worker.sh & wait'`;
+  const tool = start(`lock cleanup --ttl 600 -- ${job}`, { terminal: true });
+  await tool.pidOf("worker");
+  tool.child.stdin!.write("\x03");
+  await expect.poll(tool.output).toContain("cleaning");
+  tool.finish();
+  expect([await tool.ended, tool.signals()]).toEqual([5, 0]);
+});
