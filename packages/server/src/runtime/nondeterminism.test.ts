@@ -1,7 +1,7 @@
 import nodeCrypto from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { StateMachine } from "@raftarium/node";
-import { expect, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { CHECKED_COMMANDS, warnOfNondeterminism } from "./nondeterminism.ts";
 
 /** The check reads the source, so this text must not be on the line of a call. */
@@ -9,9 +9,12 @@ const NEW_DATE = "new Date()";
 const SAVED_DATE = Date;
 const LINES = readFileSync(import.meta.filename, "utf8").split("\n");
 
+// This file also runs on Node.js 22, which has no `using`.
+afterEach(() => void vi.restoreAllMocks().unstubAllGlobals());
+
 /** Applies commands, and returns their results and the warnings. */
 function run(apply: () => unknown, count = 2) {
-  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  const warn = vi.spyOn(process, "emitWarning").mockClear().mockReturnValue();
   const machine = { apply } as unknown as StateMachine;
   warnOfNondeterminism(machine);
   const results = Array.from({ length: count }, () => machine.apply(Uint8Array.of(), 1));
@@ -34,10 +37,9 @@ test.each([
   expect(warnings[0]).toContain(`use ${replacement}`);
 });
 
-test("each method of Temporal.Now is reported, and then restored", ({ onTestFinished }) => {
+test("each method of Temporal.Now is reported, and then restored", () => {
   // Before Node.js 26, a program may install a polyfill.
   if (!("Temporal" in globalThis)) vi.stubGlobal("Temporal", { Now: { instant: () => 0 } });
-  onTestFinished(() => void vi.unstubAllGlobals());
   const { Now } = Reflect.get(globalThis, "Temporal") as { Now: Record<string, () => unknown> };
   const before = Object.getOwnPropertyDescriptors(Now);
   for (const name of Object.keys(before)) {
@@ -57,7 +59,7 @@ test("deterministic uses of Date get no warning, and see the real class", () => 
 });
 
 test("apply gets the real values", () => {
-  using _ = vi.spyOn(Math, "random").mockReturnValue(0.25);
+  vi.spyOn(Math, "random").mockReturnValue(0.25);
   expect(run(() => Math.random()).results).toEqual([0.25, 0.25]);
 });
 
