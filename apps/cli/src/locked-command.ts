@@ -1,5 +1,5 @@
 /** Runs the command of `lock`, and ends all of its processes before the lock is released. */
-import { spawn } from "node:child_process";
+import { spawn, type ChildProcess } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
@@ -53,26 +53,36 @@ export async function runLockedCommand(
 
   const exit = new AbortController();
   child.once("exit", () => exit.abort());
-  using _watchdog = detached ? killGroupIfToolDies(pid) : null;
+  const stopWatchdog = detached ? killGroupIfToolDies(pid) : null;
 
   await aborted(AbortSignal.any([exit.signal, interrupted, lost]));
-  if (child.exitCode !== null && !SIGNALED_EXIT_CODES.includes(child.exitCode))
-    return child.exitCode;
-
-  // Ctrl-C has reached the command too, so its children may already be the steps of a cleanup.
-  if (!detached && !lost.aborted && tree.pids().length > 0) {
-    child.kill();
-    const signal = AbortSignal.any([exit.signal, lost]);
-    await setTimeout(CLEANUP_MS, null, { signal }).catch(() => null);
+  if (child.exitCode === null || SIGNALED_EXIT_CODES.includes(child.exitCode)) {
+    // Ctrl-C has reached the command too, so its children may already be the steps of a cleanup.
+    if (!detached && !lost.aborted && tree.pids().length > 0) {
+      child.kill();
+      const signal = AbortSignal.any([exit.signal, lost]);
+      await setTimeout(CLEANUP_MS, null, { signal }).catch(() => null);
+    }
+    await terminate(child, tree, warn);
   }
+  stopWatchdog?.();
+  return child.exitCode ?? EXIT_CODE.failed;
+}
+
+/** Sends SIGTERM to the command's processes, and waits until all of them have ended. */
+async function terminate(
+  child: ChildProcess,
+  tree: ProcessTree,
+  warn: LockedCommandOptions["warn"],
+): Promise<void> {
   if (!tree.signal("SIGTERM")) child.kill();
   // A stopped process handles SIGTERM only once it continues.
   tree.signal("SIGCONT");
   for (let polls = 1; ; polls += 1) {
     await setTimeout(POLL_MS);
     const running = new Set(tree.pids());
-    if (!exit.signal.aborted) running.add(pid);
-    if (running.size === 0) return child.exitCode ?? EXIT_CODE.failed;
+    if (child.exitCode === null && child.signalCode === null) running.add(child.pid!);
+    if (running.size === 0) return;
     if (polls === QUIET_POLLS) {
       const pids = [...running].join(" ");
       warn(`The command is still running after SIGTERM. Wait, or run: kill -KILL ${pids}`);
@@ -81,7 +91,7 @@ export async function runLockedCommand(
 }
 
 /** A supervisor that kills the tool's process group expects the command to die with it. */
-function killGroupIfToolDies(groupPid: number): Disposable {
+function killGroupIfToolDies(groupPid: number): () => void {
   const watchdog = spawn("sh", ["-c", `read line || kill -KILL -${groupPid}`], {
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
@@ -89,7 +99,7 @@ function killGroupIfToolDies(groupPid: number): Disposable {
   // A container may have no shell.
   watchdog.on("error", () => {});
   watchdog.stdin.on("error", () => {});
-  return { [Symbol.dispose]: () => void watchdog.stdin.end("\n") };
+  return () => void watchdog.stdin.end("\n");
 }
 
 export async function aborted(signal: AbortSignal): Promise<void> {
