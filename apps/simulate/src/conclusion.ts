@@ -33,8 +33,8 @@ export function formatConclusion(
   if (failure === undefined) return formatWithoutViolation(options, summary);
   const replay = `  replay: ${replayCommand(options, failure)}${options.shrinks ? "" : " --no-shrink"}`;
   if (sequence !== null) return `${formatSequence(sequence, options.explain)}\n${replay}`;
+  const url = failureUrl(options, failure);
   if (shrunk?.options.schedule === undefined) {
-    const url = failureUrl(options, failure);
     return [
       ...(shrunk === null ? [] : [formatShrinkResult(shrunk)]),
       `The first failing seed, ${failure.seed}, ${formatViolation(failure)}`,
@@ -52,6 +52,14 @@ export function formatConclusion(
       ? [`  record: ${replayCommand(options, failure, `--recording ${file}`)}`]
       : []),
     `  To watch this run, open ${file} with Share in the web UI.`,
+    // A link has no room for a fault schedule, so it opens the seed's own run.
+    ...(url === null
+      ? []
+      : [
+          "",
+          `Before shrinking, seed ${failure.seed} ${formatViolation(failure)}`,
+          `  web UI: ${url}`,
+        ]),
   ].join("\n");
 }
 

@@ -241,17 +241,23 @@ export function formatSummary(
   const undecided = summary.linearizabilityUnknown;
   const undecidedSeeds = listSeeds(summary.linearizabilityUnknownSeeds.map((seed) => ({ seed })));
   const trace = seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : [];
+  const inconclusive =
+    undecided === 0
+      ? []
+      : [`  ${undecided} with an inconclusive linearizability check${undecidedSeeds}`];
   const clusterLines = [
     `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
     `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}`,
-    ...(undecided === 0
-      ? []
-      : [`  ${undecided} with an inconclusive linearizability check${undecidedSeeds}`]),
+    ...inconclusive,
     ...trace,
     "  faults and other events",
     ...faults,
     ...formatProbes(summary),
   ];
+  const counters =
+    options.stateMachine === null
+      ? clusterLines
+      : [...formatMachineCounts(summary), ...formatSequenceTotals(summary.sequences), ...trace];
   return [
     `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
       `${failed.length} failed${listSeeds(failed)}`,
@@ -260,9 +266,7 @@ export function formatSummary(
       : [`  ${overBudget.length} over budget${listSeeds(overBudget)}`]),
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
       `(${rate.toFixed(0)} per second; ${ratePerCpu.toFixed(0)} per CPU second)`,
-    ...(options.stateMachine === null
-      ? clusterLines
-      : [...formatMachineCounts(summary), ...formatSequenceTotals(summary.sequences), ...trace]),
+    ...(failed.length === 0 ? counters : [...inconclusive, ...trace]),
     "",
   ].join("\n");
 }

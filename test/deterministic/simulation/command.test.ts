@@ -115,12 +115,17 @@ describe("a core that grants votes without checking the candidate's log", () => 
     const faults = list.split("\n").map((line) => capture(line, FAULT));
     expect(faults).toHaveLength(Number(left));
     const [atSeconds] = capture(story, /^VIOLATION at (\S+) s/m);
+    const [original, link] = capture(
+      result.output,
+      new RegExp(`^(seed ${seed} violates .+)\\n.+\\n( {2}web UI: .+)$`, "m"),
+    );
     expect(result.output.slice(result.output.lastIndexOf("Injected faults:"))).toBe(
       `Injected faults:\n${list}\n\n` +
         `The shrunk run violates ${invariant} at ${atSeconds} s: ${explanation}\n` +
         `  replay: pnpm simulate ${replay}\n` +
         `  record: pnpm simulate ${replay.replace("--explain", `--recording seed-${seed}.jsonl.gz`)}\n` +
-        `  To watch this run, open seed-${seed}.jsonl.gz with Share in the web UI.\n`,
+        `  To watch this run, open seed-${seed}.jsonl.gz with Share in the web UI.\n\n` +
+        `Before shrinking, ${original}\n${link}\n`,
     );
     const [begins = ""] = capture(story, /^ +(\d+\.\d{6}) {2}(?:SIM|node \d) /m);
     const later = faults.filter(([moment]) => Number(moment) >= Number(begins));

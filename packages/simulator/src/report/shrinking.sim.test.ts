@@ -1,4 +1,5 @@
 /** Tests replaying fault schedules and shrinking failing runs. */
+import { CUT } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { describeFault } from "../fuzz/fault-actions.ts";
 import { shrink } from "./shrinking.ts";
@@ -67,6 +68,37 @@ test("shrinking reduces a failure to a minimal set of faults", () => {
       before.violation?.invariant,
     );
   }
+});
+
+/** Returns a run that fails once the links of node 1 are cut, or else at `lateUs`. */
+function failingWhenCut(lateUs: number): SimulationOptions {
+  const links = [2, 3, 4, 5].map((target) => ({ ...CUT, source: 1, target }));
+  let isCut = false;
+  return {
+    seed: 3,
+    nodeCount: 5,
+    seconds: 10,
+    schedule: [
+      { fault: "partition", atUs: 2_000_000, untilUs: 4_000_000, deed: { kind: "links", links } },
+    ],
+    onObservation({ timeUs, body }) {
+      if (timeUs < 2_000_000) isCut = false;
+      if (body.kind === "links-changed" && timeUs === 2_000_000) isCut = true;
+      if (body.kind === "message-sent" && (isCut || timeUs > lateUs)) throw new Error("planted");
+    },
+  };
+}
+
+test("a run that is shrunk to three nodes has no fault on the other nodes", () => {
+  const { options, isSmallest } = shrink(failingWhenCut(Infinity))!;
+  expect(options.schedule!.map(describeFault)).toEqual(["partition: cut 1→2 1→3"]);
+  expect(isSmallest).toBe(true);
+});
+
+test("shrinking keeps a fault without which the failure takes much longer", () => {
+  const { result, isSmallest } = shrink(failingWhenCut(8_000_000))!;
+  expect(result.simulatedUs).toBeLessThan(4_000_000);
+  expect(isSmallest).toBe(false);
 });
 
 test("shrink returns null for a run without a violation", () => {
