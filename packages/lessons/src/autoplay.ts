@@ -1,5 +1,6 @@
 /** Implements 'Do it for me', which performs the tasks that the user has not done yet. */
 import type { ClusterView } from "@raftarium/observer";
+import { stallAdviceOf } from "./obstacles.ts";
 import { isStepComplete, nextTaskOf, type LessonProgress } from "./progress.ts";
 import { act, type LessonMove } from "./task.ts";
 
@@ -29,7 +30,7 @@ export function* autoplayStep(current: Current): Generator<AutoplayMove, void> {
     else if (!(yield* advance(current))) {
       restarts += 1;
       if (restarts > RESTARTS_MAX) {
-        throw new Error("This step did not complete. Restart the lesson to try again.");
+        throw new Error(`This step did not complete. ${stallAdviceOf(current().view)}`);
       }
       yield { kind: "restart" };
     }

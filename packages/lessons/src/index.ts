@@ -8,6 +8,7 @@ export * from "./choices.ts";
 export type { ObstacleFix, Lesson } from "./lesson.ts";
 export { LESSONS } from "./lessons/index.ts";
 export type { NameBindings } from "./names.ts";
+export { stallAdviceOf } from "./obstacles.ts";
 export type { PredictionAnswer } from "./prediction.ts";
 export * from "./progress.ts";
 export { setUpWhileFrozen, beginPreparedLesson, lessonRunOf, setUp } from "./setup.ts";

@@ -6,6 +6,7 @@ import { isFaulty, type ClusterAction } from "@raftarium/faults";
 import {
   activeHostFaults,
   formatList,
+  hasEditedNode,
   hasProcess,
   leaderOf,
   linkKey,
@@ -223,6 +224,13 @@ export function strayWriteObstacle(
   return { text: `${reason} This lesson needs exactly the listed writes.`, wayOut: "restart" };
 }
 
+/** Says what to do about a lesson that cannot continue. */
+export function stallAdviceOf(view: ClusterView): string {
+  return hasEditedNode(view)
+    ? "Your edit of packages/raft is the likely cause. Undo it to follow this lesson."
+    : "Restart the lesson to try again.";
+}
+
 /** Explains why the cluster has not completed the step although the user has waited long enough. */
 export function timeoutObstacle(view: ClusterView): Obstacle {
   const { nodes, links } = view;
@@ -230,6 +238,7 @@ export function timeoutObstacle(view: ClusterView): Obstacle {
     [[...links.values()].some((link) => !link.cut && isFaulty(link)), "a link is slow or lossy"],
     ...nodes.flatMap(activeHostFaults).map(({ kind }) => [true, `a ${kind} is faulty`] as const),
     [[...view.messages.values()].some(({ held }) => held) && !view.frozen, "a message is on hold"],
+    [hasEditedNode(view), "your edit of packages/raft is the cause"],
   ] as const;
   const cause =
     causes.find(([applies]) => applies)?.[1] ??

@@ -442,6 +442,10 @@ export function lastTermOf(node: ClusterNode): Term | undefined {
   return termAt(node, node.lastIndex) ?? undefined;
 }
 
+export function hasEditedNode({ nodes }: ClusterView): boolean {
+  return nodes.some(({ bug }) => bug === EDITED);
+}
+
 /**
  * Returns the cluster's first violation, because later ones are usually its consequences at nodes
  * that did nothing wrong. Without one, it returns a node's own report.

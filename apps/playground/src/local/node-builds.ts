@@ -54,10 +54,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   /** Builds the node program and returns its path. Rejects if the sources do not compile. */
   async build(): Promise<string> {
     this.#modificationTimes = modificationTimesIn(this.#root);
-    const files = sourceFiles(join(this.#root, CORE)).map(({ path }) => path);
-    const core = hashFiles(files.filter((path) => path.endsWith(".ts")));
-    if (this.#originalCore === undefined && !hasUncommittedCore(this.#root))
-      this.#originalCore = core;
+    const core = this.#hashCore();
     const program = await this.#bundle(this.#latest !== undefined);
     const version = core + hashFiles([program]);
     this.#latest = { version, isCoreEdited: core !== this.#originalCore };
@@ -95,6 +92,20 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   hasEdit(nodeId: number): boolean {
     const build = this.#byNodeId.get(nodeId);
     return build?.isCoreEdited === true || build?.version !== this.#first?.version;
+  }
+
+  /** Returns true if the core on disk is edited, without waiting for its build. */
+  isCoreEdited(): boolean {
+    const core = this.#hashCore();
+    return core !== this.#originalCore;
+  }
+
+  #hashCore(): string {
+    const files = sourceFiles(join(this.#root, CORE)).map(({ path }) => path);
+    const core = hashFiles(files.filter((path) => path.endsWith(".ts")));
+    if (this.#originalCore === undefined && !hasUncommittedCore(this.#root))
+      this.#originalCore = core;
+    return core;
   }
 
   async #rebuild(): Promise<void> {

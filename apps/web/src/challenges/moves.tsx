@@ -1,6 +1,7 @@
 /** Lists the moves of a challenge: the learner's own, which can be undone, or those of a replay. */
 import { leaderOf } from "@raftarium/observer";
 import { useEffect } from "react";
+import { FULL_RAFT_NAME } from "../base/edited-core.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
@@ -31,7 +32,7 @@ export function Moves({ controller, simulation }: MovesProps) {
   }, [controller, run, version]);
   const shown = replay?.isRunning === true || hasRule ? replay : null;
   const moves = shown?.moves ?? played;
-  const title = hasRule ? "The same actions on correct Raft" : AUTHORS[author];
+  const title = hasRule ? `The same actions on ${FULL_RAFT_NAME}` : AUTHORS[author];
   if (moves.length + undone.length === 0) return null;
   return (
     <>

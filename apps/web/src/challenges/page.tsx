@@ -7,7 +7,9 @@ import {
 } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { useEffect, useMemo, useRef } from "react";
+import { FULL_RAFT_NAME } from "../base/edited-core.ts";
 import { useStageView } from "../directed/directed-stage.tsx";
+import { EditedCodeNote } from "../directed/edited-code-note.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { writeClipboard } from "../share/clipboard.ts";
 import type { Simulation } from "../state/simulation.ts";
@@ -73,7 +75,7 @@ function Result({
   );
   if (problem !== "") return <p className="verdict">{problem}</p>;
   if (outcome?.kind === "reached") {
-    return <p className="verdict">These actions reach the goal on correct Raft too.</p>;
+    return <p className="verdict">These actions reach the goal on {FULL_RAFT_NAME} too.</p>;
   }
   const { missingRule } = start.run;
   if (outcome !== null && missingRule !== undefined) {
@@ -82,7 +84,8 @@ function Result({
       <div className="verdict">
         <p>
           <b>The rule held.</b>{" "}
-          {outcome.decision?.text ?? "On correct Raft, the same actions do not reach the goal."}
+          {outcome.decision?.text ??
+            `On ${FULL_RAFT_NAME}, the same actions do not reach the goal.`}
         </p>
         {challenge === null ? null : <p>{challenge.moral}</p>}
         <cite>
@@ -157,7 +160,7 @@ function Buttons({ controller, state: { win, replay, outcome, hintCount } }: Pro
       {start.run.missingRule === undefined ? null : (
         <Button
           className={outcome === null ? "primary" : ""}
-          title="Repeats the same actions on correct Raft"
+          title={`Repeats the same actions on ${FULL_RAFT_NAME}`}
           onClick={() => controller.replayWithRule()}
         >
           Replay with the rule
@@ -284,6 +287,7 @@ export function ChallengePage({
         </p>
       </header>
       <h2>{exercise.title}</h2>
+      <EditedCodeNote subject={challenge === null ? "exercise" : "challenge"} />
       <div ref={text} className="lesson-text scrolls" tabIndex={0}>
         {hasRule || win !== null ? null : <Briefing {...props} />}
         <div role="status">

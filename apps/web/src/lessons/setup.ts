@@ -4,6 +4,7 @@ import {
   autoplayStep,
   nextStep,
   setUp,
+  stallAdviceOf,
   currentStepOf,
   stepsBefore,
   updateProgress,
@@ -21,6 +22,10 @@ import { executeMove, executeMoves, latestClusterView, type LessonCluster } from
 const POLL_MS = 50;
 const REPLAYS_MAX = 5;
 
+function stallError(problem: string, cluster: LessonCluster): Error {
+  return new Error(`${problem} ${stallAdviceOf(latestClusterView(cluster))}`);
+}
+
 /**
  * Sets up a lesson and returns its initial progress, or null if aborted. Throws an error with a
  * user-facing message if the cluster cannot run the lesson.
@@ -34,6 +39,7 @@ export async function setUpLesson(
     await whenReady(simulation);
     await cluster.commands.freeze();
     const names = await simulation.arrange(lesson.name);
+    if (names === null) throw stallError("The cluster could not be set up.", cluster);
     return executeMoves(
       cluster,
       beginPreparedLesson(lesson, { view: latestClusterView(cluster), names }),
@@ -54,7 +60,7 @@ export async function replayLesson(
   attemptsLeft = REPLAYS_MAX,
 ): Promise<LessonProgress | null> {
   if (attemptsLeft === 0) {
-    throw new Error("The earlier steps could not be repeated. Restart the lesson to try again.");
+    throw stallError("The earlier steps could not be repeated.", cluster);
   }
   const first = await setUpLesson(cluster, target.lesson, null);
   if (first === null) return null;

@@ -1,5 +1,6 @@
 /** Removes a rule from the displayed simulation, or restores it. */
 import type { RemovableRule } from "@raftarium/simulator/variants";
+import { FULL_RAFT_NAME } from "../base/edited-core.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
 import type { Simulation } from "../state/simulation.ts";
 import type { Timeline } from "../state/timeline.ts";
@@ -18,7 +19,7 @@ export async function changeMissingRule(
   const changed = await simulation.referee("withMissingRule", shown, rule);
   await simulation.restart(changed);
   showNotice(
-    `The run was repeated ${rule === null ? "on correct Raft" : "without the rule"}, and is frozen at the same moment.`,
+    `The run was repeated ${rule === null ? `on ${FULL_RAFT_NAME}` : "without the rule"}, and is frozen at the same moment.`,
   );
   const link =
     simulation.origin === null

@@ -7,6 +7,7 @@ import { messageText } from "@raftarium/narration";
 import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
 import { useEffect, useRef, useState } from "react";
 import "./rules.css";
+import { FULL_RAFT_NAME } from "../base/edited-core.ts";
 import { electionRulesOf } from "../commands/reset-faults.ts";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
@@ -110,7 +111,7 @@ function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProp
           aria-label={`${isMissing ? "Restore" : "Remove"} the rule: ${title}`}
           title={
             isMissing
-              ? "Repeats this run on correct Raft"
+              ? `Repeats this run on ${FULL_RAFT_NAME}`
               : "Repeats this run on nodes that lack this rule, and only this one"
           }
           onClick={() => change(isMissing ? null : name)}

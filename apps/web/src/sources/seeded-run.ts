@@ -5,6 +5,7 @@
  */
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
+import { withEditedNodes } from "../base/edited-core.ts";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
 import { showNotice } from "../state/ui.ts";
@@ -38,7 +39,7 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
       timeline.begin([], performance.now(), null);
       worker.addEventListener("message", ({ data }: MessageEvent<SeededRunMessage>) => {
         if ("observations" in data) {
-          timeline.push(data.observations, performance.now());
+          timeline.push(withEditedNodes(data.observations), performance.now());
           return;
         }
         worker.terminate();

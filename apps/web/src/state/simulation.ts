@@ -65,7 +65,7 @@ export interface Simulation extends ObservationSource {
    */
   moment(shownUs: number | null): Promise<Moment>;
   /** Sets up the frozen cluster for a lesson. */
-  arrange(lesson: string): Promise<NameBindings>;
+  arrange(lesson: string): Promise<NameBindings | null>;
   /** Returns the data needed to restore the session's current state. */
   saveSession(): Promise<SavedSession>;
   /** Replaces the run and all its branches, and freezes the new run at its end. */
