@@ -10,18 +10,17 @@ const UNFOLDED_LINES_MAX = 8;
 
 type Range = Readonly<{ start: number; end: number }>;
 
-/** Returns the first and the last line of a function or a method. */
-function linesOf({ path, name }: CodeLocation, source: string): readonly number[] {
-  const found: Range[] = [];
-  const visit = (id: Range | null, whole: Range): void => {
-    if (id !== null && source.slice(id.start, id.end) === name) found.push(whole);
+/** Lists the functions and the methods of a file. */
+function functionsIn(path: string, source: string): readonly (Range & { readonly name: string })[] {
+  const found: (Range & { name: string })[] = [];
+  const visit = (id: Range | null, { start, end }: Range): void => {
+    if (id !== null) found.push({ name: source.slice(id.start, id.end), start, end });
   };
   new Visitor({
     FunctionDeclaration: (each) => visit(each.id, each),
     MethodDefinition: (each) => visit(each.key, each),
   }).visit(parseSync(path, source).program);
-  const offsets = found[0] === undefined ? [] : [found[0].start, found[0].end];
-  return offsets.map((offset) => source.slice(0, offset).split("\n").length);
+  return found;
 }
 
 /** Joins the lines of each comment, so that the browser can wrap it at any width. */
@@ -59,9 +58,14 @@ function folded(rows: readonly CodeRow[]): readonly CodeRow[] {
 
 export const readSource = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
-function wholeFunction(location: CodeLocation, source: string): RuleCode | undefined {
-  const [line, lastLine] = linesOf(location, source);
-  if (line === undefined) return undefined;
+function wholeFunction({ path, name }: CodeLocation, source: string): RuleCode | undefined {
+  const found = functionsIn(path, source).find((each) => each.name === name);
+  return found && codeAt(path, source, found);
+}
+
+function codeAt(path: string, source: string, range: Range): RuleCode {
+  const lineAt = (offset: number): number => source.slice(0, offset).split("\n").length;
+  const [line, lastLine] = [lineAt(range.start), lineAt(range.end)];
   const lines = source.split(/\r?\n/u);
   const indent = lines[line - 1]!.search(/\S/u);
   const start = lines.slice(0, line - 1).findLastIndex((text) => !/^\s*\/?\*/u.test(text)) + 1;
@@ -70,11 +74,22 @@ function wholeFunction(location: CodeLocation, source: string): RuleCode | undef
       .slice(start, lastLine)
       .map((text, at) => ({ text: text.slice(indent), line: start + at + 1 })),
   );
-  return { path: location.path, line, rows };
+  return { path, line, rows };
 }
 
 const textOf = (code: RuleCode | undefined): string | undefined =>
   code?.rows.map(({ text }) => text).join("\n");
+
+/** Returns the functions of a file that its original lacks, or has with another text. */
+export function extractEdits(path: string, source: string, original: string): readonly RuleCode[] {
+  if (source === original) return [];
+  const allOf = (text: string): RuleCode[] =>
+    functionsIn(path, text).map((each) => codeAt(path, text, each));
+  const unedited = new Set(allOf(original).map(textOf));
+  return allOf(source)
+    .filter((each) => !unedited.has(textOf(each)))
+    .map((each) => ({ ...each, isEdited: true }));
+}
 
 /**
  * Returns undefined if the source lacks the function. The function counts as edited if it differs

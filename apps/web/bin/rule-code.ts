@@ -1,8 +1,8 @@
 /** A Vite plugin that gives the web UI the source code behind each rule and each decision. */
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Listings, RuleName } from "@raftarium/lessons/rules";
+import type { ExtractedCode, Listings, RuleName } from "@raftarium/lessons/rules";
 import {
   core,
   DECISION_CODE,
@@ -11,9 +11,10 @@ import {
   type CodeLocation,
 } from "@raftarium/lessons/walkthrough/code";
 import type { Plugin } from "vite";
-import { extractFunction, readSource, ROOT } from "./extract-function.ts";
+import { extractEdits, extractFunction, readSource, ROOT } from "./extract-function.ts";
 
 const MODULE_ID = "virtual:rule-code";
+const CORE = "packages/raft/src";
 
 const FUNCTIONS: Readonly<Record<RuleName, CodeLocation>> = {
   "higher-term": core("raft", "enterLaterTerm"),
@@ -59,6 +60,14 @@ const PATHS: ReadonlySet<string> = new Set(
   [...Object.values(FUNCTIONS), ...Object.values(DECISION_CODE).flat()].map(({ path }) => path),
 );
 
+/** Lists the core's sources, without tests and without an editor's hidden files. */
+function corePaths(): readonly string[] {
+  const names = readdirSync(join(ROOT, CORE)).filter((name) => /^[^.]+\.ts$/u.test(name));
+  return names.map((name) => `${CORE}/${name}`);
+}
+
+const allPaths = (): ReadonlySet<string> => new Set([...PATHS, ...corePaths()]);
+
 /** Returns a file as it is in Git's last commit, or as it is now if there is no such commit. */
 function readOriginal(path: string): string {
   if (!existsSync(join(ROOT, ".git"))) return readSource(path);
@@ -74,7 +83,7 @@ function readOriginal(path: string): string {
 export function extractRuleCode(
   originals?: ReadonlyMap<string, string>,
   read: (path: string) => string = readSource,
-): Record<"rules" | "decisions", Listings> {
+): ExtractedCode {
   const extractAll = (table: Record<string, CodeLocation | readonly CodeLocation[]>): Listings => {
     const listings: Listings = {};
     for (const [name, locations] of Object.entries(table)) {
@@ -85,7 +94,11 @@ export function extractRuleCode(
     }
     return listings;
   };
-  return { rules: extractAll(FUNCTIONS), decisions: extractAll(DECISION_CODE) };
+  const edits = corePaths().flatMap((path) => {
+    const original = originals?.get(path);
+    return original === undefined ? [] : extractEdits(path, read(path), original);
+  });
+  return { rules: extractAll(FUNCTIONS), decisions: extractAll(DECISION_CODE), edits };
 }
 
 export function ruleCodePlugin(): Plugin {
@@ -93,12 +106,12 @@ export function ruleCodePlugin(): Plugin {
   return {
     name: "rule-code",
     configureServer() {
-      for (const path of PATHS) originals.set(path, readOriginal(path));
+      for (const path of allPaths()) originals.set(path, readOriginal(path));
     },
     resolveId: (id) => (id === MODULE_ID ? `\0${MODULE_ID}` : null),
     load(id) {
       if (id !== `\0${MODULE_ID}`) return null;
-      for (const path of PATHS) this.addWatchFile(join(ROOT, path));
+      for (const path of allPaths()) this.addWatchFile(join(ROOT, path));
       return `export default ${JSON.stringify(extractRuleCode(originals))};`;
     },
   };

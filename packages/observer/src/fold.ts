@@ -210,10 +210,11 @@ export class Fold {
       const { violations } = this.#view;
       this.#view.violations = violations.filter((each) => each.explanation !== body.explanation);
     } else if (body.kind === "invariant-violated") {
-      const { invariant, explanation } = body;
+      const { invariant, explanation, stepNodeId } = body;
       const { nodeId, incarnation, timeUs: atUs } = observation;
       const reporter = nodeId === 0 ? {} : { reporter: { nodeId, incarnation } };
-      const violation = { invariant, explanation, atUs, ...reporter };
+      const step = stepNodeId === undefined ? {} : { stepNodeId };
+      const violation = { invariant, explanation, atUs, ...reporter, ...step };
       if (isKnownViolation(this.#view, explanation, atUs)) return;
       const all = [...this.#view.violations, violation];
       // The first violation stays, because it is the closest to the cause.

@@ -10,7 +10,8 @@ import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
 
 export interface CodeListingProps {
-  readonly rule: RuleName;
+  /** Undefined if it is unknown which code a step ran. Only the edits are listed then. */
+  readonly rule: RuleName | undefined;
   /** Selects the code of one decision under the rule, with its marked lines. */
   readonly step?: Pick<WalkthroughStep, "code" | "isBroken"> & {
     /** The deciding nodes, as they were at the step. */
@@ -28,6 +29,8 @@ function foldBefore(rows: readonly CodeRow[], at: number): string | undefined {
     .join("");
   return `  ⋯${" }".repeat(Math.max(0, code.split("}").length - code.split("{").length))}`;
 }
+
+const placeOf = ({ path, line }: RuleCode): string => `${path}:${line}`;
 
 function Listing({ path, line, rows, isEdited }: RuleCode) {
   const [isWhole, setWhole] = useState(false);
@@ -66,7 +69,7 @@ export default function CodeListing({ rule, step }: CodeListingProps) {
   );
   // If they do not all fit, an edited function takes precedence, and then the first mark.
   useLayoutEffect(() => {
-    const parts = ["[data-edited]", "mark"].flatMap((selector) => [
+    const parts = [":scope > [data-edited]", "mark"].flatMap((selector) => [
       ...(element.current?.querySelectorAll(selector) ?? []),
     ]);
     for (const part of parts.toReversed()) part.scrollIntoView({ block: "nearest" });
@@ -78,15 +81,29 @@ export default function CodeListing({ rule, step }: CodeListingProps) {
         it is not shown.
       </p>
     );
-  const functions = functionsOf(CODE, rule, step);
-  if (functions.length === 0)
-    return <p>The function was renamed or moved, so it cannot be shown.</p>;
+  const all = rule === undefined ? [] : functionsOf(CODE, rule, step);
+  // A variant of Raft may have replaced the functions that the first one calls.
+  const functions = isVariant ? all.slice(0, 1) : all;
+  const otherEdits = CODE.edits.filter((edit) => !functions.map(placeOf).includes(placeOf(edit)));
+  if (rule === undefined && otherEdits.length === 0) return <p>Your edit changes no function.</p>;
   return (
     <div ref={element} className="listings" role="group" aria-label="Source" tabIndex={0}>
-      {/* A variant of Raft may have replaced the functions that the first one calls. */}
-      {functions.slice(0, isVariant ? 1 : undefined).map((each) => (
-        <Listing key={`${each.path}:${each.line}`} {...each} />
+      {rule !== undefined && functions.length === 0 ? (
+        <p>The function was renamed or moved, so it cannot be shown.</p>
+      ) : null}
+      {functions.map((each) => (
+        <Listing key={placeOf(each)} {...each} />
       ))}
+      {step === undefined || otherEdits.length === 0 ? null : (
+        <div role="group" aria-label="Your edits">
+          <p>
+            <b>Your edits</b>, which may not have run in this step:
+          </p>
+          {otherEdits.map((each) => (
+            <Listing key={placeOf(each)} {...each} />
+          ))}
+        </div>
+      )}
     </div>
   );
 }

@@ -1,7 +1,7 @@
 /** Declares the module that bin/rule-code.ts generates. */
 declare module "virtual:rule-code" {
-  import type { Listings } from "@raftarium/lessons/rules";
+  import type { ExtractedCode } from "@raftarium/lessons/rules";
 
-  const code: Record<"rules" | "decisions", Listings>;
+  const code: ExtractedCode;
   export default code;
 }

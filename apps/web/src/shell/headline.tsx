@@ -31,7 +31,7 @@ function WhyButton() {
       className="primary why-button"
       data-line={WHY_ID}
       aria-disabled={isSearching}
-      title="Opens the decision that broke a rule"
+      title="Opens the step that broke a rule or failed a check"
       onClick={() => setSearching(true)}
     >
       Why?

@@ -1,8 +1,10 @@
 /** Shows why a step happened: its rule, the values that were compared, and the code that ran. */
+import { INVARIANTS, type Invariant } from "@raftarium/checker";
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import type { Comparison, Operand, WalkthroughStep } from "@raftarium/lessons/walkthrough";
-import { hasDeliberateBug } from "@raftarium/narration";
+import { hasDeliberateBug, invariantName } from "@raftarium/narration";
+import { IS_CORE_EDITED } from "../base/edited-core.ts";
 import { MarkLabel } from "../directed/mark-label.tsx";
 import { RuleCode } from "../rules/rule-code.tsx";
 import { useStore } from "../state/hooks.ts";
@@ -63,15 +65,28 @@ function Values({ comparisons }: Pick<WalkthroughStep, "comparisons">) {
   );
 }
 
-export function Evidence({ rule, code, comparisons, decisions, isBroken, view }: WalkthroughStep) {
+/** Returns the step's rule, or else the invariant whose check failed. */
+function statementOf({ rule, isBroken, failedInvariant }: WalkthroughStep) {
+  if (rule !== undefined) return { ...RAFT_RULES[rule], label: isBroken ? "Broken rule" : "Rule" };
+  if (failedInvariant === undefined) return null;
+  // A recording of another version may name an unknown invariant.
+  const text = Object.hasOwn(INVARIANTS, failedInvariant)
+    ? INVARIANTS[failedInvariant as Invariant]
+    : "";
+  return { label: "Failed check", title: invariantName(failedInvariant), text, source: "" };
+}
+
+export function Evidence(step: WalkthroughStep) {
+  const { rule, code, comparisons, decisions, isBroken, view } = step;
   const { isCodeOpen } = useStore(walkthroughStore);
-  if (rule === undefined)
+  const statement = statementOf(step);
+  if (statement === null)
     return (
       <p className="evidence muted">
         This is a fault, a timeout or another event outside the rules of Raft.
       </p>
     );
-  const { title, text, source } = RAFT_RULES[rule];
+  const { label, title, text, source } = statement;
   const challenge = CHALLENGES.find(({ missingRule }) => missingRule === rule);
   const nodes = view.nodes.filter((node) => decisions.some(({ nodeId }) => nodeId === node.nodeId));
   const hasCode = code !== undefined || (isBroken && !nodes.some(hasDeliberateBug));
@@ -80,7 +95,7 @@ export function Evidence({ rule, code, comparisons, decisions, isBroken, view }:
     <>
       <div className="evidence">
         <h3>
-          {isBroken ? "Broken rule" : "Rule"}: {markLiterals(title)} <cite>{source}</cite>
+          {label}: {markLiterals(title)} <cite>{source}</cite>
         </h3>
         <p className="rule-text">
           <GlossaryText>{text}</GlossaryText>
@@ -92,9 +107,9 @@ export function Evidence({ rule, code, comparisons, decisions, isBroken, view }:
           </a>
         )}
       </div>
-      {hasCode && (
+      {(hasCode || (IS_CORE_EDITED && !isBroken)) && (
         <RuleCode
-          rule={rule}
+          rule={hasCode ? rule : undefined}
           step={{ code, isBroken, nodes }}
           isOpen={isCodeOpen}
           onToggle={toggle}

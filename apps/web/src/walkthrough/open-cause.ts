@@ -1,5 +1,5 @@
-/** Opens the walkthrough at the decision behind a violation, or else shows the violation's moment. */
-import { linesAround, positionOf } from "@raftarium/lessons/walkthrough";
+/** Opens the walkthrough at a violation's failed check or cause, or else shows its moment. */
+import { failedCheckLineOf, linesAround, positionOf } from "@raftarium/lessons/walkthrough";
 import { capitalized, invariantName, sentences } from "@raftarium/narration";
 import { currentViolationOf } from "@raftarium/observer";
 import { seekTo } from "../state/seek.ts";
@@ -23,6 +23,8 @@ export async function openCause(
   );
   for (const violation of firstOfEach) {
     const cause = await loadCause(timeline, violation, signal);
+    const failed = failedCheckLineOf(violation, cause);
+    if (failed !== null) return walkthroughStore.change({ line: { ...failed, id } });
     if (cause === null) continue;
     const note = sentences(
       `This step led to a violation: ${invariantName(violation.invariant)}`,

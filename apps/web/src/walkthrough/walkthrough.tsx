@@ -114,13 +114,16 @@ function StepList({ steps, position, goTo }: StepsProps) {
   }, [position]);
   return (
     <ol ref={list} className="scrolls" aria-label="Steps">
-      {steps.map(({ title, isBroken }, at) => (
+      {steps.map(({ title, isBroken, failedInvariant }, at) => (
         <li key={at} aria-current={at === position ? "step" : undefined}>
           <button type="button" tabIndex={at === position ? 0 : -1} onClick={() => goTo(at)}>
             <span>{at + 1}.</span>{" "}
             <span>
               {markLiterals(title)}
               {isBroken ? <b className="broken"> This breaks a rule.</b> : null}
+              {failedInvariant === undefined ? null : (
+                <b className="broken"> The check failed here.</b>
+              )}
             </span>
           </button>
         </li>
@@ -135,9 +138,10 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
   const { isCodeOpen } = useStore(walkthroughStore);
   const [inspectedId, inspect] = useState<number | null>(null);
   const causeAt = line.cause && positionOf(line.cause, steps);
+  const failedAt = steps.findIndex(({ failedInvariant }) => failedInvariant !== undefined);
   const controls = useSteps(
     steps.length,
-    causeAt ?? 0,
+    causeAt ?? Math.max(0, failedAt),
     inspectedId === null ? close : () => inspect(null),
   );
   useEffect(() => () => focusLine(line.id), [line.id]);

@@ -121,7 +121,9 @@ export class RuleTracer {
    * is not about a known node.
    */
   trace(observation: Observation): TracedObservation | null {
-    const node = nodeById(this.#fold.glance(), observation.nodeId);
+    const { body } = observation;
+    const stepNodeId = body.kind === "invariant-violated" ? body.stepNodeId : undefined;
+    const node = nodeById(this.#fold.glance(), stepNodeId ?? observation.nodeId);
     const before = node && { ...node };
     this.#answered = undefined;
     this.take(observation);

@@ -7,6 +7,7 @@ import { catchUpSelector, settleRestore } from "./catch-up.ts";
 import { causeSelector } from "./cause.ts";
 import type { Selector, StepMessage, TimedDecision } from "./decision.ts";
 import { ElectionSelector } from "./election.ts";
+import { failedCheckSelector } from "./failed-check.ts";
 import { stepsOf, type WalkthroughStep } from "./join.ts";
 import { Meanwhile } from "./meanwhile.ts";
 import { MembershipSelector } from "./membership.ts";
@@ -47,6 +48,8 @@ function selectorOf(subject: ReplaySubject): Selector {
       return new MembershipSelector(subject.index);
     case "broken-rule":
       return causeSelector(subject);
+    case "failed-check":
+      return failedCheckSelector(subject);
   }
 }
 

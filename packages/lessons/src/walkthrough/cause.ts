@@ -7,9 +7,11 @@ import type { ReplaySubject, Story } from "@raftarium/narration";
 import { lacksEntry, termAt } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation, ViolationView } from "@raftarium/observer";
 import { RuleTracer, type TracedObservation } from "../rules/tracer.ts";
-import { decided, mark, type Decision, type Moment, type Selector } from "./decision.ts";
+import { decided, mark } from "./decision.ts";
+import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
 import type { WalkthroughStep } from "./join.ts";
 import { replyDecision } from "./replies.ts";
+import { roleDecision } from "./roles.ts";
 
 /** A decision that broke a rule, from the input that caused it to the node's report. */
 export type Cause = Extract<ReplaySubject, { kind: "broken-rule" }>;
@@ -112,15 +114,19 @@ export function positionOf(cause: Cause, steps: readonly WalkthroughStep[]): num
 }
 
 /** Selects a cause that belongs to no line of the story, such as a commit of the background load. */
-export function causeSelector({ nodeId, toUs }: Cause): Selector {
+export function causeSelector({ nodeId, toUs }: Pick<Cause, "nodeId" | "toUs">): Selector {
   return {
-    take(moment) {
-      const { timeUs, verdict, request } = moment;
-      if (moment.nodeId !== nodeId || timeUs !== toUs || verdict?.effect !== "violated") return [];
-      const common = { mark: mark("broke a rule", "no"), isInferred: request !== undefined };
-      return decided(moment, replyDecision(moment) ?? { ...common, ...actionOf(moment) });
-    },
+    take: (moment) =>
+      moment.nodeId === nodeId && moment.timeUs === toUs ? brokenDecision(moment) : [],
   };
+}
+
+/** Returns the moment's decision if it broke a rule. */
+export function brokenDecision(moment: Moment): readonly TimedDecision[] {
+  if (moment.verdict?.effect !== "violated") return [];
+  const common = { mark: mark("broke a rule", "no"), isInferred: moment.request !== undefined };
+  const described = replyDecision(moment) ?? roleDecision(moment);
+  return decided(moment, described ?? { ...common, ...actionOf(moment) });
 }
 
 function actionOf({ nodeId, body, inbox }: Moment): Omit<Decision, "mark"> {

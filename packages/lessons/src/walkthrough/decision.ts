@@ -76,6 +76,8 @@ export interface Decision {
   readonly isOutcome?: boolean;
   /** Replaces the sentence if the node broke the rule. */
   readonly violation?: string;
+  /** The check that failed during this step. Its sentence replaces all others. */
+  readonly failedCheck?: { readonly invariant: string; readonly sentence: string };
 }
 
 export interface TimedDecision extends Decision {

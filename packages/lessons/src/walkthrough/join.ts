@@ -16,6 +16,8 @@ export interface WalkthroughStep {
   readonly rule: RuleName | undefined;
   /** True if the node did what the rule forbids. */
   readonly isBroken: boolean;
+  /** The invariant whose check failed during this step. */
+  readonly failedInvariant: string | undefined;
   /** The code that every node of the step ran. */
   readonly code: CodeName | undefined;
   readonly note: string | undefined;
@@ -132,7 +134,7 @@ export function stepsOf(
 ): readonly WalkthroughStep[] {
   return grouped(withoutRepetitions(decisions)).map((group, at, all) => {
     const last = group.at(-1)!;
-    const { violation, rule, code, view } = last;
+    const { violation, failedCheck, rule, code, view } = last;
     const isUniform = group.every((each) => textOf(each) === textOf(last));
     const { action, reason = "" } = isUniform ? last : last.summary!;
     const nodeIds = [...new Set(group.map(({ nodeId }) => nodeId))];
@@ -143,10 +145,11 @@ export function stepsOf(
     const skipped = count === 0 ? "" : ` (after ${count} similar step${count === 1 ? "" : "s"})`;
     return {
       title: `${subject} ${inflect(action)}${skipped}.`,
-      sentence: violation ?? `${subject} ${inflect(action + reason)}.`,
+      sentence: failedCheck?.sentence ?? violation ?? `${subject} ${inflect(action + reason)}.`,
       meanwhile: at === 0 ? "" : meanwhile.format(all[at - 1]!.at(-1)!.view, group),
       rule,
       isBroken: violation !== undefined,
+      failedInvariant: failedCheck?.invariant,
       code,
       note: group[0]!.note,
       comparisons: merged(group.flatMap(({ comparisons = [] }) => comparisons)),

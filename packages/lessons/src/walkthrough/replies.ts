@@ -12,6 +12,8 @@ import { refusalOf } from "../rules/replies.ts";
 import type { RuleName } from "../rules/rules.ts";
 import { check, mark, operand, type Comparison, type Decision, type Moment } from "./decision.ts";
 
+type Receipt = Pick<ReceivedRequest, "senderId" | "message" | "receiver">;
+
 /** Returns the decision behind the reply that a node sends at this moment, if it sends one. */
 export function replyDecision({ nodeId, body, request, verdict }: Moment): Decision | null {
   if (request === undefined || body.kind !== "message-sent") return null;
@@ -36,7 +38,19 @@ function describeReply(
   return success ? acceptance(request) : rejection(request);
 }
 
-export function compareTerms({ senderId, message, receiver }: ReceivedRequest): Comparison {
+/** Returns the values that Raft compares for a request, whatever its receiver made of them. */
+export function compareRequest(request: Receipt): Pick<Decision, "comparisons" | "entries"> {
+  const { kind, reply, term, prevLogIndex } = request.message;
+  if (reply) return {};
+  if (term < request.receiver.term) return { comparisons: [compareTerms(request)] };
+  if (kind === "append" || kind === "heartbeat")
+    return { comparisons: comparePrevious(request), entries: entriesAt(request, prevLogIndex) };
+  const logs = compareLogs(request);
+  if (kind === "vote") return { ...logs, comparisons: [compareVote(request), ...logs.comparisons] };
+  return kind === "pre-vote" ? logs : {};
+}
+
+export function compareTerms({ senderId, message, receiver }: Receipt): Comparison {
   return check(
     operand("request's term", message.term, senderId),
     operand("currentTerm", receiver.term, receiver.nodeId),
@@ -57,7 +71,7 @@ function staleRequest(request: ReceivedRequest): Decision {
 }
 
 /** Compares the ends of two logs as the voter does: indexes matter only between equal terms. */
-function compareLogs({ senderId, message, receiver }: ReceivedRequest) {
+function compareLogs({ senderId, message, receiver }: Receipt) {
   const { nodeId, lastIndex } = receiver;
   const { prevLogIndex: index, prevLogTerm: term } = message;
   const entries = [
@@ -81,7 +95,7 @@ function compareLogs({ senderId, message, receiver }: ReceivedRequest) {
   return { entries, comparisons };
 }
 
-function compareVote({ senderId, message, receiver }: ReceivedRequest): Comparison {
+function compareVote({ senderId, message, receiver }: Receipt): Comparison {
   const votedFor = receiver.term === message.term ? receiver.votedFor : null;
   return check(
     operand("candidateId", `node ${senderId}`),
@@ -235,7 +249,7 @@ export function ignoredRequest({ body, before, inbox }: Moment): Decision | null
 }
 
 /** Performs the consistency check. It has no values if the view lacks the follower's entry. */
-function comparePrevious({ senderId, message, receiver }: ReceivedRequest): Comparison[] {
+function comparePrevious({ senderId, message, receiver }: Receipt): Comparison[] {
   const { prevLogIndex, prevLogTerm } = message;
   const { nodeId, lastIndex } = receiver;
   if (prevLogIndex > lastIndex) {
@@ -251,7 +265,7 @@ function comparePrevious({ senderId, message, receiver }: ReceivedRequest): Comp
   return [{ ...check(left, right, term === prevLogTerm, results), isUnordered: true }];
 }
 
-function entriesAt({ senderId, receiver }: ReceivedRequest, index: number) {
+function entriesAt({ senderId, receiver }: Receipt, index: number) {
   return [senderId, receiver.nodeId].map((nodeId) => ({ nodeId, index }));
 }
 

@@ -13,6 +13,13 @@ export type ReplaySubject = { readonly fromUs: number; readonly toUs?: number } 
   | { kind: "membership"; index: LogIndex }
   /** A single decision, which the node reported at `toUs`. */
   | { kind: "broken-rule"; nodeId: NodeId; toUs: number }
+  /** The step at `toUs` during which a check failed, after an earlier one that broke a rule. */
+  | {
+      kind: "failed-check";
+      nodeId: NodeId;
+      toUs: number;
+      earlier?: { nodeId: NodeId; toUs: number };
+    }
 >;
 
 export interface StoryLine {
