@@ -69,3 +69,15 @@ test("an edited function is shown without marks, and without the functions that 
   ]);
   expect(shown("consistency-check", "store", true)).toEqual(["original", "original"]);
 });
+
+test("the edits list each changed or added function of the core, also one that no decision names", () => {
+  const path = "packages/raft/src/election.ts";
+  const edited = readSource(path).replace("core.isForThisElection(message)", "isCurrent()");
+  const { edits } = extractRuleCode(new Map([[path, readSource(path)]]), (each) =>
+    each === path ? `function isCurrent() {}\n${edited}` : readSource(each),
+  );
+  expect(edits.map(({ line, rows }) => rows.find((row) => row.line === line)?.text)).toEqual([
+    "function isCurrent() {}",
+    "export function handleRequestVoteResponse(",
+  ]);
+});

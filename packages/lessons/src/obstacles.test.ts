@@ -1,8 +1,12 @@
 /** Tests the explanations and fixes that a lesson offers when a step cannot complete. */
 import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
+import { EDITED } from "@raftarium/observer";
 import { expect, test } from "vitest";
+import { autoplayStep } from "./autoplay.ts";
 import { LESSONS } from "./lessons/index.ts";
+import { timeoutObstacle } from "./obstacles.ts";
 import { checklistOf } from "./progress.ts";
+import { setUpWhileFrozen } from "./setup.ts";
 import { Student } from "./testing/student.ts";
 
 /** With their own seeds, the lessons start with node 2 as the leader and node 3 as `a`. */
@@ -123,4 +127,21 @@ test("the snapshot lesson stops while InstallSnapshot is in flight", () => {
   const inFlight = [...student.view.messages.values()].filter(({ end }) => end === null);
   expect(inFlight.map(({ message }) => message.kind)).toContain("snapshot");
   expect(student.view.frozen).toBe(true);
+});
+
+test("a step that stalls on edited nodes names the edit instead of advising a restart", () => {
+  const { progress, view } = start("a-leader");
+  const edited = { ...view, nodes: view.nodes.map((node) => ({ ...node, bug: EDITED })) };
+  expect(timeoutObstacle(edited).text).toContain("Probably your edit");
+  expect(() => [...autoplayStep(() => ({ progress, view: edited }))]).toThrow("Your edit");
+  expect(() => [...autoplayStep(() => ({ progress, view }))]).toThrow("Restart the lesson");
+});
+
+test("the setup of a lesson gives up if no leader is elected", () => {
+  const { progress, view } = start("a-leader");
+  const leaderless = { ...view, nodes: view.nodes.filter(({ role }) => role !== "leader") };
+  const moves = setUpWhileFrozen(progress.lesson, leaderless);
+  let move = moves.next();
+  for (let left = 10_000; left > 0 && move.done !== true; left -= 1) move = moves.next(leaderless);
+  expect(move).toEqual({ done: true, value: null });
 });

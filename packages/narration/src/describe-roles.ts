@@ -1,5 +1,5 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
-import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
+import { EDITED, isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
 import { traceOnlyEvent, feedEvent, sharedEvent } from "./feed-event.ts";
 import type { FeedEvent, ObservationInContext } from "./feed-event.ts";
@@ -89,7 +89,7 @@ function describeCampaign(change: Change): FeedEvent {
   if (role === "candidate") {
     return step(richText`sent RequestVote for ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
-  if (node !== undefined && isCampaigning(node)) {
+  if (node !== undefined && isCampaigning(node) && (why !== undefined || node.bug !== EDITED)) {
     return step(richText`got no quorum in time; retrying PreVote for ${strongTerm(term + 1)}`);
   }
   const asks = richText`started PreVote for ${strongTerm(term + 1)}`;

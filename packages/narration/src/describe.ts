@@ -3,6 +3,7 @@
  * function of the observation and the view just before it.
  */
 import {
+  corroborate,
   isUnseenSend,
   nodeById,
   type ClusterView,
@@ -52,7 +53,7 @@ export function describeObservation(
   observation: Observation,
   before: ClusterView,
 ): FeedEvent | null {
-  const { nodeId, timeUs, body } = observation;
+  const { nodeId, timeUs, body } = corroborate(observation, () => before);
   if (isUnseenSend(observation)) return null;
   const describe = ALL_DESCRIBERS[body.kind] as
     | ((event: ObservationInContext<ObservationKind>) => FeedEvent | null)

@@ -6,6 +6,7 @@
  * while `snapshot` returns an immutable view at a cost proportional to what changed since the
  * previous snapshot.
  */
+import { corroborate } from "./corroborate.ts";
 import type { NodeId } from "@raftarium/raft";
 import type { Observation, ObservationKind } from "./observation.ts";
 import { beginIncarnation, foldNode, newNode, type Mutable, type NodeDraft } from "./node-fold.ts";
@@ -73,6 +74,7 @@ export class Fold {
   #nodes: ClusterView["nodes"] | null;
   readonly #requests: RequestViewTracker;
   #latest: ClusterView | null;
+  readonly #viewBefore = (): ClusterView => this.glance();
   readonly #isPaused = (nodeId: NodeId): boolean => this.#drafts.get(nodeId)?.health === "paused";
 
   constructor(start: ClusterView) {
@@ -84,7 +86,8 @@ export class Fold {
     this.#latest = start;
   }
 
-  apply(observation: Observation): void {
+  apply(reported: Observation): void {
+    const observation = corroborate(reported, this.#viewBefore);
     this.#view.version += 1;
     this.#latest = null;
     this.#view.timeUs = Math.max(this.#view.timeUs, observation.timeUs);

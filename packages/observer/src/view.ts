@@ -88,6 +88,11 @@ export interface ClusterNode extends NodeView, HostFaults {
    * votes or campaigns again.
    */
   readonly election?: ElectionView;
+  /**
+   * For each voter that has replied to an edited node since its last role change, whether a reply
+   * granted a vote in that election.
+   */
+  readonly voteReplies?: Readonly<Record<NodeId, boolean>>;
   readonly commitAtUs: number;
   /** The last commit that the node decided as leader. Omitted if it has reported none. */
   readonly lastCommit?: CommitDecision;

@@ -3,7 +3,7 @@
  * actual reply. The node's state when the request arrived supplies the reason, or shows that a rule
  * was violated.
  */
-import { termAt, type MessageSummary } from "@raftarium/observer";
+import { EDITED, termAt, type MessageSummary } from "@raftarium/observer";
 import { formatEntries, ruleVerdict, type ReceivedRequest, type RuleVerdict } from "./decision.ts";
 
 /** The vote that a node was last seen to cast. Unlike `votedFor`, it outlives a faulty restart. */
@@ -52,13 +52,24 @@ function staleLogOf({
 
 /**
  * Returns the reason for a refused vote or PreVote: the reported one, or else the one that follows
- * from the voter's state in the order of the core's checks. Returns undefined if several may apply.
+ * from the voter's state in the order of the core's checks. Returns undefined if several may apply,
+ * or if an edited voter's state does not support the reason that it reported.
  */
 export function refusalOf(request: ReceivedRequest): ReceivedRequest["refusal"] {
   const { senderId, message, receiver, refusal } = request;
-  if (refusal !== undefined) return refusal;
   const { term, leaderId, votedFor } = receiver;
   const isStale = staleLogOf(request) !== null;
+  if (refusal !== undefined) {
+    const isSupported = {
+      "longer-log": isStale,
+      "has-voted":
+        votedFor !== null &&
+        (message.term === term ? votedFor !== senderId : message.kind === "pre-vote"),
+      "hears-leader": leaderId !== null,
+      "later-term": true,
+    }[refusal];
+    return isSupported || receiver.bug !== EDITED ? refusal : undefined;
+  }
   // The leader's lease is checked before the log, and no observation tells when it expires.
   if (message.kind === "pre-vote" && message.term > term)
     return isStale || leaderId === null ? undefined : "hears-leader";
@@ -174,6 +185,8 @@ function explainAppend(
   }
   if (isMismatch)
     return ruleVerdict("violated", "consistency-check", `${node} accepts, although ${mismatch}.`);
+  if (receiver.bug === EDITED && prevLogIndex > lastIndex)
+    return ruleVerdict("notable", "consistency-check", `${node} accepts the request.`);
   const last = prevLogIndex + entryCount;
   if (replaced !== undefined) {
     const { index, newTerm } = replaced;

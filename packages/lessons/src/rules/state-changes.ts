@@ -6,6 +6,7 @@ import {
   votersText,
   isLeaseRead,
   isMajority,
+  isQuorum,
   majorityOf,
   termAt,
   type BodyOf,
@@ -104,23 +105,20 @@ function explainRole(
     );
   }
   if (role === "candidate" && term > before.term) {
+    const start = `moves to term ${term} and votes for itself`;
+    if (why === undefined && before.bug === EDITED)
+      return ruleVerdict("notable", "start-election", `${node} ${start}.`);
     const cause =
       why?.kind === "would-win"
         ? "has won its PreVote"
         : why?.kind === "leader-handed-over"
           ? "was asked to take over"
           : "has timed out";
-    return ruleVerdict(
-      "notable",
-      "start-election",
-      `${node} ${cause}: it moves to term ${term} and votes for itself.`,
-    );
+    return ruleVerdict("notable", "start-election", `${node} ${cause}: it ${start}.`);
   }
   switch (why?.kind) {
-    case "won": {
-      const text = `${node} leads term ${term}: it has the votes of ${votersText(why.votes, before.nodeId)}, and needs ${quorumOf(before)}.`;
-      return ruleVerdict("notable", "win-election", text);
-    }
+    case "won":
+      return explainVictory(term, why.votes, before);
     case "refused":
       return ruleVerdict(
         "notable",
@@ -158,6 +156,22 @@ function explainRole(
   }
 }
 
+function explainVictory(term: number, votes: readonly number[], winner: ClusterNode): RuleVerdict {
+  const { nodeId, configuration, lostCount } = winner;
+  const leads = `Node ${nodeId} leads term ${term}`;
+  if (isQuorum(votes, configuration)) {
+    const text = `${leads}: it has the votes of ${votersText(votes, nodeId)}, and needs ${quorumOf(winner)}.`;
+    return ruleVerdict("notable", "win-election", text);
+  }
+  // The lost observations may include a vote or a change of the voters.
+  if (lostCount > 0) return ruleVerdict("notable", "win-election", `${leads}.`);
+  const lacksOld = isMajority(votes, configuration.voters);
+  const voters = lacksOld ? configuration.votersOutgoing : configuration.voters;
+  const count = voters.filter((voter) => votes.includes(voter)).length;
+  const text = `${leads}, although it needs ${majorityOf(voters)} of ${voters.length} ${lacksOld ? "old voters' " : ""}votes and has only ${count}.`;
+  return ruleVerdict("violated", "win-election", text);
+}
+
 function explainTally(
   { preVote, granted, rejected }: BodyOf<"votes-changed">,
   candidate: ClusterNode,
@@ -165,6 +179,9 @@ function explainTally(
   const { voters, votersOutgoing } = candidate.configuration;
   const node = `Node ${candidate.nodeId}`;
   const has = `${node} has the ${preVote ? "pre-" : ""}vote${granted.length === 1 ? "" : "s"} of ${votersText(granted, candidate.nodeId)}`;
+  // The consequences of a joint tally are predictions, which an edit can make false.
+  if (votersOutgoing.length > 0 && candidate.bug === EDITED)
+    return ruleVerdict("routine", "joint-consensus", `${has}.`);
   if (votersOutgoing.length === 0) {
     return ruleVerdict(
       "routine",

@@ -1,5 +1,6 @@
 /** Derives from a stream of observations which rule decided each step of each node. */
 import {
+  corroborate,
   createFold,
   dropOldest,
   messageKey,
@@ -125,14 +126,16 @@ export class RuleTracer {
     const stepNodeId = body.kind === "invariant-violated" ? body.stepNodeId : undefined;
     const node = nodeById(this.#fold.glance(), stepNodeId ?? observation.nodeId);
     const before = node && { ...node };
+    const checked = corroborate(observation, () => this.view);
     this.#answered = undefined;
     this.take(observation);
     const verdict = this.decisions.pop();
     if (before === undefined) return null;
-    return { ...observation, before, view: this.#fold.glance(), verdict, request: this.#answered };
+    return { ...checked, before, view: this.#fold.glance(), verdict, request: this.#answered };
   }
 
-  #explain({ nodeId, timeUs, body }: Observation, before: ClusterNode): void {
+  #explain(observation: Observation, before: ClusterNode): void {
+    const { nodeId, timeUs, body } = observation;
     const trace = this.#nodes.get(nodeId) ?? { unanswered: [] };
     this.#nodes.set(nodeId, trace);
     const cause = trace.cause?.atUs === timeUs ? trace.cause : undefined;
@@ -218,7 +221,7 @@ export class RuleTracer {
       }
       default:
     }
-    add(explainChange(body, before));
+    add(explainChange(corroborate(observation, () => this.view).body, before));
   }
 
   #noteRefusal(key: string, request: TracedRequest, reply: MessageSummary): void {

@@ -62,6 +62,8 @@ export class CauseFinder {
     const { invariant } = this.#violation;
     if (body.kind === "read-confirmed" || body.kind === "applied")
       return invariant === "linearizability";
+    if (body.kind === "role-changed")
+      return invariant === "election safety" || invariant === "leader completeness";
     if (body.kind === "commit-advanced") {
       const term = termAt(before, body.commitIndex) ?? before.term;
       const isLost = this.#winners.some(

@@ -1,5 +1,6 @@
 /** Describes how a node answered a vote request, AppendEntries or InstallSnapshot. */
 import {
+  EDITED,
   ENTRIES_IN_VIEW_MAX,
   entryAt,
   nodeById,
@@ -193,8 +194,12 @@ export function refusal(request: ReceivedRequest, rule: RuleName | undefined): D
         comparisons: [],
       };
     }
-    default:
-      return { action, mark: mark("refused", "no") };
+    default: {
+      const refused = { action, mark: mark("refused", "no") };
+      if (receiver.bug !== EDITED) return refused;
+      const claimed = request.refusal === "has-voted" ? "one-vote" : "up-to-date";
+      return { ...refused, ...compareRequest(request), reason: "", rule: claimed, code: undefined };
+    }
   }
 }
 
@@ -321,6 +326,15 @@ function acceptance(request: ReceivedRequest): Decision | null {
     };
   }
   if (last <= receiver.lastIndex) return null;
+  if (receiver.bug === EDITED && prevLogIndex > receiver.lastIndex) {
+    const action = `accept{s|} AppendEntries with prevLogIndex ${prevLogIndex}`;
+    return {
+      ...compareRequest(request),
+      action,
+      rule: "consistency-check",
+      mark: mark("accepted"),
+    };
+  }
   const added = formatEntries(receiver.lastIndex + 1, last);
   return {
     action: `store{s|} ${added}`,

@@ -1,6 +1,13 @@
 /** Describes how a node campaigns, wins, steps down or fails, which can matter to any line. */
 import { formatNodes } from "@raftarium/narration";
-import { formatList, hasProcess, isCampaigning, type BodyOf } from "@raftarium/observer";
+import {
+  EDITED,
+  formatList,
+  hasProcess,
+  isCampaigning,
+  isQuorum,
+  type BodyOf,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { decided, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
 import type { Decision, Moment, Selector } from "./decision.ts";
@@ -115,7 +122,12 @@ export function roleDecision(moment: Moment): Decision | null {
   const unaware = stale
     ? `; node ${stale.nodeId} has not seen that term, and acts as a leader too`
     : "";
-  const reason = ` as soon as the votes of a majority have arrived${unaware}`;
+  // An edited node may wait for more votes than it needs.
+  const majority =
+    before.bug === EDITED
+      ? " with the votes of a majority"
+      : " as soon as the votes of a majority have arrived";
+  const reason = (isQuorum(before.votesGranted, before.configuration) ? majority : "") + unaware;
   return { ...victory, ...votesOf(moment, "vote"), reason, code: "win" };
 }
 
@@ -145,6 +157,11 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       rule: "win-election",
       messages: receivedFrom(moment, votesRejected, (each) => each.kind === kind && each.reply),
     };
+  }
+  if (why === undefined && before.bug === EDITED) {
+    return before.role === "leader"
+      ? { action: "steps down", rule: "check-quorum", mark: mark("resigned") }
+      : { action: "give{s|} up", rule: "win-election", mark: mark("gave up", "no") };
   }
   const senderId = why?.kind === "heard-term" ? why.from : leaderId;
   if (senderId === null) return null;

@@ -7,6 +7,7 @@ import {
   diagnoseNode,
   isCampaigning,
   isParticipating,
+  isQuorum,
   nodeById,
   reachesMajority,
   diagnoseSplitVote,
@@ -148,6 +149,7 @@ export class ElectionLines {
     const own = votes.includes(nodeId) ? ", including its own" : "";
     const won = voted && `It won with votes from ${formatNodes(votes.toSorted((a, b) => a - b))}`;
     const isAlone = votes.length === 1 && voters.length === 0;
+    const isOnlyVoter = node === undefined || isQuorum([nodeId], node.configuration);
     const refusals = node?.election?.preVote === false ? formatRefusals(node.election) : [];
     const rivals = [...this.#contenders.keys()].filter((other) => other !== nodeId);
     const skipped = this.#formatSkippedTerms(term);
@@ -166,7 +168,7 @@ export class ElectionLines {
           `A majority granted node ${nodeId} a PreVote, so it requested votes for term ${term}`,
         ...refusals.map(capitalized),
         voted && `${voted}, which gave it ${votes.length} votes${own}`,
-        isAlone && "It needed only its own vote",
+        isAlone && `It ${isOnlyVoter ? "needed" : "had"} only its own vote`,
       ),
     });
   }

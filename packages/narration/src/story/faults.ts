@@ -1,5 +1,6 @@
 /** Gives each fault, repair, deposed leader and violation a line, mostly in the event feed's words. */
 import {
+  EDITED,
   HOST_FAULTS,
   nodeById,
   isDiskErrorExit,
@@ -94,6 +95,12 @@ function deposedLine(
 ): StoryLine | null {
   if (body.kind !== "role-changed") return null;
   const { why, term } = body;
+  if (why === undefined && body.role !== "leader") {
+    const { role, bug } = nodeById(viewBefore(), nodeId) ?? {};
+    if (role !== "leader" || bug !== EDITED) return null;
+    const title = [strong(`Node ${nodeId} stepped down`)];
+    return { id: `deposed ${nodeId} ${term}`, topic: "fault", atUs, title, steps: [] };
+  }
   if (why?.kind !== "heard-term" && why?.kind !== "heard-leader") return null;
   const view = viewBefore();
   const node = nodeById(view, nodeId);

@@ -5,7 +5,7 @@
  * from the view instead (request-line.ts).
  */
 import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
-import { joinTapes, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
+import { corroborate, joinTapes, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
 import { richText, strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";
 import { ElectionLines, victoryTitle, withCampaignState, withLateVotes } from "./elections.ts";
@@ -86,8 +86,9 @@ export class Story {
   take(observation: Observation, viewBefore: () => ClusterView): void {
     this.#timeUs = Math.max(this.#timeUs, observation.timeUs);
     if (observation.body.kind.startsWith("message-")) return;
+    const checked = corroborate(observation, viewBefore);
     for (const source of this.#sources) {
-      const line = source.take(observation, viewBefore);
+      const line = source.take(checked, viewBefore);
       if (line !== null) this.#revise(line, this.#timeUs);
     }
   }
