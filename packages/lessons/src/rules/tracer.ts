@@ -31,6 +31,8 @@ type TracedRequest = ReceivedRequest & { readonly earlierVote: CastVote | undefi
 interface NodeTrace {
   unanswered: TracedRequest[];
   vote?: CastVote;
+  /** The latest term in which the node has granted or requested a vote in a message. */
+  announcedTerm?: number;
   /**
    * The last message that the node received. Observations with the same timestamp are attributed to
    * it.
@@ -40,19 +42,25 @@ interface NodeTrace {
 
 function awaitReply(trace: NodeTrace, request: ReceivedRequest): void {
   const { senderId, message, receiver } = request;
-  // A node may ignore a vote request, so a repeated one replaces the earlier one.
-  const isVote = message.kind === "vote" || message.kind === "pre-vote";
+  // A node may ignore a vote request, so a repeated one replaces the earlier one, unless the
+  // node has granted that and is waiting for its disk.
+  const hasVoted = receiver.term === message.term && receiver.votedFor === senderId;
+  const replaces = (message.kind === "vote" && !hasVoted) || message.kind === "pre-vote";
   const others = trace.unanswered.filter(
     (other) =>
       other.receiver.incarnation === receiver.incarnation &&
       !(
-        isVote &&
+        replaces &&
         other.senderId === senderId &&
         other.message.kind === message.kind &&
         other.message.term === message.term
       ),
   );
-  trace.unanswered = [...others.slice(-UNANSWERED_MAX), { ...request, earlierVote: trace.vote }];
+  // A crash may erase a vote that has not left the node.
+  const { vote, announcedTerm } = trace;
+  const isBinding = vote?.incarnation === receiver.incarnation || vote?.term === announcedTerm;
+  const earlierVote = isBinding ? vote : undefined;
+  trace.unanswered = [...others.slice(-UNANSWERED_MAX), { ...request, earlierVote }];
 }
 
 /** Returns true if a node in the recorded state would answer the request with this reply. */
@@ -76,7 +84,8 @@ function takeRequest(trace: NodeTrace, senderId: number, reply: MessageSummary) 
   const candidates = trace.unanswered.filter(
     (each) => each.senderId === senderId && isAnsweredBy(each, reply),
   );
-  const request = candidates.at(reply.kind === "append" || !reply.success ? 0 : -1);
+  const isInOrder = reply.kind === "append" || reply.kind === "vote" || !reply.success;
+  const request = candidates.at(isInOrder ? 0 : -1);
   trace.unanswered = trace.unanswered.filter((each) => each !== request);
   return request;
 }
@@ -169,6 +178,8 @@ export class RuleTracer {
       }
       case "message-sent": {
         const { id, target, message } = body;
+        if (message.kind === "vote" && (!message.reply || message.success))
+          trace.announcedTerm = message.term;
         if (!message.reply) return add(explainRequest(nodeId, target, message), [messageKey(id)]);
         const request = takeRequest(trace, target, message);
         if (request === undefined) return;
