@@ -113,16 +113,51 @@ test("a lesson on the real cluster says to restart the nodes", async () => {
   expect(await button("Start over with your edit").count()).toBe(0);
 });
 
-test.for([1, 2, 3])("the guide's simulation finds the bug of experiment %i", async (number) => {
+test.for([1, 2, 3])(
+  "the guide's simulation links to the failed step of experiment %i",
+  async (number) => {
+    await page.goto("about:blank");
+    const [, before, after] = EDITS[number - 1]!;
+    save(CORE, before, after);
+    const args = / simulate (--.*)/.exec(GUIDE)![1]!.split(" ");
+    const simulation = startChildProcess(
+      process.execPath,
+      ["apps/simulate/src/main.ts", ...args],
+      checkout,
+    );
+    expect(await simulation.ended).toBe(1);
+    expect(simulation.output()).toMatch(/--seed \d+/);
+    await page.goto(
+      playground.url +
+        simulation
+          .output()
+          .match(/\/\?life=\S+/g)!
+          .at(-1)!,
+    );
+    await button("Why?").click();
+    await region("Walkthrough")
+      .locator("[aria-current=step]")
+      .getByText("The check failed here")
+      .waitFor();
+    await button("Code").click();
+    await page.locator("pre").filter({ hasText: after!.trim() }).first().waitFor();
+  },
+);
+
+test("a challenge says that it runs the edit, and does not call it correct Raft", async () => {
   await page.goto("about:blank");
-  const [, before, after] = EDITS[number - 1]!;
-  save(CORE, before, after);
-  const args = / simulate (--.*)/.exec(GUIDE)![1]!.split(" ");
-  const simulation = startChildProcess(
-    process.execPath,
-    ["apps/simulate/src/main.ts", ...args],
-    checkout,
-  );
-  expect(await simulation.ended).toBe(1);
-  expect(simulation.output()).toMatch(/--seed \d+/);
+  save(CORE, EDITS[0]![1], EDITS[0]![2]);
+  await page.goto(`${playground.url}/?challenge=blind-voter`);
+  await page.getByText("This challenge runs your edited code").waitFor();
+  await button("Show a solution").click();
+  await button("Replay with the rule").click();
+  await page.getByText("These actions reach the goal on your edited code too.").waitFor();
+  expect(await region("Challenge").innerHTML()).not.toContain("correct Raft");
+});
+
+test("a lesson whose nodes elect no leader names the edit as the likely cause", async () => {
+  await page.goto("about:blank");
+  save(CORE, EDITS[0]![1], "return false;");
+  await page.goto(`${playground.url}/?lesson=a-write`);
+  await region("Lesson").getByText("Your edit of packages/raft is the likely cause").waitFor();
 });

@@ -1,10 +1,15 @@
 /** Follows the first experiment of "Change the algorithm" on real processes. */
+import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
   beginExperiment,
   button,
+  checkout,
   choose,
+  CORE,
   expectCause,
+  page,
   playground,
   put,
   useEditedCheckout,
@@ -26,4 +31,25 @@ test("after an edit that grants votes to any log, Why? shows the vote and the ed
   await expect.poll(term).not.toBe(termBefore);
   await button("Unfreeze").click();
   await expectCause("leader completeness", /vote/, line);
+});
+
+test("the page gets each version of a file that Git or an editor replaces", async () => {
+  await page.goto("about:blank");
+  const path = join(checkout, CORE);
+  const original = readFileSync(path, "utf8");
+  const served = async () => (await fetch(`${playground.url}/@fs${path}`)).text();
+  const inPlace = (text: string): void => writeFileSync(path, text);
+  const likeGit = (text: string): void => {
+    rmSync(path);
+    writeFileSync(path, text);
+  };
+  const atomically = (text: string): void => {
+    writeFileSync(`${path}.new`, text);
+    renameSync(`${path}.new`, path);
+  };
+  const saves = [likeGit, inPlace, likeGit, inPlace, atomically, inPlace];
+  for (const [version, save] of [...saves, ...saves].entries()) {
+    save(`${original}export const VERSION = ${version};`);
+    await expect.poll(served).toContain(`VERSION = ${version};`);
+  }
 });
