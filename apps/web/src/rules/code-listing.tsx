@@ -67,9 +67,11 @@ export default function CodeListing({ rule, step }: CodeListingProps) {
   const isNewer = useTimeline(({ view }) =>
     (step?.nodes ?? view.nodes).some((node) => isSourceNewer(edits, node)),
   );
-  // If they do not all fit, an edited function takes precedence, and then the first mark.
+  // If they do not all fit, an edited function takes precedence, and then the first mark or, without
+  // one, the other edits.
   useLayoutEffect(() => {
-    const parts = [":scope > [data-edited]", "mark"].flatMap((selector) => [
+    const selectors = [":scope > [data-edited]", "mark", ":scope:not(:has(mark)) > [role=group]"];
+    const parts = selectors.flatMap((selector) => [
       ...(element.current?.querySelectorAll(selector) ?? []),
     ]);
     for (const part of parts.toReversed()) part.scrollIntoView({ block: "nearest" });
