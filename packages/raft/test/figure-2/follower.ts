@@ -7,8 +7,13 @@ import { formatLog, repeated, type Case, type Terms } from "./case.ts";
 
 const LEADER_TERM = 5;
 
-const followerWith = (log: Terms): Driver =>
-  new Driver(optionsFor(2, { recovered: recovered(LEADER_TERM, logOf(...log)), observing: true }));
+function followerWith(log: Terms, snapshotIndex: LogIndex = 0): Driver {
+  const state = recovered(LEADER_TERM, logOf(...log), { commitIndex: snapshotIndex });
+  const node = new Driver(optionsFor(2, { recovered: state, observing: true }));
+  node.tick();
+  if (snapshotIndex > 0) node.step({ kind: "snapshot-saved", index: snapshotIndex });
+  return node;
+}
 
 function logMatchCase(log: Terms, index: LogIndex, term: Term, expected: boolean): Case {
   return {
@@ -43,6 +48,8 @@ interface Append {
   readonly entries: Terms;
   readonly result: Terms;
   readonly deletedFrom?: LogIndex;
+  /** The last index of `log` that a snapshot has replaced. */
+  readonly snapshotIndex?: LogIndex;
 }
 
 function describeAppend(log: Terms, deletedFrom: LogIndex | undefined): string {
@@ -51,19 +58,22 @@ function describeAppend(log: Terms, deletedFrom: LogIndex | undefined): string {
   return `The follower deletes ${deleted}, and then has the log ${formatLog(log)}.`;
 }
 
-function appendCase({ log, prevLogIndex, entries, result, deletedFrom }: Append): Case {
+function appendCase(given: Append): Case {
+  const { log, prevLogIndex, entries, result, deletedFrom, snapshotIndex = 0 } = given;
+  const compacted =
+    snapshotIndex === 0 ? "" : `, of which a snapshot has replaced ${snapshotIndex} entries`;
   const content = entries.length === 0 ? "no entries" : `the entries ${formatLog(entries)}`;
   return {
     situation:
-      `The follower's log is ${formatLog(log)}. ` +
+      `The follower's log is ${formatLog(log)}${compacted}. ` +
       `AppendEntries has prevLogIndex ${prevLogIndex} and ${content}.`,
     expected: describeAppend(result, deletedFrom),
     run() {
-      const node = followerWith(log);
+      const node = followerWith(log, snapshotIndex);
       const sent = entries.map((term, at) => command(prevLogIndex + 1 + at, term));
       const request = append(LEADER_TERM, [prevLogIndex, log[prevLogIndex - 1] ?? 0], sent);
       const [truncation] = observations(node.receive(1, request), "log-truncated");
-      return describeAppend(node.terms, truncation?.fromIndex);
+      return describeAppend([...log.slice(0, snapshotIndex), ...node.terms], truncation?.fromIndex);
     },
   };
 }
@@ -82,4 +92,11 @@ export const APPEND_CASES: readonly Case[] = [
   { log: [1, 1, 2], prevLogIndex: 0, entries: [1, 1, 3, 3], result: [1, 1, 3, 3], deletedFrom: 3 },
   { log: repeated(1, 300), prevLogIndex: 0, entries: [2], result: [2], deletedFrom: 1 },
   { log: repeated(1, 200), prevLogIndex: 100, entries: repeated(1, 200), result: repeated(1, 300) },
+  {
+    log: [1, 1, 2],
+    snapshotIndex: 2,
+    prevLogIndex: 0,
+    entries: [1, 1, 2, 3],
+    result: [1, 1, 2, 3],
+  },
 ].map((each) => appendCase(each));
