@@ -8,6 +8,9 @@ const OVERWRITE_COMMITTED = {
   to: "entries.at(-1)!.index < this.commitIndex",
 };
 
+const REJECT_STALE_LOG =
+  'if (!core.isUpToDate(message)) return rejectVote(core, from, message, "longer-log");';
+
 export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
@@ -54,7 +57,8 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     bug: "votes are given without looking at the candidate's log",
     packageName: "raft",
     patches: [
-      { file: "core.ts", from: "lastLogTerm > lastTerm ||", to: "true ||" },
+      { file: "election.ts", from: `${REJECT_STALE_LOG}\n  grantVote(`, to: "grantVote(" },
+      { file: "election.ts", from: REJECT_STALE_LOG, to: "" },
       OVERWRITE_COMMITTED,
     ],
   },
@@ -64,6 +68,17 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     patches: [
       { file: "core.ts", from: "lastLogTerm > lastTerm ||", to: "lastLogIndex > lastIndex ||" },
       OVERWRITE_COMMITTED,
+    ],
+  },
+  {
+    bug: "a voter refuses a shorter log that ends in a later term",
+    packageName: "raft",
+    patches: [
+      {
+        file: "core.ts",
+        from: "lastLogTerm > lastTerm || (lastLogTerm ===",
+        to: "(lastLogTerm >=",
+      },
     ],
   },
   {
@@ -104,9 +119,9 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     packageName: "raft",
     patches: [
       {
-        file: "core.ts",
-        from: "return (this.log.term(index) ?? term) !== term;",
-        to: "return false;",
+        file: "follower.ts",
+        from: "&& core.logConflicts(index, term)",
+        to: "&& log.term(index) === null",
       },
     ],
   },
