@@ -99,6 +99,13 @@ function activeTermOf(view: ClusterView, a: ClusterNode, b: ClusterNode): Term |
   return isUsed ? Math.max(...senders.map(({ term }) => term)) : null;
 }
 
+/** Keeps one of a link's labels if both are equal: the inner one, because captions are outside. */
+function withoutRepetition(labels: readonly Label[], { center }: Layout): readonly Label[] {
+  const [one, other] = labels;
+  if (one === undefined || one.text !== other?.text) return labels;
+  return [vectorBetween(center, one).length < vectorBetween(center, other).length ? one : other];
+}
+
 function linkMark(
   view: ClusterView,
   layout: Layout,
@@ -119,8 +126,6 @@ function linkMark(
     const lane = laneOf(layout, source, target, bend);
     if (lane === null) continue;
     if (bend > 0 || lossy) lanes.push({ path: lanePath(lane), lossy });
-    // One label serves both directions if they have the same fault.
-    if (labels[0]?.text === text) continue;
     const at = pointAt(lane, 0.5);
     const straight = pointAt(laneOf(layout, source, target) ?? lane, 0.5);
     const middle = pointAt(laneOf(layout, target, source) ?? lane, 0.5);
@@ -145,7 +150,7 @@ function linkMark(
     cutBa: cut(b.nodeId, a.nodeId),
     dead: !hasProcess(a) || !hasProcess(b),
     activeTerm: activeTermOf(view, a, b),
-    labels,
+    labels: withoutRepetition(labels, layout),
   };
 }
 

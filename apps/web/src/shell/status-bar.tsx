@@ -95,6 +95,7 @@ export function StatusBar() {
   const hasFindings = useTimeline(() => timeline.recording().view().findings !== undefined);
   return (
     <footer className="status-bar">
+      {linkFault === "" ? null : <strong>{linkFault}</strong>}
       <p>
         <FirstLessonOffer />
         <ConnectButton />
@@ -102,7 +103,6 @@ export function StatusBar() {
       <span>
         <SourceLabel />
       </span>
-      {linkFault === "" ? null : <strong>{linkFault}</strong>}
       {hasFindings ? <FindingsStatus /> : null}
       <InvariantStatus />
     </footer>
