@@ -2,6 +2,7 @@
 import type { LinkFault } from "@raftarium/observer";
 import { clusterOf, link, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
+import { overlapArea, textBox } from "./boxes.ts";
 import { commonLinkFault, stageOf } from "./index.ts";
 
 const SHARED = { delayMs: 100, jitterMs: 20, dropRate: 0.05 };
@@ -53,4 +54,17 @@ test("the fault of one node's links is not shared, although they are most links 
     labels: [TEXT, TEXT],
     laneCount: 4,
   });
+});
+
+test("the labels of links that cross in the middle do not cover each other", () => {
+  const lossy = [1, 2, 3, 4].flatMap((id) => [
+    link(id, id + 5, { dropRate: 0.5 }),
+    link(id + 5, id, { dropRate: 0.5 }),
+  ]);
+  const stage = stageOf(clusterOf(9, [[0, links(...lossy)]]), { width: 940, height: 360 });
+  const boxes = stage.links.flatMap(({ labels }) => labels.map(textBox));
+  expect(boxes).toHaveLength(4);
+  expect(
+    boxes.filter((box, at) => boxes.slice(0, at).some((other) => overlapArea(box, other) > 0)),
+  ).toEqual([]);
 });

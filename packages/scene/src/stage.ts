@@ -15,7 +15,7 @@ import {
   type ClusterView,
 } from "@raftarium/observer";
 import { formatNodeStatus } from "@raftarium/narration";
-import { LABEL_GAP } from "./boxes.ts";
+import { LABEL_GAP, labelBox, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
 import { hasOtherClients } from "./clients/rows.ts";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
@@ -99,11 +99,23 @@ function activeTermOf(view: ClusterView, a: ClusterNode, b: ClusterNode): Term |
   return isUsed ? Math.max(...senders.map(({ term }) => term)) : null;
 }
 
-/** Keeps one of a link's labels if both are equal: the inner one, because captions are outside. */
-function withoutRepetition(labels: readonly Label[], { center }: Layout): readonly Label[] {
-  const [one, other] = labels;
-  if (one === undefined || one.text !== other?.text) return labels;
-  return [vectorBetween(center, one).length < vectorBetween(center, other).length ? one : other];
+/** The fractions of a lane at which its label may stand, in order of preference. */
+const LABEL_FRACTIONS = [0.5, 0.35, 0.65, 0.2, 0.8];
+
+/**
+ * Chooses the candidate that covers least for each text, so that one label serves both directions
+ * of a link if they have the same fault. Adds the chosen labels to `occupied`.
+ */
+function placeLabels(candidates: readonly Label[], occupied: Box[]): readonly Label[] {
+  const coveredBy = (label: Label): number =>
+    occupied.reduce((sum, box) => sum + overlapArea(box, textBox(label)), 0);
+  return [...new Set(candidates.map(({ text }) => text))].map((text) => {
+    const chosen = candidates
+      .filter((label) => label.text === text)
+      .reduce((best, label) => (coveredBy(label) < coveredBy(best) ? label : best));
+    occupied.push(textBox(chosen));
+    return chosen;
+  });
 }
 
 function linkMark(
@@ -112,8 +124,9 @@ function linkMark(
   a: ClusterNode,
   b: ClusterNode,
   exceptions: ReadonlyMap<string, LinkException>,
+  occupied: Box[],
 ): LinkMark {
-  const labels: Label[] = [];
+  const candidates: Label[] = [];
   const lanes: { path: string; lossy: boolean }[] = [];
   for (const [source, target] of [
     [a.nodeId, b.nodeId],
@@ -126,13 +139,15 @@ function linkMark(
     const lane = laneOf(layout, source, target, bend);
     if (lane === null) continue;
     if (bend > 0 || lossy) lanes.push({ path: lanePath(lane), lossy });
-    const at = pointAt(lane, 0.5);
     const straight = pointAt(laneOf(layout, source, target) ?? lane, 0.5);
     const middle = pointAt(laneOf(layout, target, source) ?? lane, 0.5);
     const { along: away } = vectorBetween(middle, straight);
     const { textScale } = layout;
-    const { x, y } = translate(at, away, (13 + Math.abs(away.x) * text.length * 2.6) * textScale);
-    labels.push({ x, y: y + 4 * textScale, text, textScale });
+    const gap = (13 + Math.abs(away.x) * text.length * 2.6) * textScale;
+    for (const fraction of LABEL_FRACTIONS) {
+      const { x, y } = translate(pointAt(lane, fraction), away, gap);
+      candidates.push({ x, y: y + 4 * textScale, text, textScale });
+    }
   }
   const from = layout.positions.get(a.nodeId) ?? layout.center;
   const to = layout.positions.get(b.nodeId) ?? layout.center;
@@ -150,7 +165,7 @@ function linkMark(
     cutBa: cut(b.nodeId, a.nodeId),
     dead: !hasProcess(a) || !hasProcess(b),
     activeTerm: activeTermOf(view, a, b),
-    labels: withoutRepetition(labels, layout),
+    labels: placeLabels(candidates, occupied),
   };
 }
 
@@ -163,8 +178,14 @@ function networkOf(view: ClusterView, size: Size, hasClients: boolean): Network 
     hasClients,
   );
   const exceptions = linkExceptionsOf(view);
+  const occupied = [...layout.positions.values()].flatMap((position) => [
+    nodeBox(layout, position),
+    labelBox(layout, position),
+  ]);
   const links = view.nodes.flatMap((node, at) =>
-    view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, exceptions)),
+    view.nodes
+      .slice(at + 1)
+      .map((other) => linkMark(view, layout, node, other, exceptions, occupied)),
   );
   const bends = new Map<string, number>();
   for (const [key, { delayMs }] of exceptions) {
