@@ -109,9 +109,13 @@ async function verdictOf(root: string, name: FunctionName): Promise<Verdict> {
   }
 }
 
+/** Formats a labeled text, with one sentence on each line. */
+function field(label: string, text: string): string {
+  const prefix = `  ${label.padEnd(11)}`;
+  return prefix + text.replaceAll(". ", `.\n${" ".repeat(prefix.length)}`);
+}
+
 function formatFailure({ situation, expected, actual, logged }: Failure): string {
-  const field = (label: string, text: string): string =>
-    `  ${label.padEnd(11)}${text.replaceAll(". ", `.\n${" ".repeat(13)}`)}`;
   const lines = [
     field("Situation:", situation),
     field("Expected:", expected),

@@ -25,9 +25,10 @@ function report(failure: Failure | null): void {
 export function runCases(cases: readonly Case[]): void {
   for (const { situation, expected, run } of cases) {
     const logged: string[] = [];
-    console.log = console.error = (...values: unknown[]): void => {
+    const log = (...values: unknown[]): void => {
       if (logged.length < LOGGED_LINES_MAX) logged.push(format(...values));
     };
+    Object.assign(console, { log, debug: log, info: log, warn: log, error: log });
     // This report is the verdict if the process dies.
     const crash = "The process ends, probably because an endless loop has used up its memory.";
     report({ situation, expected, actual: crash, logged });
