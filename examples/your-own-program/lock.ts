@@ -4,7 +4,7 @@
  * than one it has seen. Requires the `raftarium` package (docs/getting-started/install.md).
  */
 import { setTimeout } from "node:timers/promises";
-import { bytesOf, connectNodes, lock } from "raftarium/client";
+import { connectNodes, lock } from "raftarium/client";
 
 const seconds = Number(process.argv[2] ?? 60); // The duration of the job.
 const endpoints = process.env["ETCD_ENDPOINTS"];
@@ -13,15 +13,8 @@ const { client, close } = connectNodes(
 );
 
 console.log("waiting for the lock");
-const name = bytesOf("nightly-job");
-const options = { ttlSeconds: 30, timeoutMs: 3_600_000 };
-let locked = await lock(client, name, options);
-// An outage can fail an attempt. A retry is safe, because that attempt's lease is no longer renewed.
-while (locked.outcome !== "ok") {
-  console.log(`retrying: ${locked.message}`);
-  await setTimeout(1000);
-  locked = await lock(client, name, options);
-}
+const locked = await lock(client, "nightly-job", { ttlSeconds: 30, timeoutMs: Infinity });
+if (locked.outcome !== "ok") throw new Error(locked.message);
 const { fence, lost, release } = locked.value;
 
 for (let second = 1; second <= seconds && !lost.aborted; second += 1) {

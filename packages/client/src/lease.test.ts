@@ -1,5 +1,6 @@
 /** Tests lease renewal and lock acquisition with fake timers. */
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protocol/etcd";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Endpoint } from "./calls.ts";
 import { createRaftClient, type RaftClient } from "./client.ts";
@@ -90,7 +91,13 @@ test("a held lock reports the key and the create revision that a fenced write co
   const key = Uint8Array.of(1, 2);
   const value = { ID: 1n, TTL: 2n, key, kvs: [{ key, createRevision: 7n }] };
   const client = { call: async () => ({ outcome: "ok", value }) } as unknown as RaftClient;
-  expect(await lock(client, Uint8Array.of(1))).toMatchObject({ value: { key, fence: 7n } });
+  const fenceCompare = {
+    key,
+    target: Compare_CompareTarget.CREATE,
+    result: Compare_CompareResult.EQUAL,
+    targetUnion: { case: "createRevision", value: 7n },
+  };
+  expect(await lock(client, "job")).toMatchObject({ value: { key, fence: 7n, fenceCompare } });
 });
 
 test("the timeout passed to lock() does not limit how long the lock is held", async () => {

@@ -1,0 +1,80 @@
+/** Tests strings in requests, and the rejection of malformed requests. */
+import { createRouterTransport } from "@connectrpc/connect";
+import { bytesOf } from "@raftarium/bytes";
+import { KV } from "@raftarium/protocol/etcd";
+import { expect, test, vi } from "vitest";
+import { createRaftClient, type RaftClient } from "./client.ts";
+import { campaign, holdLease, lock } from "./lease.ts";
+import { prefixEnd } from "./requests.ts";
+import { watch } from "./watch.ts";
+
+function connect() {
+  const txn = vi.fn((_request: object) => ({}));
+  const ready = vi.fn(async () => {});
+  const transport = createRouterTransport(({ service }) => service(KV, { txn }));
+  return { client: createRaftClient({ endpoints: [{ name: "a", transport, ready }] }), txn, ready };
+}
+
+/** Passes a value as a JavaScript program could. */
+const untyped = (value: unknown): never => value as never;
+
+test("strings are sent as UTF-8 at any depth, and a number may stand for a bigint", async () => {
+  const { client, txn } = connect();
+  await client.txn({
+    compare: [{ key: "größe", targetUnion: { case: "value", value: "🍐" } }],
+    success: [{ request: { case: "requestPut", value: { key: "a", lease: untyped(7) } } }],
+  });
+  expect(txn.mock.calls[0]![0]).toMatchObject({
+    compare: [{ key: bytesOf("größe"), targetUnion: { value: bytesOf("🍐") } }],
+    success: [{ request: { value: { key: bytesOf("a"), lease: 7n } } }],
+  });
+});
+
+test.each<[string, (client: RaftClient) => Promise<unknown>]>([
+  ["PutRequest: expected an object", ({ put }) => put(untyped("key"))],
+  ["PutRequest.value: expected a string", ({ put }) => put({ key: "a", value: untyped(5) })],
+  ["PutRequest.lease: expected a value of type int64", ({ put }) => put({ lease: untyped({}) })],
+  [
+    "sortOrder: expected a value of type SortOrder",
+    ({ range }) => range(untyped({ sortOrder: "UP" })),
+  ],
+  ["TxnRequest.compare: expected an array", ({ txn }) => txn({ compare: untyped({}) })],
+  [
+    "compare[0].targetUnion: expected { case",
+    ({ txn }) => txn(untyped({ compare: [{ version: 3n }] })),
+  ],
+  [
+    "success[0].request: expected { case",
+    ({ txn }) => txn(untyped({ success: [{ request: { case: "put" } }] })),
+  ],
+  ["name: expected a string", (client) => lock(client, untyped(undefined))],
+  ["value: expected a string", (client) => campaign(client, "job", untyped(1))],
+  [
+    "ttlSeconds: expected a whole number, got 2.5",
+    (client) => holdLease(client, { ttlSeconds: 2.5 }),
+  ],
+])("a malformed request fails without an attempt: %s", async (message, send) => {
+  const { client, ready } = connect();
+  expect(await send(client)).toMatchObject({
+    outcome: "failed",
+    code: "invalid argument",
+    message: expect.stringContaining(message) as string,
+  });
+  expect(ready).not.toHaveBeenCalled();
+});
+
+test.each([
+  ["key", {}],
+  ["rangeEnd", { key: "a", rangeEnd: true }],
+  ["fromRevision", { key: "a", fromRevision: Number.NaN }],
+])("a watch with a malformed %s throws instead of retrying", async (field, options) => {
+  await expect(watch(connect().client, untyped(options)).next()).rejects.toThrow(
+    `${field}: expected`,
+  );
+});
+
+test("prefixEnd accepts a string, and leaves a Buffer unchanged", () => {
+  const buffer = Buffer.from("a/");
+  expect([prefixEnd("a/"), prefixEnd(buffer)]).toEqual([bytesOf("a0"), bytesOf("a0")]);
+  expect(buffer.toString()).toBe("a/");
+});

@@ -1,0 +1,111 @@
+/** Validates a request before it is sent, and encodes the strings in its bytes fields as UTF-8. */
+import { ScalarType } from "@bufbuild/protobuf";
+import type { DescField, DescMessage, DescOneof, MessageInitShape } from "@bufbuild/protobuf";
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
+import { bytesOf, prefixEnd as endOfBytes } from "@raftarium/bytes";
+import type { Failure } from "./outcome.ts";
+
+/** Bytes, or a string that is sent as UTF-8. */
+export type BytesLike = Uint8Array | string;
+
+type WithStrings<T> = T extends Uint8Array
+  ? BytesLike
+  : { [Name in keyof T]: WithStrings<T[Name]> };
+
+/** The fields of a request, in which strings may take the place of bytes. */
+export type RequestOf<I extends DescMessage> =
+  | MessageInitShape<I>
+  | WithStrings<MessageInitShape<I>>;
+
+type Fields = Record<string, unknown>;
+
+class InvalidRequestError extends TypeError {
+  constructor(path: string, expected: string, found: unknown) {
+    // A string or an object may hold a secret, so the message has only its type.
+    const isShown = ["number", "bigint", "boolean"].includes(typeof found) || found === null;
+    super(`${path}: expected ${expected}, got ${isShown ? String(found) : typeof found}`);
+  }
+}
+
+/** Converts an InvalidRequestError to the outcome of a call, and throws any other error again. */
+export function failureOfInvalid(error: unknown): Failure {
+  if (!(error instanceof InvalidRequestError)) throw error;
+  const { message } = error;
+  return { outcome: "failed", code: "invalid argument", message, endpoint: "", attempts: 0 };
+}
+
+/** Returns the `rangeEnd` that selects all keys with this prefix. */
+export function prefixEnd(prefix: BytesLike): Uint8Array {
+  // The copy protects a Buffer, whose `slice` shares its memory.
+  return endOfBytes(Uint8Array.from(toBytes(prefix, "prefix")));
+}
+
+/** @throws InvalidRequestError */
+export function toBytes(value: unknown, path: string): Uint8Array {
+  if (typeof value === "string") return bytesOf(value);
+  if (ArrayBuffer.isView(value)) return value as Uint8Array;
+  if (Array.isArray(value) && value.every(Number.isInteger)) return Uint8Array.from(value);
+  throw new InvalidRequestError(path, "a string or a Uint8Array", value);
+}
+
+/** @throws InvalidRequestError */
+export function toInteger(value: unknown, path: string): bigint {
+  if (typeof value === "bigint") return value;
+  if (Number.isInteger(Number(value))) return BigInt(Number(value));
+  throw new InvalidRequestError(path, "a whole number", value);
+}
+
+/**
+ * Returns a copy that protobuf-es can encode. Like protobuf-es, it ignores unknown properties.
+ *
+ * @throws InvalidRequestError
+ */
+export function toMessage<I extends DescMessage>(
+  schema: I,
+  given: unknown,
+  path = schema.name,
+): MessageInitShape<I> {
+  if (typeof given !== "object" || given === null || Array.isArray(given))
+    throw new InvalidRequestError(path, "an object", given);
+  const fields = given as Fields;
+  const message: Fields = {};
+  for (const member of schema.members) {
+    const { localName } = member;
+    const [value, at] = [fields[localName], `${path}.${localName}`];
+    if (member.kind === "oneof") message[localName] = toOneof(member, fields, at);
+    else if (value === undefined || value === null) continue;
+    else if (member.fieldKind !== "list") message[localName] = toValue(member, value, at);
+    else if (!Array.isArray(value)) throw new InvalidRequestError(at, "an array", value);
+    else message[localName] = value.map((item, index) => toValue(member, item, `${at}[${index}]`));
+  }
+  return message as MessageInitShape<I>;
+}
+
+function toOneof({ localName, fields }: DescOneof, parent: Fields, path: string): unknown {
+  const { case: name, value } = (parent[localName] ?? {}) as Fields;
+  const chosen = fields.find((field) => field.localName === name);
+  if (chosen !== undefined) return { case: name, value: toValue(chosen, value, `${path}.value`) };
+  // Other clients take `{ createRevision }`. Dropping that field would change the request's meaning.
+  const isMisplaced = fields.some((field) => Boolean(parent[field.localName]));
+  if (name === undefined && !isMisplaced) return undefined;
+  const cases = fields.map((field) => field.localName).join(", ");
+  throw new InvalidRequestError(
+    path,
+    `{ case, value } with one of the cases ${cases}`,
+    parent[localName],
+  );
+}
+
+function toValue(field: DescField, value: unknown, path: string): unknown {
+  if (field.fieldKind === "map") return value;
+  if (field.message !== undefined) return toMessage(field.message, value, path);
+  if (field.scalar === ScalarType.BYTES) return toBytes(value, path);
+  const type = ScalarType[field.scalar ?? ScalarType.INT32].toLowerCase();
+  try {
+    // The writer has a method for each scalar type, and decides which values it can convert.
+    new BinaryWriter()[type as "int32"](value as number);
+    return value;
+  } catch {
+    throw new InvalidRequestError(path, `a value of type ${field.enum?.name ?? type}`, value);
+  }
+}
