@@ -1,0 +1,44 @@
+/** Runs the programs of the client guide, as written, with the installed package. */
+import { expect, onTestFinished } from "vitest";
+import { codeBlocks } from "../docs/markdown.ts";
+import { stopChildProcess, type RunningProcess } from "../processes/spawn.ts";
+import type { ExternalProject } from "./external-project.ts";
+
+/** @param client runs `raftarium client` on the cluster at `address` */
+export async function expectClientGuideToWork(
+  project: ExternalProject,
+  address: string,
+  client: (...args: readonly string[]) => string,
+): Promise<void> {
+  for (const { location, annotations, text } of codeBlocks) {
+    if (location.startsWith("docs/guides/use-the-client.md"))
+      project.write(`guide/${annotations.get("guide")}`, text);
+  }
+  const start = (name: string): RunningProcess => {
+    const running = project.start("env", `ETCD_ENDPOINTS=${address}`, "node", `guide/${name}`);
+    onTestFinished(() => stopChildProcess(running));
+    return running;
+  };
+
+  const counters = [start("counter.mjs"), start("counter.mjs")];
+  for (const counter of counters) await expect.poll(() => counter.output()).toContain("count = ");
+  for (const counter of counters) await stopChildProcess(counter);
+  const counts = counters.flatMap((counter) => counter.output().match(/count = \d+/g)!);
+  expect(counts).toEqual([...new Set(counts)]);
+
+  const long = "x".repeat(100);
+  client("put", "config/hosts", long);
+  const watcher = start("config.mjs");
+  await expect.poll(() => watcher.output()).toContain(`'config/hosts' => '${long}'`);
+  client("del", "config/hosts");
+  await expect.poll(() => watcher.output()).toContain("Map(0)");
+
+  const leader = start("job.mjs");
+  await expect.poll(() => leader.output()).toContain("working");
+  const standby = start("job.mjs");
+  await expect.poll(() => client("get", "job/", "--prefix").match(/job\//g)).toHaveLength(2);
+  expect(standby.output()).toBe("");
+  leader.child.kill("SIGTERM");
+  expect(await leader.ended).toBe(0);
+  await expect.poll(() => standby.output()).toContain("working");
+}
