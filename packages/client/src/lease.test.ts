@@ -197,3 +197,14 @@ test("a wait that the client's signal aborts revokes its lease, although the nex
   const locking = lock(createRaftClient({ endpoints, signal: aborting.signal }), NAME);
   expect(await after(1500, locking)).toMatchObject({ outcome: "failed", code: "canceled" });
 });
+
+test.each([
+  ["leaves a node that is paused", only("leaseGrant"), true],
+  ["stays at a node that renews its lease", only("leaseGrant", "renew"), false],
+])("a waiter %s, after other calls have failed over", async (_, first, hasMoved) => {
+  const { client, answered } = clusterOf(first, only("renew", "lock", "range"));
+  void lock(client, NAME);
+  void client.range({ key: NAME });
+  await vi.advanceTimersByTimeAsync(6000);
+  expect(answered.includes("lock 1")).toBe(hasMoved);
+});

@@ -90,7 +90,7 @@ export interface InternalCallSettings extends CallSettings {
   /** Gives a session's write a new sequence number, and returns the headers that replace `headers`. */
   readonly renumber?: () => HeaderMap;
   /** Called just before each attempt is sent. */
-  readonly onSend?: () => void;
+  readonly onSend?: (endpoint: string) => void;
   /** The number of endpoints to skip, starting with the preferred one. */
   readonly skipCount?: number;
 }
@@ -161,7 +161,7 @@ export function createCaller(options: CallerOptions): UnaryCaller {
         const readyMs = Math.min(remainingMs(), hasAlternative ? READY_TIMEOUT_MS : Infinity);
         yield* endpoint.ready(readyMs, signal);
         wasSent = true;
-        settings.onSend?.();
+        settings.onSend?.(endpoint.name);
         const attemptMs = Math.min(remainingMs(), retries.attemptTimeoutMs);
         const value = yield* endpoint.unary(method, request, {
           signal,

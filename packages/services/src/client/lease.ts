@@ -41,6 +41,7 @@ export interface GrantedLease<S extends Signal = Signal> {
 export function* grantLease<S extends Signal>(
   ports: LeasePorts<S>,
   { ttlSeconds = TTL_SECONDS, speed = () => 1, ...options }: LeaseSettings,
+  onRenewed?: RenewedLease["onRenewed"],
 ): Coroutine<Outcome<GrantedLease<S>>> {
   const { timers, call } = ports;
   let sentMs = timers.nowMs();
@@ -52,7 +53,9 @@ export function* grantLease<S extends Signal>(
   if (granted.outcome !== "ok") return granted;
   const { ID: id, TTL } = granted.value;
   const lostController = ports.createController();
-  spawn(keepAlive(ports, { id, ttlSeconds: Number(TTL), sentMs, speed }, lostController));
+  spawn(
+    keepAlive(ports, { id, ttlSeconds: Number(TTL), sentMs, speed, onRenewed }, lostController),
+  );
   const value: GrantedLease<S> = {
     id,
     lost: lostController.signal,
@@ -71,7 +74,8 @@ export interface RenewedLease {
   /** The time at which the successful grant or renewal was sent. */
   readonly sentMs: number;
   readonly speed?: () => number;
-  readonly onRenewed?: () => void;
+  /** Called with the endpoint that answered each successful renewal. */
+  readonly onRenewed?: ((endpoint: string) => void) | undefined;
 }
 
 /**
@@ -114,7 +118,7 @@ export function* keepAlive(
     if (renewed.outcome !== "ok") dueMs = timers.nowMs() + RETRY_DELAY_MS;
     else if (renewed.value.TTL > 0n) {
       [renewedMs, dueMs] = [startedMs, startedMs + intervalMs];
-      onRenewed?.();
+      onRenewed?.(renewed.endpoint);
     } else lostController.abort("the lease has expired or was revoked");
   }
   lapse();

@@ -2,8 +2,9 @@
 import { Election } from "@raftarium/protocol/election";
 import { KV } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import { sleep, type Coroutine } from "../base/coroutine.ts";
-import { onAbort, type Signal } from "../base/signal.ts";
+import { RenewalService } from "@raftarium/protocol/machine";
+import { sleep, spawn, type Coroutine } from "../base/coroutine.ts";
+import { onAbort, type Controller, type Signal } from "../base/signal.ts";
 import { hedge, type CallSettings } from "./calls.ts";
 import { RETRY_DELAY_MS, grantLease } from "./lease.ts";
 import type { GrantedLease, LeasePorts, LeaseSettings } from "./lease.ts";
@@ -13,6 +14,8 @@ import { REQUIRE_LEADER } from "./watch.ts";
 const LOCK_TIMEOUT_MS = 10_000;
 /** The time for which a waiter that gives up tries to revoke its lease. */
 const REVOKE_TIMEOUT_MS = 1000;
+/** The time in which a suspected node must answer, or the waiter leaves it. */
+const PROBE_TIMEOUT_MS = 1000;
 
 const LEASE_EXPIRED = {
   outcome: "failed",
@@ -26,6 +29,13 @@ export interface AcquiredLock<S extends Signal = Signal> {
   readonly lease: GrantedLease<S>;
 }
 
+/** A Lock or Campaign request that waits at a node. */
+interface PendingJoin {
+  readonly endpoint: string;
+  readonly leaseId: bigint;
+  readonly controller: Controller;
+}
+
 type Send<Value> = (settings: CallSettings) => Coroutine<Outcome<Value>>;
 
 /** Acquires a lock, or campaigns in an election if `candidate` is the value to publish. */
@@ -36,14 +46,16 @@ export function* acquireLock<S extends Signal>(
   options: LeaseSettings,
 ): Coroutine<Outcome<AcquiredLock<S>>> {
   const waiter = new Waiter(ports, options);
-  const grant = (settings: CallSettings) => grantLease(ports, { ...options, ...settings });
+  const onRenewed = (endpoint: string): void => spawn(waiter.leaveIfStuck(endpoint));
+  const grant = (settings: CallSettings) =>
+    grantLease(ports, { ...options, ...settings }, onRenewed);
   // The first grant is not repeated, so that `connectMs` still reports a wrong address.
   let granted = yield* waiter.once(grant);
   while (granted.outcome === "ok") {
     const lease = granted.value;
     const acquired = yield* waiter.waitInQueue(name, candidate, lease);
     if (acquired.outcome === "ok") return acquired;
-    const hasLeaseEnded = acquired.message === LEASE_EXPIRED.message;
+    const hasLeaseEnded = acquired.code === LEASE_EXPIRED.code;
     if (!hasLeaseEnded || waiter.isOver) return yield* giveUp(ports, lease, acquired);
     // A new leader extends every lease, so the old entry could block the queue for another TTL.
     const revoked = yield* waiter.repeat(lease.revoke);
@@ -57,10 +69,11 @@ export function* acquireLock<S extends Signal>(
 /** Makes the calls of one `acquireLock`, which share its deadline and its signals. */
 class Waiter<S extends Signal> {
   readonly #ports: LeasePorts<S>;
-  readonly #options: CallSettings;
+  readonly #options: LeaseSettings;
   readonly #deadlineMs: number;
+  #pending: PendingJoin | null = null;
 
-  constructor(ports: LeasePorts<S>, options: CallSettings) {
+  constructor(ports: LeasePorts<S>, options: LeaseSettings) {
     this.#ports = ports;
     this.#options = options;
     this.#deadlineMs = ports.timers.nowMs() + (options.timeoutMs ?? LOCK_TIMEOUT_MS);
@@ -123,7 +136,7 @@ class Waiter<S extends Signal> {
     const read = (key: Uint8Array) =>
       this.repeat((settings) => call(KV.method.range, { key }, "read", settings), lost);
 
-    const joined = yield* this.repeat(join, lost);
+    const joined = yield* this.repeat((settings) => this.#track(join, id, settings), lost);
     const found = joined.outcome === "ok" ? yield* read(joined.value) : joined;
     const expired = { ...LEASE_EXPIRED, endpoint: found.endpoint, attempts: found.attempts };
     if (found.outcome !== "ok")
@@ -131,6 +144,43 @@ class Waiter<S extends Signal> {
     const [kv] = found.value.kvs;
     if (kv === undefined || lost.aborted) return expired;
     return { ...found, value: { key: kv.key, fence: kv.createRevision, lease } };
+  }
+
+  /** Sends a Lock or Campaign request that `leaveIfStuck` can cancel. */
+  *#track<Value>(
+    join: Send<Value>,
+    leaseId: bigint,
+    settings: CallSettings,
+  ): Coroutine<Outcome<Value>> {
+    const controller = this.#ports.createController();
+    const { signal } = controller;
+    onAbort([settings.signal], () => controller.abort());
+    const onSend = (endpoint: string) => (this.#pending = { endpoint, leaseId, controller });
+    const tracked = { ...settings, signal, onSend };
+    const joined = yield* join(tracked);
+    this.#pending = null;
+    return joined.outcome !== "ok" && signal.aborted ? { ...joined, outcome: "unknown" } : joined;
+  }
+
+  /**
+   * Cancels the waiting request if its node cannot renew the lease although another just did. The
+   * waiter would otherwise keep its position without learning of its turn, and block the queue.
+   * The request is not hedged, because canceling a late duplicate could delete the holder's key.
+   */
+  *leaveIfStuck(renewedAt: string): Coroutine {
+    const pending = this.#pending;
+    if (pending === null || pending.endpoint === renewedAt) return;
+    const { endpoint, leaseId: ID, controller } = pending;
+    const timeoutMs = PROBE_TIMEOUT_MS / (this.#options.speed?.() ?? 1);
+    const settings = { endpoint, timeoutMs, signal: controller.signal };
+    // A healthy node would remove the entry of a canceled request, so the node is probed first.
+    const probed = yield* this.#ports.call(
+      RenewalService.method.renew,
+      { ID },
+      "repeatable",
+      settings,
+    );
+    if (probed.outcome !== "ok" && this.#pending === pending) controller.abort();
   }
 }
 

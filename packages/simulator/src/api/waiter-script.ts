@@ -6,7 +6,7 @@ import type { AcquiredLock, Coroutine, Outcome } from "@raftarium/services/clien
 import { createController } from "../base/controller.ts";
 import { encodeAscii } from "../base/text.ts";
 import { leaderOf } from "../environment/fleet.ts";
-import { Abandoned, under, type ApiClient } from "./api-client.ts";
+import { Abandoned, under, type ApiClient, type ScriptedStream } from "./api-client.ts";
 import { waitForQueue } from "./lease-scripts.ts";
 
 const NAME = "w";
@@ -48,6 +48,21 @@ function* enqueue(api: ApiClient, nodeId: number): Coroutine<() => Coroutine<Acq
   };
 }
 
+/** Queues a single Lock call that requires a leader, as another client library would. */
+function* enqueueCall(
+  api: ApiClient,
+  nodeId: number,
+  position: number,
+): Coroutine<ScriptedStream<unknown>> {
+  const { ID: lease } = yield* api.call(Lease.method.leaseGrant, { TTL: 1000n });
+  const options = { nodeId, headers: REQUIRE_LEADER };
+  const call = yield* api.open(Lock.method.lock, { name, lease }, options);
+  yield* waitForQueue(api, NAME, position);
+  // The follower must have seen the commit, or the fault would make its write unknown.
+  yield* api.call(KV.method.range, under(NAME), { nodeId });
+  return call;
+}
+
 /** Lets a fault last for `ms`, but not into the run's final checks. */
 function* keepFault(api: ApiClient, ms: number): Coroutine {
   if (!api.isStopped) yield* sleep(api.connection.timers, ms, api.stopping.signal);
@@ -57,12 +72,17 @@ function* keepFault(api: ApiClient, ms: number): Coroutine {
 function* partition(api: ApiClient, { nodeId, release }: Scene): Coroutine {
   const acquired = yield* enqueue(api, nodeId);
   const { revision } = (yield* api.call(KV.method.range, under(NAME))).header!;
+  const other = yield* enqueueCall(api, nodeId, 3);
+  const timeoutMs = api.run.fleet.find(nodeId)!.running!.server().host.requestTimeoutMs();
   yield* api.withIsolatedNode(function* () {
     yield* release();
-    yield* keepFault(api, api.run.fleet.find(nodeId)!.running!.server().host.requestTimeoutMs());
+    yield* keepFault(api, timeoutMs);
     const { fence, lease } = yield* acquired();
-    api.expect("whether a waiter kept its position", fence <= revision, true);
     yield* lease.revoke();
+    yield* api.until("a wait that requires a leader to end", () => other.error !== undefined);
+    if (api.isStopped) throw new Abandoned("the partition may have healed");
+    api.expect("whether a waiter kept its position", fence <= revision, true);
+    api.expect("the error of a waiter", other.error?.details, "etcdserver: no leader");
   }, nodeId);
 }
 
@@ -76,27 +96,26 @@ function* outage(api: ApiClient, { nodeId, release }: Scene): Coroutine {
   yield* (yield* acquired()).lease.revoke();
 }
 
-/** The new holder keeps its lock while its node is paused. */
+/** The waiter leaves a paused node, and keeps its lease. */
 function* pause(api: ApiClient, { nodeId, release }: Scene): Coroutine {
   const acquired = yield* enqueue(api, nodeId);
-  yield* release();
-  const { lease } = yield* acquired();
+  const { revision } = (yield* api.call(KV.method.range, under(NAME))).header!;
+  if (api.isStopped) throw new Abandoned("the faults have ended");
   const process = api.run.fleet.find(nodeId)!;
   process.pause();
-  yield* keepFault(api, TTL_MS + 500);
-  process.resume();
-  if (lease.lost.aborted) throw new Abandoned("a paused follower cost a lock");
-  yield* lease.revoke();
+  try {
+    yield* release();
+    const { fence, lease } = yield* acquired();
+    yield* lease.revoke();
+    if (fence > revision) throw new Abandoned("a paused follower cost a lease");
+  } finally {
+    process.resume();
+  }
 }
 
 /** A call that requires a leader keeps waiting through an election, without a retry. */
 function* election(api: ApiClient, { nodeId, release }: Scene): Coroutine {
-  const { ID: lease } = yield* api.call(Lease.method.leaseGrant, { TTL: 1000n });
-  const options = { nodeId, headers: REQUIRE_LEADER };
-  const waiter = yield* api.open(Lock.method.lock, { name, lease }, options);
-  yield* waitForQueue(api, NAME, 2);
-  // The follower must have seen the commit, or the election would make its write unknown.
-  yield* api.call(KV.method.range, under(NAME), { nodeId });
+  const waiter = yield* enqueueCall(api, nodeId, 2);
   const leader = leaderOf(api.run.fleet);
   if (leader === null || api.isStopped) throw new Abandoned("no leader could be stopped");
   leader.kill();

@@ -56,9 +56,9 @@ export function* holdWithLibrary(
   const call: UnaryCaller = function* (method, request, kind, settings) {
     if (hasExited()) yield* waitFor(() => undefined);
     let [sentMs, sentTicks] = [timers.nowMs(), leases.now()];
-    const onSend = (): void => {
+    const onSend = (endpoint: string): void => {
       [sentMs, sentTicks] = [timers.nowMs(), leases.now()];
-      settings?.onSend?.();
+      settings?.onSend?.(endpoint);
     };
     const is = (other: DescMethod): boolean => other === method;
     if (is(Lease.method.leaseRevoke)) leases.giveUp((request as unknown as { ID: bigint }).ID);
