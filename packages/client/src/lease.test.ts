@@ -143,7 +143,7 @@ const NAME = Uint8Array.of(1);
 /** Advances the time, and returns the promise's value, or "pending". */
 async function after<Value>(ms: number, promise: Promise<Value>): Promise<Value | "pending"> {
   await vi.advanceTimersByTimeAsync(ms);
-  return Promise.race([promise, "pending" as const]);
+  return Promise.race([promise, Promise.resolve("pending" as const)]);
 }
 
 test("a lease's TTL counts from the sending of the successful attempt", async () => {

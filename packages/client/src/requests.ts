@@ -8,9 +8,8 @@ import type { Failure } from "./outcome.ts";
 /** Bytes, or a string that is sent as UTF-8. */
 export type BytesLike = Uint8Array | string;
 
-type WithStrings<T> = T extends Uint8Array
-  ? BytesLike
-  : { [Name in keyof T]: WithStrings<T[Name]> };
+type WithStrings<T> = { [Name in keyof T]: ValueWithStrings<T[Name]> };
+type ValueWithStrings<T> = T extends Uint8Array ? BytesLike : WithStrings<T>;
 
 /** The fields of a request, in which strings may take the place of bytes. */
 export type RequestOf<I extends DescMessage> =
