@@ -75,7 +75,7 @@ export function requestLineOf(view: ClusterView, account: ClientAccount): Reques
   const reported = request?.outcome ?? (request?.abandoned === true ? "unknown" : null);
   const response = account.outcome === undefined ? reported : account.outcome;
   const outcome = write ? writeOutcomeOf(request, account.outcome) : readOutcomeOf(response);
-  const cause = sanitizeForDisplay(stripEtcdPrefix(account.message).replace(/^mvcc: /u, ""));
+  const cause = sanitizeForDisplay(stripEtcdPrefix(account.message));
   const sender =
     account.outcome === undefined && request !== undefined && formatSender(view, request);
   const explanation = explain(view, account, outcome);
