@@ -58,8 +58,9 @@ function* enqueueCall(
   const options = { nodeId, headers: REQUIRE_LEADER };
   const call = yield* api.open(Lock.method.lock, { name, lease }, options);
   yield* waitForQueue(api, NAME, position);
-  // The follower must have seen the commit, or the fault would make its write unknown.
-  yield* api.call(KV.method.range, under(NAME), { nodeId });
+  // The call waits only once its node has the leader's response, which can arrive after the commit.
+  const { services } = api.run.fleet.find(nodeId)!.running!.server();
+  yield* api.until("a call to begin its wait", () => services.openCount() === 0);
   return call;
 }
 
