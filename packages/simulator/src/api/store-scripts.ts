@@ -144,10 +144,12 @@ export function* sharedNodeScript(api: ApiClient): Coroutine {
     api.connection.open(nodeId, put, { response() {}, end, readUs: () => 100_000 });
   }
   yield* api.until("five writes to end", () => outcomes.length === 5);
-  const { version } = (yield* api.call(KV.method.put, { key, prevKv: true })).prevKv!;
+  // The watches' events may still exceed the connection's limit, which admits only small responses.
+  yield* api.call(KV.method.put, { key });
+  const { version } = (yield* api.call(KV.method.range, { key })).kvs[0]!;
   api.expect(
     "whether a failed write took effect",
-    version > 1 + outcomes.filter((each) => each !== "failed").length,
+    version > 2 + outcomes.filter((each) => each !== "failed").length,
     false,
   );
   for (const [at, watch] of watches.entries()) {
