@@ -27,7 +27,7 @@ export function corroborate(observation: Observation, viewBefore: () => ClusterV
   const view = viewBefore();
   const node = nodeById(view, nodeId);
   if (node === undefined) return observation;
-  // An unedited candidate passes on the reason of an edited voter.
+  // An unedited candidate forwards the reason of an edited voter.
   if (body.kind === "votes-changed") return { ...observation, body: checkTally(body, node, view) };
   if (node.bug !== EDITED) return observation;
   const checked =

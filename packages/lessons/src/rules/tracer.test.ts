@@ -1,4 +1,4 @@
-/** Tests that the tracer does not accuse a correct voter whose vote waits for its disk. */
+/** Tests that the tracer reports no violation for a correct voter whose vote waits for its disk. */
 import { BLANK_SUMMARY, EMPTY_NODE, type ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { RuleTracer } from "./tracer.ts";
@@ -46,7 +46,7 @@ test("a vote that is lost in a crash binds the voter only if it was sent", () =>
   expect(lastEffectOf([request(2), vote(2), grant(2)], second)).toBe("violated");
 });
 
-test("a vote is judged by the voter's log at the first request, and not at a duplicate", () => {
+test("a vote is checked against the voter's log at the first request, and not at a duplicate", () => {
   const entries = [{ index: 1, term: 1, kind: "no-op", description: "" }] as const;
   const append = { kind: "log-appended", entries } as const;
   expect(lastEffectOf([request(2), vote(2), append, request(2), grant(2)])).toBe("notable");
