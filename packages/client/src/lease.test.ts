@@ -199,12 +199,12 @@ test("a wait that the client's signal aborts revokes its lease, although the nex
 });
 
 test.each([
-  ["leaves a node that is paused", only("leaseGrant"), true],
-  ["stays at a node that renews its lease", only("leaseGrant", "renew"), false],
-])("a waiter %s, after other calls have failed over", async (_, first, hasMoved) => {
-  const { client, answered } = clusterOf(first, only("renew", "lock", "range"));
+  ["leaves a paused node with a new lease", only("leaseGrant"), ["leaseRevoke 1", "lock 2"]],
+  ["stays at a node that renews its lease", only("leaseGrant", "renew"), []],
+])("a waiter %s, after other calls have failed over", async (_, first, expected) => {
+  const { client, answered } = clusterOf(first, () => 100);
   void lock(client, NAME);
   void client.range({ key: NAME });
   await vi.advanceTimersByTimeAsync(6000);
-  expect(answered.includes("lock 1")).toBe(hasMoved);
+  expect(answered.filter((call) => /lock|Revoke/.test(call))).toEqual(expected);
 });

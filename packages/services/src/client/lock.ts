@@ -159,13 +159,16 @@ class Waiter<S extends Signal> {
     const tracked = { ...settings, signal, onSend };
     const joined = yield* join(tracked);
     this.#pending = null;
-    return joined.outcome !== "ok" && signal.aborted ? { ...joined, outcome: "unknown" } : joined;
+    if (joined.outcome === "ok" || !signal.aborted || settings.signal?.aborted === true)
+      return joined;
+    // The stuck node may still receive the request and its cancellation, and then delete the lease's
+    // key. That key must not hold the lock by then, so the lease is replaced.
+    return { ...joined, ...LEASE_EXPIRED, message: "the node stopped responding during the wait" };
   }
 
   /**
    * Cancels the waiting request if its node cannot renew the lease although another just did. The
    * waiter would otherwise keep its position without learning of its turn, and block the queue.
-   * The request is not hedged, because canceling a late duplicate could delete the holder's key.
    */
   *leaveIfStuck(renewedAt: string): Coroutine {
     const pending = this.#pending;

@@ -41,6 +41,7 @@ test("every script completes in a cluster without faults", () => {
     "lock after the partition",
     "lock after the outage",
     "lock after the pause",
+    "lock after the renewals",
     "lock after the election",
   ]);
   const onEvent = (_timeUs: number, text: string): void =>

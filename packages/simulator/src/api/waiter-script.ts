@@ -25,7 +25,9 @@ export function* waiterScript(api: ApiClient): Coroutine {
   if (fleet.all.length < 3) return;
   const { key } = yield* api.call(Lock.method.lock, { name });
   const { nodeId } = rng.pick(fleet.all.filter((process) => !process.isLeader()));
-  const [fault, scenario] = rng.pick(Object.entries({ partition, outage, pause, election }));
+  const [fault, scenario] = rng.pick(
+    Object.entries({ partition, outage, pause, renewals, election }),
+  );
   yield* scenario(api, { nodeId, release: () => api.call(Lock.method.unlock, { key }) });
   log?.(`script has its lock after the ${fault}`);
 }
@@ -53,7 +55,7 @@ function* enqueueCall(
   api: ApiClient,
   nodeId: number,
   position: number,
-): Coroutine<ScriptedStream<unknown>> {
+): Coroutine<{ call: ScriptedStream<unknown>; lease: bigint }> {
   const { ID: lease } = yield* api.call(Lease.method.leaseGrant, { TTL: 1000n });
   const options = { nodeId, headers: REQUIRE_LEADER };
   const call = yield* api.open(Lock.method.lock, { name, lease }, options);
@@ -61,7 +63,7 @@ function* enqueueCall(
   // The call waits only once its node has the leader's response, which can arrive after the commit.
   const { services } = api.run.fleet.find(nodeId)!.running!.server();
   yield* api.until("a call to begin its wait", () => services.openCount() === 0);
-  return call;
+  return { call, lease };
 }
 
 /** Lets a fault last for `ms`, but not into the run's final checks. */
@@ -69,21 +71,25 @@ function* keepFault(api: ApiClient, ms: number): Coroutine {
   if (!api.isStopped) yield* sleep(api.connection.timers, ms, api.stopping.signal);
 }
 
-/** The waiter leaves a node that is cut off, and keeps its lease and its position. */
+/** The waiter leaves a node that is cut off. A call that requires a leader ends, and keeps its entry. */
 function* partition(api: ApiClient, { nodeId, release }: Scene): Coroutine {
   const acquired = yield* enqueue(api, nodeId);
-  const { revision } = (yield* api.call(KV.method.range, under(NAME))).header!;
-  const other = yield* enqueueCall(api, nodeId, 3);
+  const { call, lease } = yield* enqueueCall(api, nodeId, 3);
   const timeoutMs = api.run.fleet.find(nodeId)!.running!.server().host.requestTimeoutMs();
   yield* api.withIsolatedNode(function* () {
     yield* release();
     yield* keepFault(api, timeoutMs);
-    const { fence, lease } = yield* acquired();
-    yield* lease.revoke();
-    yield* api.until("a wait that requires a leader to end", () => other.error !== undefined);
+    yield* api.until("a wait that requires a leader to end", () => call.error !== undefined);
     if (api.isStopped) throw new Abandoned("the partition may have healed");
-    api.expect("whether a waiter kept its position", fence <= revision, true);
-    api.expect("the error of a waiter", other.error?.details, "etcdserver: no leader");
+    api.expect("the error of a waiter", call.error?.details, "etcdserver: no leader");
+    const { kvs } = yield* api.call(KV.method.range, under(NAME));
+    api.expect(
+      "whether its entry stays",
+      kvs.some((kv) => kv.lease === lease),
+      true,
+    );
+    yield* api.call(Lease.method.leaseRevoke, { ID: lease });
+    yield* (yield* acquired()).lease.revoke();
   }, nodeId);
 }
 
@@ -97,7 +103,7 @@ function* outage(api: ApiClient, { nodeId, release }: Scene): Coroutine {
   yield* (yield* acquired()).lease.revoke();
 }
 
-/** The waiter leaves a paused node, and keeps its lease. */
+/** The waiter leaves a paused node, and gives up the key that this node could still delete. */
 function* pause(api: ApiClient, { nodeId, release }: Scene): Coroutine {
   const acquired = yield* enqueue(api, nodeId);
   const { revision } = (yield* api.call(KV.method.range, under(NAME))).header!;
@@ -108,15 +114,28 @@ function* pause(api: ApiClient, { nodeId, release }: Scene): Coroutine {
     yield* release();
     const { fence, lease } = yield* acquired();
     yield* lease.revoke();
-    if (fence > revision) throw new Abandoned("a paused follower cost a lease");
+    if (fence <= revision) throw new Abandoned("a waiter kept the key of a canceled request");
   } finally {
     process.resume();
   }
 }
 
+/** The new holder keeps its lock while its node is paused. */
+function* renewals(api: ApiClient, { nodeId, release }: Scene): Coroutine {
+  const acquired = yield* enqueue(api, nodeId);
+  yield* release();
+  const { lease } = yield* acquired();
+  const process = api.run.fleet.find(nodeId)!;
+  process.pause();
+  yield* keepFault(api, TTL_MS + 500);
+  process.resume();
+  if (lease.lost.aborted) throw new Abandoned("a paused follower cost a lock");
+  yield* lease.revoke();
+}
+
 /** A call that requires a leader keeps waiting through an election, without a retry. */
 function* election(api: ApiClient, { nodeId, release }: Scene): Coroutine {
-  const waiter = yield* enqueueCall(api, nodeId, 2);
+  const { call: waiter } = yield* enqueueCall(api, nodeId, 2);
   const leader = leaderOf(api.run.fleet);
   if (leader === null || api.isStopped) throw new Abandoned("no leader could be stopped");
   leader.kill();
