@@ -12,7 +12,7 @@ const MARKER_VARIABLE = "RAFTARIUM_LOCK_IDS";
 const POLL_MS = 100;
 /** The number of polls after which the user is told why the tool has not exited. */
 const QUIET_POLLS = 20;
-/** The time that a command on a terminal has to clean up, before its children are signaled. */
+/** The time that a command has to clean up after Ctrl-C, before it gets SIGTERM. */
 const CLEANUP_MS = 10_000;
 /** With these exit codes, a script reports SIGHUP, SIGINT or SIGTERM. */
 const SIGNALED_EXIT_CODES = [129, 130, 143];
@@ -26,8 +26,8 @@ export interface LockedCommandOptions {
 }
 
 /**
- * Resolves to the command's exit code. Unless the command exits normally before an interruption or a loss,
- * its processes get SIGTERM, and the call waits until all of them have ended.
+ * Resolves to the command's exit code. Unless the command exits normally before an interruption or a
+ * loss, its processes get SIGTERM, and the call waits until all of them have ended.
  */
 export async function runLockedCommand(
   program: string,
@@ -55,11 +55,12 @@ export async function runLockedCommand(
   child.once("exit", () => exit.abort());
   const stopWatchdog = detached ? killGroupIfToolDies(pid) : null;
 
+  let isCtrlC = false;
+  process.once("SIGINT", () => (isCtrlC = !detached));
   await aborted(AbortSignal.any([exit.signal, interrupted, lost]));
   if (child.exitCode === null || SIGNALED_EXIT_CODES.includes(child.exitCode)) {
-    // Ctrl-C has reached the command too, so its children may already be the steps of a cleanup.
-    if (!detached && !lost.aborted && tree.pids().length > 0) {
-      child.kill();
+    // Ctrl-C has reached the command too, and SIGTERM would interrupt its cleanup.
+    if (isCtrlC) {
       const signal = AbortSignal.any([exit.signal, lost]);
       await setTimeout(CLEANUP_MS, null, { signal }).catch(() => null);
     }

@@ -133,7 +133,7 @@ test("the children of a script that exits on a trapped signal are signaled", asy
 });
 
 test("on a terminal, the command can let its child finish after Ctrl-C", async () => {
-  const job = `sh -c 'trap "" INT; trap "echo cleaning; wait; exit 5" TERM; sh worker.sh & wait'`;
+  const job = `sh -c 'trap "echo cleaning; wait; exit 5" INT; sh worker.sh & wait'`;
   const tool = start(`lock cleanup --ttl 600 -- ${job}`, { terminal: true });
   await tool.pidOf("worker");
   tool.child.stdin!.write("\x03");
