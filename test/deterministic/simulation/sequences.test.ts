@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { mergeFiles } from "../../../apps/simulate/src/merge.ts";
 
 const PROGRAM = join(import.meta.dirname, "../../../apps/simulate/src/main.ts");
 const SHORT_RUNS = "--seconds 1 --nodes 1 --jobs 1";
@@ -67,7 +68,8 @@ test("a shard's failing sequence is reduced, and merging it ends with the same c
     `This sequence violates application invariant: the invariant fails after command 2 (log index ${second}), \`20\`: two twenties`,
     " replay: pnpm simulate --state-machine machine.mjs --commands 500 --seed 2 --nodes 1 --seconds 1 --explain",
   ]);
-  expect(merged.stdout).toContain("1 sequence without a cluster");
+  const totals = mergeFiles([join(directory, "part.json")]).summary.sequences;
+  expect(totals.finished).toBe(1);
   expect([part.status, merged.status]).toEqual([1, 1]);
 });
 
