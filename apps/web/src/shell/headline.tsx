@@ -34,7 +34,7 @@ function WhyButton() {
       title="Opens the step that broke a rule or failed a check"
       onClick={() => setSearching(true)}
     >
-      Why?
+      {isSearching ? "Searching…" : "Why?"}
     </Button>
   );
 }
