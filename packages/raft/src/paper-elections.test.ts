@@ -257,6 +257,27 @@ describe("§5.4.1 election restriction", () => {
     });
   }
 
+  test("[6] a voter compares last terms, then last indexes, and grants the vote for an equal log", () => {
+    const lasts: [term: number, index: number][] = [1, 2, 3].flatMap((term) =>
+      [term, term + 1, 7].map((index): [number, number] => [term, index]),
+    );
+    for (const [ownTerm, ownIndex] of lasts) {
+      const own = Array.from({ length: ownIndex }, (_, i) => Math.min(i + 1, ownTerm));
+      for (const [term, index] of lasts) {
+        const node = new Driver(optionsFor(1, { recovered: recovered(3, logOf(...own)) }));
+        const [response] = messages(
+          node.receive(2, requestVote(4, [index, term])),
+          "request-vote-response",
+        );
+        const expected = term === ownTerm ? index >= ownIndex : term > ownTerm;
+        expect(
+          response?.voteGranted,
+          `candidate ${index}@${term}, voter ${ownIndex}@${ownTerm}`,
+        ).toBe(expected);
+      }
+    }
+  });
+
   test("a learner grants votes, because it may have been promoted without knowing it", () => {
     const node = new Driver(optionsFor(4));
     expect(node.raft.status().role).toBe("learner");

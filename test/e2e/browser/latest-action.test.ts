@@ -98,13 +98,13 @@ test("the form, the nodes, the result and the newest event are in view beside Fa
 
 test("the walkthrough's code loads before the first Replay, which responds meanwhile", async () => {
   page = await openPage();
-  const requested = Promise.withResolvers<Route>();
-  await page.route("**/assets/walkthrough-*.js", requested.resolve, { times: 1 });
+  const downloads: Route[] = [];
+  await page.route("**/assets/walkthrough-*.js", (route) => downloads.push(route), { times: 1 });
   await page.goto("?simulate=7");
   await press("Put");
-  const download = await requested.promise;
+  await expect.poll(() => downloads.length).toBe(1);
   await press("Replay");
   await buttonOf(page, "Opening…").waitFor();
-  await download.continue();
+  await downloads[0]!.continue();
   await page.getByRole("region", { name: "Walkthrough" }).waitFor();
 });

@@ -57,7 +57,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.kill(await tool.pidOf("tool"), signal);
     await expect.poll(tool.signals).toBe(1);
     process.kill(await tool.pidOf("tool"), signal);
-    await expect.poll(tool.output).toContain("still running after SIGTERM");
+    await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
     expect(await holderOf(signal)).toBeDefined();
     tool.finish();
     expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([1, 1, undefined]);
@@ -65,7 +65,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 
   test(`an elected candidate resigns on ${signal}`, async () => {
     const tool = start(`elect chair-${signal} ann --ttl 600`);
-    await expect.poll(tool.output).toContain("leads");
+    await expect.poll(() => tool.output()).toContain("leads");
     process.kill(await tool.pidOf("tool"), signal);
     expect([await tool.ended, await holderOf(`chair-${signal}`)]).toEqual([0, undefined]);
   });
@@ -137,7 +137,7 @@ test("on a terminal, the command can let its child finish after Ctrl-C", async (
   const tool = start(`lock cleanup --ttl 600 -- ${job}`, { terminal: true });
   await tool.pidOf("worker");
   tool.child.stdin!.write("\x03");
-  await expect.poll(tool.output).toContain("cleaning");
+  await expect.poll(() => tool.output()).toContain("cleaning");
   tool.finish();
   expect([await tool.ended, tool.signals()]).toEqual([5, 0]);
 });
