@@ -226,6 +226,29 @@ describe("interrupted changes", () => {
     expect(addressesAt(cluster.leader)).toEqual(peers);
   });
 
+  test("a leader that moves again before it has replicated another mover's address needs a forced move", () => {
+    const [cluster, one, two, three] = foundThree();
+    // The entry that only node 1 stores makes it the only node that can win all votes.
+    cluster.partition(one);
+    cluster.step(one, { kind: "propose", proposals: [{ id: 1, data: new Uint8Array(1) }] });
+    const restart = (hosts: AddressClusterNode[], peers: Addresses, forcesMove = false) =>
+      hosts.map((host) =>
+        cluster.start(host.id, peers, { directory: cluster.stop(host), forcesMove }),
+      );
+    const interrupted = restart([one, two, three], { ...MOVED, 3: "c:1" });
+    cluster.isDropped = (message) =>
+      hasConfiguration(message) && addressesAt(cluster.leader)[2] === "b:2";
+    cluster.settle();
+    expect(interrupted.map((host) => addressesAt(host)[2])).toEqual(["b:2", "b:1", "b:1"]);
+    cluster.isDropped = () => false;
+    // Node 1 counts only one mover. The others count two, but their logs are older.
+    const peers = { 1: "a:3", 2: "b:2", 3: "c:1" };
+    const unforced = restart(interrupted, peers);
+    expect(cluster.commits(...unforced)).toBe(false);
+    expect(cluster.commits(...restart(unforced, peers, true))).toBe(true);
+    expect(addressesAt(cluster.leader)).toEqual(peers);
+  });
+
   test("a mover that no peer looks for is elected once it has reached itself", () => {
     const [cluster, one, two, three] = foundThree();
     cluster.partition(one);

@@ -81,10 +81,13 @@ function isBeingReplaced({ nodeId, serverId }: VirtualProcess, { fleet, chain }:
  * Corrects all files if too few healed nodes are at their logged addresses to elect a leader, and
  * forces the move unless every voter takes part. Returns false if the healed nodes lack a majority
  * even after that, or if forcing the move would be unsafe.
+ *
+ * @param hasStalled true if the healed nodes have already missed a deadline for progress
  */
 export function completeMovesIfNeeded(
   cluster: Cluster,
   healed: readonly VirtualProcess[],
+  hasStalled = false,
 ): boolean {
   const { fleet, chain } = cluster;
   const alive = fleet.processes.filter(({ retired, isImpostor }) => !retired && !isImpostor);
@@ -110,13 +113,29 @@ export function completeMovesIfNeeded(
         nodeId === voter && (isPlaced || (configuration.addresses[voter] || address) !== address)
       );
     });
-  const isUnanimous = required.every(
-    ({ configuration }) =>
-      votersOf(configuration).every(takesPart) && !isBlockedByFewMovers(configuration, healed),
-  );
+  const isStuck = hasStalled && healed.some((one) => waitsForLeader(one, healed));
+  const isUnanimous =
+    !isStuck &&
+    required.every(
+      ({ configuration }) =>
+        votersOf(configuration).every(takesPart) && !isBlockedByFewMovers(configuration, healed),
+    );
   cluster.counts.add(isUnanimous ? "most voters moved" : "move forced");
   editConfigurationFiles(healed, members, !isUnanimous);
   return containsVoterMajority(healed, required);
+}
+
+/**
+ * Returns true if a moved voter asks for no unanimous election, because its own log has the current
+ * addresses of a majority. If the others lack those entries, it also refuses them its vote.
+ */
+function waitsForLeader(voter: VirtualProcess, healed: readonly VirtualProcess[]): boolean {
+  const { configuration } = voter.configuration;
+  const placed = healed.filter(
+    ({ nodeId, address }) => configuration.addresses[nodeId] === address,
+  );
+  const isMovedVoter = votersOf(configuration).includes(voter.nodeId) && !placed.includes(voter);
+  return isMovedVoter && containsVoterMajority(placed, [voter.configuration]);
 }
 
 /** Returns true if fewer than half of the voters have moved, and yet the others are no quorum. */
