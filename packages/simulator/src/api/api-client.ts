@@ -184,6 +184,7 @@ export class ApiClient {
     const { nodeId } = yield* this.#findCurrentNode({
       nodeId: chosenId ?? rng.pick(followers).nodeId,
     });
+    if (fleet.find(nodeId)!.isLeader()) throw new Abandoned(`node ${nodeId} became the leader`);
     const links = fleet.all
       .filter((other) => other.nodeId !== nodeId)
       .flatMap((other) => [
@@ -203,8 +204,11 @@ export class ApiClient {
   /** Waits for the end of a call, and returns its error message, or "" for OK. */
   *statusOf(stream: ScriptedStream<unknown>): Coroutine<string> {
     yield* this.until("a call to end", () => stream.error !== undefined);
-    if (stream.error?.code === Status.UNAVAILABLE) throw new Abandoned(stream.error.details);
-    return stream.error?.details ?? "";
+    const details = stream.error?.details ?? "";
+    // After a fault, earlier writes may still exceed the limit of uncommitted bytes.
+    if (stream.error?.code === Status.UNAVAILABLE || details === REJECTION_MESSAGES.tooManyRequests)
+      throw new Abandoned(details);
+    return details;
   }
 
   /** Waits for a call that must succeed, and returns its responses. */
