@@ -185,7 +185,12 @@ export class LedgerScenario implements MachineScenario {
     };
     repair();
     const startIndex = this.#run.checker.commitIndex;
-    return this.#waitFor("be verified after a repair", (each) => isVerified(each, startIndex));
+    // A cluster compares no hashes before its first proposal. `finish` verifies it after the probe.
+    const isReady = (each: ReplicaProcess): boolean =>
+      each.replica.isEmpty
+        ? each.node.basicStatus().appliedIndex >= startIndex
+        : isVerified(each, startIndex);
+    return this.#waitFor("be verified after a repair", isReady);
   }
 
   finish(): void {
