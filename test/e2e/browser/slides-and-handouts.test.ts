@@ -73,14 +73,19 @@ for (const query of ["?simulate=42", "?lesson=a-write"]) {
     const page = await open(site.url + query);
     await page.getByRole("button", { name: /^Node \d, leader/ }).waitFor();
     await page.getByRole("button", { name: "Put", exact: true }).click();
-    const hide = (selector: string) =>
+    const setOpacity = (selector: string, opacity: number) =>
       page.evaluate(
-        `for (const each of document.querySelectorAll("${selector}")) each.style.opacity = 0`,
+        `for (const each of document.querySelectorAll("${selector}")) each.style.opacity = ${opacity}`,
       );
-    await hide(".top, .side, .log-area, .large-log");
-    const whole = await printedInk(page);
-    await hide(".stage > canvas");
-    const nodesAlone = await printedInk(page);
+    const inkWithCanvas = async (opacity: number) => {
+      await setOpacity(".stage > canvas", opacity);
+      return printedInk(page);
+    };
+    await setOpacity(".top, .side, .log-area, .large-log", 0);
+    // The write adds labels between two prints, so the reference is printed both before and after.
+    const before = await inkWithCanvas(0);
+    const whole = await inkWithCanvas(1);
+    const nodesAlone = Math.min(before, await inkWithCanvas(0));
     expect(nodesAlone).toBeGreaterThan(300);
     expect(whole).toBeGreaterThan(0.8 * nodesAlone);
   });
