@@ -24,8 +24,8 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "lease/wait-queue.ts",
-        from: "  if (!wasConnected && createRevision !== modRevision) return null;\n",
-        to: "",
+        from: "if (createRevision === modRevision) return",
+        to: "return",
       },
     ],
   },

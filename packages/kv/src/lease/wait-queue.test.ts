@@ -67,3 +67,18 @@ test("a client that disconnects without retrying is removed from the wait queue"
   write(abandonEntry(join(1n), false) as QueueTxn);
   expect(run(waitUntilFirst(NAME, join(2n)))).toBe(true);
 });
+
+test("a delayed request that is canceled after its write does not release the lock that its retry holds", () => {
+  const { write, run, join } = cluster();
+  expect(run(waitUntilFirst(NAME, join(1n)))).toBe(true);
+  write(abandonEntry(join(1n), true) as QueueTxn);
+  expect(run(waitUntilFirst(NAME, join(2n)))).toBe("waits");
+});
+
+test("a client that cancels its retry while it waits is removed from the wait queue", () => {
+  const { write, run, join } = cluster();
+  join(2n);
+  const entry = join(1n);
+  write(abandonEntry(join(1n), true) as QueueTxn);
+  expect(run(waitUntilFirst(NAME, entry))).toBe(false);
+});

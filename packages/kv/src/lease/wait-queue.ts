@@ -18,12 +18,14 @@ import type {
 } from "../types.ts";
 import type { WatchRequest } from "../watch/watcher.ts";
 
+type QueueOperation = PutRequest | DeleteRangeRequest | RangeRequest | QueueTxn;
+
 /** The subset of txns that the wait queue uses. */
 export interface QueueTxn {
   readonly kind: "txn";
   readonly compare: readonly (Compare & { readonly target: "create" | "mod" })[];
-  readonly success: readonly (PutRequest | DeleteRangeRequest | RangeRequest)[];
-  readonly failure: readonly (PutRequest | RangeRequest)[];
+  readonly success: readonly QueueOperation[];
+  readonly failure: readonly QueueOperation[];
 }
 
 /**
@@ -100,8 +102,23 @@ export function* enqueue(
  */
 export function abandonEntry(entry: WrittenQueueEntry, wasConnected: boolean): QueueTxn | null {
   const { key, createRevision, modRevision } = entry;
-  if (!wasConnected && createRevision !== modRevision) return null;
-  return conditionalTxn(revisionEquals("mod", key, modRevision), { kind: "delete-range", key });
+  const isUnchanged = revisionEquals("mod", key, modRevision);
+  const remove = { kind: "delete-range", key } as const;
+  if (createRevision === modRevision) return conditionalTxn(isUnchanged, remove);
+  if (!wasConnected) return null;
+  // This request may have arrived after its own retry, which holds the lock if the entry is first.
+  const isFirst: RevisionCompare = {
+    ...queueRange(key.subarray(0, key.lastIndexOf(SLASH))),
+    target: "create",
+    result: "greater",
+    operand: createRevision - 1,
+  };
+  return conditionalTxn(isUnchanged, {
+    kind: "txn",
+    compare: [isFirst],
+    success: [],
+    failure: [remove],
+  });
 }
 
 /**
@@ -155,10 +172,7 @@ export function dequeue({ key, createRevision }: Omit<QueueEntry, "lease">): Que
 
 type RevisionCompare = QueueTxn["compare"][number];
 
-function conditionalTxn(
-  condition: RevisionCompare,
-  change: PutRequest | DeleteRangeRequest,
-): QueueTxn {
+function conditionalTxn(condition: RevisionCompare, change: QueueOperation): QueueTxn {
   return { kind: "txn", compare: [condition], success: [change], failure: [] };
 }
 

@@ -162,7 +162,7 @@ class Waiter<S extends Signal> {
     if (joined.outcome === "ok" || !signal.aborted || settings.signal?.aborted === true)
       return joined;
     // The stuck node may still receive the request and its cancellation, and then delete the lease's
-    // key. That key must not hold the lock by then, so the lease is replaced.
+    // key, up to version 0.8.0 even if it holds the lock. The lease is therefore replaced.
     return { ...joined, ...LEASE_EXPIRED, message: "the node stopped responding during the wait" };
   }
 
