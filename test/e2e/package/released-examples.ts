@@ -1,13 +1,10 @@
-/**
- * Runs the examples of earlier releases against the installed package. package.test.ts registers these
- * tests, because building the package a second time would take longer than they do.
- */
+/** Runs the examples of earlier releases in a project that has installed today's package. */
 import { existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { readFolder, unpackFolder } from "../../../tools/release/archive.ts";
-import { releaseRecords } from "../../../tools/release/records.ts";
+import type { ReleaseRecord } from "../../../tools/release/records.ts";
 import { CONNECTION_FAILED, retryOn, stopChildProcess } from "../processes/spawn.ts";
 import { root, type ExternalProject } from "./external-project.ts";
 
@@ -125,10 +122,13 @@ const TESTS: Readonly<Record<string, (example: Example) => Promise<void> | void>
   },
 };
 
-export function testReleasedExamples(project: ExternalProject): void {
+export function testReleasedExamples(
+  project: ExternalProject,
+  records: readonly ReleaseRecord[],
+): void {
   // A folder that several releases shipped unchanged is tested once.
   const distinct = new Map<string, { version: string; name: string; folder: string }>();
-  for (const record of releaseRecords()) {
+  for (const record of records) {
     const examples = join(
       unpackFolder(record.path("programs.archive.gz"), project.directory),
       "examples",
