@@ -44,6 +44,9 @@ const REQUESTS = [
   "cluster",
 ];
 
+/** The operations of a txn print their previous values since 0.9.0. */
+const TXN_WITH_PREVIOUS_VALUES = "txn --then 'put t 2 --prev-kv' --then 'del v --prev-kv'";
+
 /** The client's commands for a playground with two nodes. They need no leader. */
 const FAULTS = [
   "pause 2",
@@ -192,6 +195,10 @@ export async function listOutputs(
   );
   await fetchText(`http://${address}/v3/lease/grant`, { ID: 7, TTL: 600 });
   for (const command of REQUESTS) await run(command);
+  if (checkout.isAfter("0.8.0")) {
+    await run("put v 1");
+    await run(TXN_WITH_PREVIOUS_VALUES);
+  }
   for (const path of ["/version", "/health"])
     lines.push(...fieldsOfLines(path, await fetchText(`http://${address}${path}`)));
   lines.push(...metricsOf(await fetchText(`http://${address}/metrics`)));
