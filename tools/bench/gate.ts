@@ -1,9 +1,10 @@
 /**
  * The release gate, which compares the CPU time per request with that of another checkout. Both
- * clusters are under load at once, so that changes in the host's speed cancel. Each trial has new
+ * clusters are under load at once on one CPU, so that changes in its speed cancel. Each trial has new
  * processes, because V8 optimizes equal code differently from one process to the next.
  */
-import { rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { startCluster } from "../../test/e2e/processes/cluster.ts";
 import type { Baseline } from "./baseline.ts";
@@ -15,8 +16,8 @@ import { formatRatio, ratioOf, type Ratio } from "./ratio.ts";
 const CLIENTS = 64;
 const WARM_UP_SECONDS = 5;
 const SECONDS = 5;
-const TRIALS_MIN = 4;
-const TRIALS_MAX = 12;
+const TRIALS_MIN = 6;
+const TRIALS_MAX = 16;
 /** A ratio above this fails once its interval excludes equal cost. */
 const RATIO_MAX = 1.05;
 /** A pass requires an interval that excludes this ratio. */
@@ -50,6 +51,7 @@ export async function runGate(directory: string, baseline: Baseline, log: Log): 
     await buildLibrary(join(directory, "ours")),
     await buildLibrary(join(directory, "theirs"), baseline.directory),
   ].map(embeddedStarter);
+  pinToOneCpu();
   log(`CPU time per request from ${CLIENTS} clients, as a ratio to ${baseline.commit}`);
   const data = join(directory, "data");
   const rows = [
@@ -60,6 +62,13 @@ export async function runGate(directory: string, baseline: Baseline, log: Log): 
     log(`${workload.padEnd(10)}${formatRatio(ratio)}  ${verdict}`);
   }
   return rows;
+}
+
+/** Pins this process and its later children, because virtual CPUs differ in speed at any moment. */
+function pinToOneCpu(): void {
+  const status = readFileSync("/proc/self/status", "utf8");
+  const [, cpu = "0"] = /^Cpus_allowed_list:\s*(\d+)/m.exec(status) ?? [];
+  execFileSync("taskset", ["--all-tasks", "--cpu-list", "--pid", cpu, String(process.pid)]);
 }
 
 /** Repeats trials until every workload has a verdict. The first starter is ours. */
@@ -78,14 +87,17 @@ async function runTrials<Workload extends string>(
     rmSync(directory, { recursive: true, force: true });
     await using stack = new AsyncDisposableStack();
     const subjects: Subject<Workload>[] = [];
-    for (const start of starters) {
+    // The order alternates, so that neither cluster always starts first.
+    const inOrder = <Item>(items: readonly Item[]): readonly Item[] =>
+      trial % 2 === 0 ? items.toReversed() : items;
+    for (const start of inOrder(starters)) {
       subjects.push(stack.use(await start(join(directory, String(subjects.length)))));
     }
     for (const { workload, ours, theirs } of samples) {
       const load = (seconds: number): Promise<number[]> =>
         Promise.all(subjects.map((subject) => subject.cpuUs(workload, seconds)));
       await load(WARM_UP_SECONDS);
-      const [oursUs = Number.NaN, theirsUs = Number.NaN] = await load(SECONDS);
+      const [oursUs = Number.NaN, theirsUs = Number.NaN] = inOrder(await load(SECONDS));
       ours.push(oursUs);
       theirs.push(theirsUs);
       log(`  trial ${trial}, ${workload}: ${oursUs.toFixed(1)} µs to ${theirsUs.toFixed(1)} µs`);
