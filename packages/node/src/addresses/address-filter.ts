@@ -207,6 +207,9 @@ class AddressFilter {
       case "append-entries":
       case "install-snapshot":
       case "timeout-now":
+        // A restart clears `#requesters`, but the vote is durable.
+        if (isUnlisted && this.#relocation?.hasVotedFor(from, sender, message.term) === true)
+          return true;
         // An unlisted leader that did not ask for this node's vote may belong to a clone of the
         // cluster.
         return isLogged || !isUnlisted || this.#requesters.get(from)?.address === sender.address;

@@ -226,6 +226,27 @@ describe("interrupted changes", () => {
     expect(addressesAt(cluster.leader)).toEqual(peers);
   });
 
+  test.each([
+    ["follow it if `peers` has its address", MOVED, true],
+    ["ignore it if `peers` has another address", { ...MOVED, 1: "a:3" }, false],
+  ])("voters that restart after electing a moved leader %s", (_, peers, isFollowed) => {
+    const [cluster, one, two, three] = foundThree();
+    // The entry that only node 1 stores makes it the only node that can win all votes.
+    cluster.partition(one);
+    cluster.step(one, { kind: "propose", proposals: [{ id: 1, data: new Uint8Array(1) }] });
+    const restart = (host: AddressClusterNode, addresses: Addresses) =>
+      cluster.start(host.id, addresses, { directory: cluster.stop(host), checkQuorum: false });
+    const leader = restart(one, MOVED);
+    const voters = [two, three].map((host) => restart(host, MOVED));
+    cluster.isDropped = ({ type }) => type === "append-entries";
+    cluster.settle();
+    expect(cluster.leader).toBe(leader);
+    for (const voter of voters) restart(voter, peers);
+    cluster.isDropped = () => false;
+    expect(cluster.commits(leader)).toBe(isFollowed);
+    expect(addressesAt(leader)).toEqual(isFollowed ? MOVED : THREE);
+  });
+
   test("a leader that moves again before it has replicated another mover's address needs a forced move", () => {
     const [cluster, one, two, three] = foundThree();
     // The entry that only node 1 stores makes it the only node that can win all votes.

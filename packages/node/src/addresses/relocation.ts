@@ -58,6 +58,13 @@ export class Relocation {
     return sender.relocating === true && !hasLeader && this.isMover(nodeId, sender);
   }
 
+  /** Returns true if this node has no leader, and its vote in `term` went to this mover's id. */
+  hasVotedFor(nodeId: NodeId, sender: Sender, term: Term): boolean {
+    const status = this.#core.basicStatus();
+    const hasVote = status.term === term && status.votedFor === nodeId;
+    return hasVote && status.leaderId === null && this.isMover(nodeId, sender);
+  }
+
   /** Records whether a message agrees with its sender's entry in the file. */
   observe(from: NodeId, sender: Sender, isLogged: boolean): void {
     if (isLogged || sender.unlisted !== true) this.#stale.add(from);
