@@ -270,6 +270,20 @@ describe("interrupted changes", () => {
     expect(addressesAt(cluster.leader)).toEqual(peers);
   });
 
+  test("all voters move although the only electable one does not know that the cluster id is committed", () => {
+    const [cluster, one, two, three] = foundThree();
+    cluster.partition(one);
+    cluster.step(one, { kind: "propose", proposals: [{ id: 1, data: new Uint8Array(1) }] });
+    // A crash may lose the commit index.
+    one.directory.hardState = { ...one.directory.hardState, commitIndex: 0 };
+    const moved = [one, two, three].map((host) =>
+      cluster.start(host.id, MOVED, { directory: cluster.stop(host) }),
+    );
+    expect(moved.map(({ raft }) => raft.senderTo(1).clusterId !== 0)).toEqual([false, true, true]);
+    expect(cluster.commits(...moved)).toBe(true);
+    expect(addressesAt(cluster.leader)).toEqual(MOVED);
+  });
+
   test("a mover that no peer looks for is elected once it has reached itself", () => {
     const [cluster, one, two, three] = foundThree();
     cluster.partition(one);

@@ -10,8 +10,12 @@ const MOVE_REQUEST_ID = -1;
 /** Returns true if a process's ids allow it to give a member a new address. */
 export function mayClaimAddress(core: Raft, nodeId: NodeId, sender: Sender): boolean {
   const expected = core.senderTo(nodeId);
-  // A cluster id that this node cannot check yet may be that of another cluster.
-  if (expected.clusterId === 0 && sender.clusterId !== 0) return false;
+  if (expected.clusterId === 0 && sender.clusterId !== 0) {
+    // The sender may know of a commit that this node has missed. An id that is not in this node's
+    // log may be that of another cluster.
+    const { identities } = core.activeConfiguration().configuration;
+    if (sender.clusterId !== identities?.clusterId) return false;
+  }
   return !isForeign(classifyPeer(expected, sender));
 }
 
