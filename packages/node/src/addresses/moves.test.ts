@@ -284,6 +284,33 @@ describe("interrupted changes", () => {
     expect(addressesAt(cluster.leader)).toEqual(MOVED);
   });
 
+  test("a candidate whose cluster id is uncommitted discards a mover's vote with another cluster id", () => {
+    const [cluster, one, two, three] = foundThree();
+    const peers = { ...MOVED, 1: THREE[1] };
+    const restart = (host: AddressClusterNode) =>
+      cluster.start(host.id, peers, { directory: cluster.stop(host), preVote: false });
+    const { clusterId } = one.raft.senderTo(2);
+    one.directory.hardState = { ...one.directory.hardState, commitIndex: 0 };
+    const [candidate, second, third] = [restart(one), restart(two), restart(three)];
+    cluster.partition(candidate);
+    cluster.settle();
+    expect(candidate.raft.senderTo(2).clusterId).toBe(0);
+    const { term } = candidate.raft.basicStatus();
+    // The directory ids are the registered ones, so only the cluster id can disqualify a vote.
+    const vote = (voter: AddressClusterNode, voterClusterId: number) =>
+      cluster.step(candidate, {
+        kind: "message",
+        from: voter.id,
+        message: { type: "request-vote-response", term, preVote: false, voteGranted: true },
+        sender: { ...voter.raft.senderTo(1), clusterId: voterClusterId },
+      });
+    vote(second, clusterId);
+    vote(third, clusterId + 1);
+    expect(candidate.raft.status()).toMatchObject({ role: "candidate", awaitedVoters: [3] });
+    vote(third, clusterId);
+    expect(cluster.leader).toBe(candidate);
+  });
+
   test("a mover that no peer looks for is elected once it has reached itself", () => {
     const [cluster, one, two, three] = foundThree();
     cluster.partition(one);
