@@ -14,8 +14,10 @@ import { createLoadClient, type LoadClient } from "./go-client.ts";
 import { formatRatio, ratioOf, type Ratio } from "./ratio.ts";
 
 const CLIENTS = 64;
-const WARM_UP_SECONDS = 5;
-const SECONDS = 5;
+/** The first workload also waits for V8 to optimize the code that all of them share. */
+const FIRST_WARM_UP_SECONDS = 12;
+const WARM_UP_SECONDS = 4;
+const SECONDS = 6;
 const TRIALS_MIN = 6;
 const TRIALS_MAX = 16;
 /** A ratio above this fails once its interval excludes equal cost. */
@@ -55,8 +57,8 @@ export async function runGate(directory: string, baseline: Baseline, log: Log): 
   log(`CPU time per request from ${CLIENTS} clients, as a ratio to ${baseline.commit}`);
   const data = join(directory, "data");
   const rows = [
-    ...(await runTrials(["put", "get", "cas"], stores, data, log)),
     ...(await runTrials(["leader", "follower"], embedded, data, log)),
+    ...(await runTrials(["put", "get", "cas"], stores, data, log)),
   ];
   for (const { workload, ratio, verdict } of rows) {
     log(`${workload.padEnd(10)}${formatRatio(ratio)}  ${verdict}`);
@@ -96,7 +98,7 @@ async function runTrials<Workload extends string>(
     for (const { workload, ours, theirs } of samples) {
       const load = (seconds: number): Promise<number[]> =>
         Promise.all(subjects.map((subject) => subject.cpuUs(workload, seconds)));
-      await load(WARM_UP_SECONDS);
+      await load(workload === workloads[0] ? FIRST_WARM_UP_SECONDS : WARM_UP_SECONDS);
       const [oursUs = Number.NaN, theirsUs = Number.NaN] = inOrder(await load(SECONDS));
       ours.push(oursUs);
       theirs.push(theirsUs);
