@@ -59,10 +59,11 @@ export async function runLockedCommand(
   process.once("SIGINT", () => (isCtrlC = !detached));
   await aborted(AbortSignal.any([exit.signal, interrupted, lost]));
   if (child.exitCode === null || SIGNALED_EXIT_CODES.includes(child.exitCode)) {
-    // Ctrl-C has reached the command too, and SIGTERM would interrupt its cleanup.
+    // Ctrl-C has reached the command and its children, and SIGTERM would interrupt their cleanup.
     if (isCtrlC) {
-      const signal = AbortSignal.any([exit.signal, lost]);
-      await setTimeout(CLEANUP_MS, null, { signal }).catch(() => null);
+      const deadlineMs = performance.now() + CLEANUP_MS;
+      while (!lost.aborted && performance.now() < deadlineMs && runningPids(child, tree).size > 0)
+        await setTimeout(POLL_MS);
     }
     await terminate(child, tree, warn);
   }
@@ -81,14 +82,19 @@ async function terminate(
   tree.signal("SIGCONT");
   for (let polls = 1; ; polls += 1) {
     await setTimeout(POLL_MS);
-    const running = new Set(tree.pids());
-    if (child.exitCode === null && child.signalCode === null) running.add(child.pid!);
+    const running = runningPids(child, tree);
     if (running.size === 0) return;
     if (polls === QUIET_POLLS) {
       const pids = [...running].join(" ");
       warn(`The command is still running after SIGTERM. Wait, or run: kill -KILL ${pids}`);
     }
   }
+}
+
+function runningPids(child: ChildProcess, tree: ProcessTree): ReadonlySet<number> {
+  const running = new Set(tree.pids());
+  if (child.exitCode === null && child.signalCode === null) running.add(child.pid!);
+  return running;
 }
 
 /** A supervisor that kills the tool's process group expects the command to die with it. */

@@ -141,3 +141,15 @@ test("on a terminal, the command can let its child finish after Ctrl-C", async (
   tool.finish();
   expect([await tool.ended, tool.signals()]).toEqual([5, 0]);
 });
+
+test("on a terminal, a child can finish after Ctrl-C has ended its wrapper", async () => {
+  const job = `sh -c 'echo "wrapper $$"; sh worker.sh & wait'`;
+  const tool = start(`lock wrapped --ttl 600 -- ${job}`, { terminal: true });
+  const wrapper = await tool.pidOf("wrapper");
+  await tool.pidOf("worker");
+  tool.child.stdin!.write("\x03");
+  await expect.poll(() => existsSync(`/proc/${wrapper}`)).toBe(false);
+  expect(await holderOf("wrapped")).toBeDefined();
+  tool.finish();
+  expect([await tool.ended, tool.signals()]).toEqual([1, 0]);
+});
