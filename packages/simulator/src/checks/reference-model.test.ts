@@ -1,5 +1,6 @@
 /** Tests the reference model against the real key-value state machine. */
-import { createKv, encodeCommand } from "@raftarium/kv";
+import { bytesOf } from "@raftarium/bytes";
+import { abandonEntry, createKv, encodeCommand } from "@raftarium/kv";
 import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
 import { createRng } from "../base/rng.ts";
@@ -45,4 +46,22 @@ test("the reference model returns the value and revision at any earlier index", 
     "2",
   ]);
   expect([0, 1, 2, 3, 4].map((index) => model.revisionAt(index))).toEqual([1, 2, 2, 3, 4]);
+});
+
+test.each([
+  ["keeps the holder's key", 1n, "revision 4: m/1=v, m/2=v"],
+  ["deletes a waiter's key", 2n, "revision 5: m/1=v"],
+])("in the reference model, the cleanup of a repeated Lock call %s", (_, lease, state) => {
+  const model = new ReferenceModel();
+  for (const id of [1n, 2n]) model.applyLeased({ kind: "lease-grant", id, ttl: 10 });
+  for (const id of [1n, 2n, lease])
+    model.applyLeased({ kind: "put", key: bytesOf(`m/${id}`), value: bytesOf("v"), lease: id });
+  const entry = {
+    key: bytesOf(`m/${lease}`),
+    lease,
+    createRevision: 1 + Number(lease),
+    modRevision: 4,
+  };
+  model.applyLeased(abandonEntry(entry, true)!);
+  expect(model.stateText()).toBe(state);
 });
