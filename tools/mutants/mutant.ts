@@ -32,3 +32,8 @@ export function withFaults(...kinds: Swarm["faults"][number]["kind"][]): Partial
   const faults = kinds.map((kind) => ({ kind, intervalUs: 3_000_000, durationUs: 1_500_000 }));
   return { clientCount: 1, faults };
 }
+
+export const LOCK_CONTENTION: Partial<Swarm> = {
+  ...withFaults("isolate node", "slow link"),
+  lockUserCount: 3,
+};

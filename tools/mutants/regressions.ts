@@ -1,8 +1,6 @@
 /** Mutants that restore bugs which the simulator found in this project. */
 import type { Mutant } from "./mutant.ts";
-import { withFaults } from "./mutant.ts";
-
-const LOCK_CONTENTION = { ...withFaults("isolate node", "slow link"), lockUserCount: 3 };
+import { LOCK_CONTENTION, withFaults } from "./mutant.ts";
 
 export const REGRESSION_MUTANTS: readonly Mutant[] = [
   {
@@ -14,6 +12,11 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
         file: "lease/wait-queue.ts",
         from: 'revisionEquals("mod", key, modRevision)',
         to: 'revisionEquals("create", key, createRevision)',
+      },
+      {
+        file: "lease/wait-queue.ts",
+        from: "if (createRevision === modRevision)",
+        to: "if (wasConnected || createRevision === modRevision)",
       },
     ],
   },

@@ -1,5 +1,5 @@
 /** Mutants for watches, leases and locks. */
-import type { Mutant } from "./mutant.ts";
+import { LOCK_CONTENTION, type Mutant } from "./mutant.ts";
 
 export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
@@ -74,6 +74,7 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
     bug: "a late keep-alive renews a lease whose revocation is pending",
     packageName: "kv",
+    overrides: LOCK_CONTENTION,
     patches: [
       {
         file: "lease/lessor.ts",
@@ -107,6 +108,7 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
     bug: "a waiter acquires a lock as soon as its predecessor leaves the queue",
     packageName: "kv",
+    overrides: LOCK_CONTENTION,
     patches: [
       {
         file: "lease/wait-queue.ts",
