@@ -289,7 +289,7 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     bug: "only the last attempt decides whether a write's outcome is unknown",
     // A session write takes effect with an unknown outcome, its last retry is rejected, and the
     // client reports a definite failure.
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
         file: "client/call-state.ts",

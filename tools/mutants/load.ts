@@ -15,6 +15,7 @@ import { build, type Plugin } from "esbuild";
 import type * as Kv from "@raftarium/kv";
 import type * as Node from "@raftarium/node";
 import type * as Raft from "@raftarium/raft";
+import type * as Services from "@raftarium/services";
 import type * as Storage from "@raftarium/storage";
 import type { Sabotage } from "@raftarium/simulator";
 
@@ -145,10 +146,15 @@ export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   }
 }
 
-/** The exports of a patched package, which is the Raft, node, storage or key-value package. */
-type PatchedExports = Partial<typeof Raft & typeof Node & typeof Storage & typeof Kv>;
+/** The exports of a patched package. */
+type PatchedExports = Partial<
+  typeof Raft & typeof Node & typeof Services & typeof Storage & typeof Kv
+>;
 
-function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabotage {
+/** The files of services that a `Sabotage` can replace. Bugs in the others need `--ordinary`. */
+const REPLACEABLE_SERVICES = /^client\/(call-state|retries|session-pool)\.ts$/;
+
+function selectComponents({ packageName, patches }: Mutant, loaded: PatchedExports): Sabotage {
   switch (packageName) {
     case "raft":
       return { createRaft: required(loaded.createRaft) };
@@ -158,16 +164,17 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
         foundersAtStart: required(loaded.foundersAtStart),
         withSessions: required(loaded.withSessions),
         Attempts: required(loaded.RequestDispatcher),
-        Retries: required(loaded.Retries),
-        SessionPool: required(loaded.SessionPool),
         Turns: required(loaded.CooperativeScheduler),
         confirmLeadership: required(loaded.confirmLeadership),
         BoundedStream: required(loaded.BoundedStream),
       };
     case "services":
     case "protocol":
+      if (patches.every(({ file }) => REPLACEABLE_SERVICES.test(file))) {
+        return { Retries: required(loaded.Retries), SessionPool: required(loaded.SessionPool) };
+      }
       throw new Error(
-        `expected a bug in raft, node, storage or kv, got one in ${packageName}; add --ordinary`,
+        `expected a bug in a component that the simulator can replace, got one in ${packageName}; add --ordinary`,
       );
     case "storage":
       return { openStorage: required(loaded.openStorage) };

@@ -39,7 +39,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client reports a write as failed although an earlier attempt may have succeeded",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
         file: "client/call-state.ts",
@@ -50,7 +50,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client without a session retries a write whose outcome is unknown",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
         file: "client/call-state.ts",
@@ -61,7 +61,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write whose session was evicted is reported as failed after an unknown outcome",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
         file: "client/call-state.ts",
@@ -72,7 +72,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a session reuses a sequence number when its writes end out of order",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
         file: "client/session-pool.ts",

@@ -6,7 +6,7 @@
  * while `snapshot` returns an immutable view at a cost proportional to what changed since the
  * previous snapshot.
  */
-import { corroborate } from "./edited-nodes/corroborate.ts";
+import { corroborate } from "./corroborate.ts";
 import type { NodeId } from "@raftarium/raft";
 import type { Observation, ObservationKind } from "./observation.ts";
 import { beginIncarnation, foldNode, newNode, type Mutable, type NodeDraft } from "./node-fold.ts";

@@ -17,11 +17,11 @@ export { failed, goStatusName, ERROR_MESSAGES } from "./base/errors.ts";
 export type { EventLoop } from "./base/event-loop.ts";
 export { exclusionText, unexpectedAddressText, awaitedVotersText } from "./base/membership.ts";
 export type { MembershipStatus } from "./base/membership.ts";
+export { Retries } from "./client/retries.ts";
+export { SessionPool, type SessionSlot } from "./client/session-pool.ts";
 export { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./embedded/errors.ts";
 export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
 export type { LocalRequest } from "./embedded/local-client.ts";
-export { HistoryRetention } from "./handlers/auto-compaction.ts";
-export { diagnoseLocally } from "./handlers/diagnosis.ts";
 export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";
 export { SNAPSHOT_STREAMS_MAX } from "./handlers/snapshot-stream.ts";
 export { describeQuery, stateMachineService } from "./handlers/state-machine.ts";
@@ -35,12 +35,7 @@ export {
   superviseReplica,
 } from "./replica/reports.ts";
 export type { DivergenceRecord } from "./replica/reports.ts";
-export {
-  COUNTED_BYTES_MIN,
-  SMALL_BYTES_MAX,
-  BYTES_PER_TURN_MAX,
-  Backpressure,
-} from "./rpc/backpressure.ts";
+export { SMALL_BYTES_MAX } from "./rpc/backpressure.ts";
 export { setClientId, clientOf } from "./rpc/client-info.ts";
 export { SERVICE_COMPONENTS } from "./rpc/components.ts";
 export { ForwardedCalls } from "./rpc/forwarded-calls.ts";
@@ -57,7 +52,7 @@ export type { SendToPeer, PeerRequest, PeerResult, PeerChannel } from "./rpc/pee
 export { ReadPath } from "./rpc/reads.ts";
 export { RpcTracker } from "./rpc/request.ts";
 export { clusterIdOf } from "./rpc/response-headers.ts";
-export { STALLED_MS_MAX, StreamBudget } from "./rpc/stream-budget.ts";
+export { STALLED_MS_MAX } from "./rpc/stream-budget.ts";
 export { WritePath } from "./rpc/writes.ts";
 export { handOverLeadership } from "./runtime/handover.ts";
 export { TickSource, createNodeClock } from "./runtime/tick-source.ts";

@@ -16,7 +16,7 @@ interface Build {
   readonly isCoreEdited: boolean;
 }
 
-/** The state that apps/web/src/base/edits.ts receives. */
+/** The state that apps/web/src/state/edits.ts receives. */
 interface Edits {
   readonly isStaleByPid: Readonly<Record<number, boolean>>;
   readonly staleNodeIds: readonly number[];

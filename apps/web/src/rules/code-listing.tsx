@@ -5,7 +5,7 @@ import { hasDeliberateBug } from "@raftarium/narration";
 import type { ClusterNode } from "@raftarium/observer";
 import { useLayoutEffect, useRef, useState } from "react";
 import CODE from "virtual:rule-code";
-import { editsStore, isSourceNewer } from "../base/edits.ts";
+import { editsStore, isSourceNewer } from "../state/edits.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
 

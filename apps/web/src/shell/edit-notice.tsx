@@ -1,6 +1,6 @@
 /** Says that the nodes run older code than the sources under `pnpm dev`, and offers to start over. */
 import { useEffect } from "react";
-import { editsStore } from "../base/edits.ts";
+import { editsStore } from "../state/edits.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
 import { startProcessesOver, useCanStartOver } from "./start-over.ts";

@@ -4,7 +4,7 @@ import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/cli
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
 import { endpointsOf } from "@raftarium/node";
-import { nextJoinStep, type LeaveStep } from "@raftarium/node/kubernetes";
+import { nextJoinStep, type LeaveStep } from "@raftarium/services/kubernetes";
 import type { Member } from "@raftarium/protocol/etcd";
 import type { NodeConfig } from "../config/load.ts";
 import { clientFilesOf } from "../net/tls-certificates.ts";

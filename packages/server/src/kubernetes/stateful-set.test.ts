@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { shouldRemainMember } from "@raftarium/node/kubernetes";
+import { shouldRemainMember } from "@raftarium/services/kubernetes";
 import { readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
 const account = mkdtempSync(join(tmpdir(), "raftarium-account-"));

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
-import type { StatefulSet } from "@raftarium/node/kubernetes";
+import type { StatefulSet } from "@raftarium/services/kubernetes";
 
 export interface ApiServer {
   readonly host: string;

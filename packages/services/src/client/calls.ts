@@ -5,7 +5,6 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { Retries, type CallKind } from "@raftarium/node/client";
 import { ADVICE_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
 import { RpcError, Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
@@ -13,6 +12,8 @@ import type { Timers } from "../base/event-loop.ts";
 import type { Signal } from "../base/signal.ts";
 import { causeOfAttempt, nameOfCode, outcomeOfAttempt } from "./outcome.ts";
 import type { AttemptError, Failure, Outcome } from "./outcome.ts";
+import type { CallKind } from "./call-state.ts";
+import { Retries } from "./retries.ts";
 
 export interface AttemptSettings {
   readonly timeoutMs: number;

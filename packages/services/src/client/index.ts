@@ -5,6 +5,7 @@
 export { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 export type { Timers } from "../base/event-loop.ts";
 export { onAbort, type Controller, type Signal } from "../base/signal.ts";
+export type { CallKind, FailureCause } from "./call-state.ts";
 export * from "./calls.ts";
 export * from "./lease.ts";
 export * from "./lock.ts";

@@ -1,5 +1,5 @@
 /** Classifies the result of a call as ok, definitely failed, or unknown. */
-import type { FailureCause } from "@raftarium/node/client";
+import type { FailureCause } from "./call-state.ts";
 import { OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
 import { Status, statusName, type RpcError } from "@raftarium/protocol/rpc";
 

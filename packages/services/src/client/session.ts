@@ -1,6 +1,6 @@
 /** The headers that place a write in a session. */
 import type { SessionPosition } from "@raftarium/node";
-import { SequenceWindow } from "@raftarium/node/client";
+import { SequenceWindow } from "./session-pool.ts";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
 

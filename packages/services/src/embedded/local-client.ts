@@ -11,14 +11,8 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { CallState, SESSION_LIMITS, SessionPool, loggedCommand } from "@raftarium/node";
-import type {
-  FailureCause,
-  NodeApi,
-  ProposalOutcome,
-  SessionSlot,
-  ReplicaCoordinator,
-} from "@raftarium/node";
+import { SESSION_LIMITS, loggedCommand } from "@raftarium/node";
+import type { NodeApi, ProposalOutcome, ReplicaCoordinator } from "@raftarium/node";
 import { formatValue } from "@raftarium/node/machine";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import {
@@ -48,6 +42,8 @@ import { LinkedList, type ListLink } from "./linked-list.ts";
 import { LocalCall, type RequestAttempt } from "./local-call.ts";
 import type { Executor } from "../base/coroutine.ts";
 import { sessionHeadersOf } from "../client/session.ts";
+import { CallState, type FailureCause } from "../client/call-state.ts";
+import { SessionPool, type SessionSlot } from "../client/session-pool.ts";
 
 /**
  * - `proposal`: a command, which a session makes safe to repeat if it is forwarded

@@ -1,7 +1,7 @@
 /** Runs the client library's calls over simulated connections, and checks the outcomes that it reports. */
 import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
 import type { KvResponse } from "@raftarium/kv";
-import type { CallKind } from "@raftarium/node";
+import type { CallKind } from "@raftarium/services/client";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { createCaller, spawn, waitFor } from "@raftarium/services/client";

@@ -1,5 +1,5 @@
 /** Tests the Kubernetes reconciliation in the simulator, and that its bugs are found. */
-import { nextJoinStep, nextPodStep, planPodStart } from "@raftarium/node/kubernetes";
+import { nextJoinStep, nextPodStep, planPodStart } from "@raftarium/services/kubernetes";
 import { expect, test } from "vitest";
 import type { Sabotage } from "../base/environment.ts";
 import { simulate } from "../fuzz/simulation.ts";

@@ -1,6 +1,6 @@
 /** Performs the I/O of `raftarium node --kubernetes` around the production code's decisions. */
-import * as production from "@raftarium/node/kubernetes";
-import type { Pod, PodMembership, PodSettings, StatefulSet } from "@raftarium/node/kubernetes";
+import * as production from "@raftarium/services/kubernetes";
+import type { Pod, PodMembership, PodSettings, StatefulSet } from "@raftarium/services/kubernetes";
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";

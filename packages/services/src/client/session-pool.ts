@@ -1,6 +1,6 @@
 /** The client's side of sessions (thesis, section 6.3): sequence numbers and their acknowledgment. */
 import { knob } from "@raftarium/bytes";
-import type { SessionPosition } from "../sessions/commands.ts";
+import type { SessionPosition } from "@raftarium/node";
 
 /** Numbers the writes of one session. Several may be in flight, and they may end in any order. */
 export class SequenceWindow {

@@ -4,9 +4,9 @@
  * already handle that, because older versions report no reasons.
  */
 import type { NodeId, RoleReason } from "@raftarium/raft";
-import type { BodyOf, Observation, ObservationBody, RefusedVote } from "../observation.ts";
-import { isMajority, isQuorum, reachesMajority } from "../reachability.ts";
-import { reasonText } from "../reasons.ts";
+import type { BodyOf, Observation, ObservationBody, RefusedVote } from "./observation.ts";
+import { isMajority, isQuorum, reachesMajority } from "./reachability.ts";
+import { reasonText } from "./reasons.ts";
 import {
   EDITED,
   lacksEntry,
@@ -14,7 +14,7 @@ import {
   termAt,
   type ClusterNode,
   type ClusterView,
-} from "../view.ts";
+} from "./view.ts";
 
 /** @param viewBefore returns the view before the observation. Most observations do not need it. */
 export function corroborate(observation: Observation, viewBefore: () => ClusterView): Observation {

@@ -1,6 +1,6 @@
 /** Tracks which node processes were built from the current sources, under `pnpm dev`. */
 import { EDITED, type ClusterNode } from "@raftarium/observer";
-import { createStore } from "./store.ts";
+import { createStore } from "../base/store.ts";
 
 export interface Edits {
   /** For each process id that the playground has started, whether the sources differ from its build. */

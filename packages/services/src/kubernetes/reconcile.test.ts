@@ -1,7 +1,7 @@
 /** Tests the steps of a pod that joins a cluster or is scaled down. */
 import { membersOf } from "@raftarium/raft";
 import { expect, test } from "vitest";
-import { AddressCluster, type AddressClusterNode } from "../testing/address-cluster.ts";
+import { AddressCluster, type AddressClusterNode } from "@raftarium/node/testing/address-cluster";
 import { podOf } from "./pod.ts";
 import { nextJoinStep, nextLeaveStep, podRecord } from "./reconcile.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the diagnosis that a node reports in its status. */
 import { EMPTY_NODE } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { diagnoseLocally } from "@raftarium/services";
+import { diagnoseLocally } from "./diagnosis.ts";
 
 const configuration = { ...EMPTY_NODE.configuration, voters: [1, 2, 3, 4, 5] };
 const NODE = { ...EMPTY_NODE, nodeId: 1, configuration };

@@ -1,5 +1,5 @@
 /** Maps a pod to its address and to its cluster member, which is either configured or added later. */
-import { endpointsOf, isSameAddress } from "../addresses/endpoints.ts";
+import { endpointsOf, isSameAddress } from "@raftarium/node";
 
 type Peers = { id: number; address: string }[];
 

@@ -1,8 +1,6 @@
 /** Decides which membership changes bring a cluster in line with its StatefulSet. */
 import type { NodeId, RaftStatus } from "@raftarium/raft";
-import { isSameAddress } from "../addresses/endpoints.ts";
-import type { Raft } from "../addresses/types.ts";
-import { membershipOf } from "../membership-state.ts";
+import { isSameAddress, membershipOf, type Raft } from "@raftarium/node";
 import { ordinalAt, podNamesAt, type Pod, type PodMembership, type PodSettings } from "./pod.ts";
 
 /** The fields of an apps/v1 StatefulSet that are used here. */

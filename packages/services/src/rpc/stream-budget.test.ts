@@ -1,8 +1,10 @@
 /** Tests the limits on the unread responses of streams. */
-import { Chunks, CloseListeners } from "@raftarium/grpc";
+import { Chunks } from "@raftarium/protocol/chunks";
+import { CloseListeners } from "@raftarium/protocol/rpc";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { Backpressure, STALLED_MS_MAX, StreamBudget } from "@raftarium/services";
-import { NODE_LOOP } from "../base/clock.ts";
+import { Backpressure } from "./backpressure.ts";
+import { STALLED_MS_MAX, StreamBudget } from "./stream-budget.ts";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 
 const MIB = 1024 * 1024;
 const LIMITS = { unsentBytesPerClientMax: 8 * MIB, unsentBytesMax: 64 * MIB };

@@ -1,13 +1,13 @@
 /** Tests the limits on buffered responses. */
-import { CloseListeners, type Caller } from "@raftarium/grpc";
+import { CloseListeners, type Caller } from "@raftarium/protocol/rpc";
 import { expect, test } from "vitest";
 import {
   BYTES_PER_TURN_MAX,
   COUNTED_BYTES_MIN,
   SMALL_BYTES_MAX,
   Backpressure,
-} from "@raftarium/services";
-import { NODE_LOOP } from "../base/clock.ts";
+} from "./backpressure.ts";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 
 const KIB = 1024;
 /** The size of a large response. Several of them fit in the budget of one event loop turn. */

@@ -1,7 +1,7 @@
 /** Tests the time-based retention of MVCC history. */
 import { bytesOf, createKv, encodePut } from "@raftarium/kv";
 import { expect, test } from "vitest";
-import { HistoryRetention } from "@raftarium/services";
+import { HistoryRetention } from "./auto-compaction.ts";
 
 function put(kv: ReturnType<typeof createKv>, count: number, value = "1"): void {
   for (let at = 0; at < count; at += 1) kv.apply(encodePut(bytesOf("a"), bytesOf(value)), 1);
