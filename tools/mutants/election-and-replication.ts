@@ -147,8 +147,8 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "follower.ts",
-        from: "Math.min(message.leaderCommit, lastNewIndex)",
-        to: "Math.min(message.leaderCommit, log.lastIndex)",
+        from: "Math.min(leaderCommit, lastNewIndex)",
+        to: "Math.min(leaderCommit, core.log.lastIndex)",
       },
     ],
   },

@@ -144,8 +144,8 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "progress.ts",
-        from: "    if (index <= this.matchIndex) return false;\n    this.matchIndex = index;",
-        to: "    if (index === this.matchIndex) return false;\n    this.matchIndex = index;",
+        from: "    if (index <= this.matchIndex) return;\n    this.matchIndex = index;",
+        to: "    if (index === this.matchIndex) return;\n    this.matchIndex = index;",
       },
     ],
   },

@@ -31,7 +31,7 @@ const FUNCTIONS: Readonly<Record<RuleName, CodeLocation>> = {
   "consistency-check": core("core", "logMatches"),
   "truncate-on-conflict": core("follower", "appendNew"),
   "append-new": core("follower", "appendNew"),
-  "follow-commit": core("follower", "handleAppendEntries"),
+  "follow-commit": core("follower", "followCommit"),
   heartbeat: core("replication", "broadcastHeartbeat"),
   "leader-append": core("replication", "appendOwn"),
   replicate: core("replication", "sendEntries"),

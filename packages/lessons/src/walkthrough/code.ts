@@ -53,7 +53,7 @@ const CAMPAIGN = core("election", "becomeCandidate", "enterTerm(", "core.votedFo
 const UP_TO_DATE = core("core", "isUpToDate", "return lastLogTerm >");
 const LEASE = core("election", "inLeaderLease", "return core.role");
 const LOG_MATCHES = core("core", "logMatches", "return this.log.term(");
-const FOLLOW_COMMIT = onAppend("const commitIndex =", "if (commitIndex >");
+const FOLLOW_COMMIT = core("follower", "followCommit", "const commitIndex =", "if (commitIndex >");
 const APPLY = core(
   "raft",
   "settle",
