@@ -24,6 +24,7 @@ import {
   validatePartition,
 } from "./link.ts";
 import { NODE_ACTIONS, isNodeAction, type NodeActionKind } from "./node-actions.ts";
+import { validateSites } from "./sites.ts";
 import { validateTiming } from "./timing.ts";
 import {
   hostFaultOf,
@@ -112,6 +113,14 @@ const ACTIONS = {
       return `part ${groups.map((group) => group.join(", ")).join(" | ")}`;
     },
     check: ({ groups }, nodeIds) => validatePartition(groups, nodeIds),
+  },
+  sites: {
+    call: "setSites",
+    describe: ({ groups }) =>
+      groups.length < 2
+        ? "place all nodes in one site"
+        : `place the nodes in sites of ${groups.map(({ length }) => length).join(" + ")}`,
+    check: validateSites,
   },
   "set-voters": {
     call: "setVoters",

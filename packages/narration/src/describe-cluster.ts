@@ -11,6 +11,8 @@ import {
   isKnownViolation,
   linksByKey,
   setsOnlyElections,
+  siteOf,
+  sitesOf,
   type BodyOf,
 } from "@raftarium/observer";
 import { describeLinkChanges } from "./describe-links.ts";
@@ -127,6 +129,22 @@ export const clusterDescribers: ObservationDescribers = {
     const isAutomatic = defaultSpeed !== undefined && defaultSpeed !== speed;
     const cause = isAutomatic ? ", because a program took a lease" : "";
     return feedEvent(null, richText`The speed is now ${strong(speedText(speed))}${cause}`);
+  },
+  "sites-changed"({ body, view }) {
+    const [before, after] = [sitesOf(view), sitesOf(body)];
+    if (body.sites === undefined) return feedEvent(null, [strong("The nodes are now in one site")]);
+    const { roundTripMs } = body.sites;
+    const moved = after.flatMap(({ name, nodeIds }) =>
+      nodeIds.filter((id) => siteOf(view, id)?.name !== name).map((id) => ({ id, name })),
+    );
+    const [first] = moved;
+    // A removed node has a line of its own, and the state is resent after a reconnection.
+    if (first === undefined && roundTripMs === view.sites?.roundTripMs) return null;
+    if (before.length > 0 && moved.length === 1 && siteOf(view, first!.id) === undefined)
+      return feedEvent(null, richText`${strong(`Node ${first!.id}`)} is in site ${first!.name}`);
+    const count = ["one site", "two sites", "three sites"][after.length - 1];
+    const title = strong(`The nodes are now in ${count}`);
+    return feedEvent(null, richText`${title}, with a round trip of ${roundTripMs} ms`);
   },
   "timing-changed"({ body: { timing }, view }) {
     const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;

@@ -207,6 +207,9 @@ export class Fold {
       else this.#view.extraDelayMs = body.extraDelayMs;
     } else if (body.kind === "timing-changed") {
       this.#view.timing = body.timing;
+    } else if (body.kind === "sites-changed") {
+      if (body.sites === undefined) delete this.#view.sites;
+      else this.#view.sites = body.sites;
     } else if (body.kind === "load-changed") {
       this.#view.load = body.load;
     } else if (body.kind === "invariant-violated" && body.hasEnded === true) {

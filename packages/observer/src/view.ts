@@ -17,6 +17,7 @@ import type {
   MessageId,
   Observation,
   RaftTiming,
+  SitePlacement,
   RefusedVote,
   RequestOutcome,
 } from "./observation.ts";
@@ -287,6 +288,8 @@ export interface ClusterView {
   readonly extraDelayMs?: number;
   /** The timing override. Omitted if the nodes use their configured timing. */
   readonly timing?: RaftTiming;
+  /** The sites of the nodes. Omitted if all nodes are in one site. */
+  readonly sites?: SitePlacement;
   /** The background load. Omitted if no load has been reported. */
   readonly load?: LoadView;
   /** At most `REQUESTS_IN_VIEW_MAX` recent requests, oldest first. */

@@ -4,8 +4,7 @@
  * nodes that run in the playground have a gate.
  *
  * Delays are in cluster time, measured from the send time on the monotonic clock that all processes
- * on the host share. At speeds below 1, every link gets an extra delay (SLOW_MOTION_DELAY_MS) so
- * that messages in flight are visible in the web UI.
+ * on the host share. A fault's delay adds to the latency of sites or of slow motion.
  */
 import {
   NO_LINK_FAULT,
@@ -15,7 +14,7 @@ import {
   type LinkFault,
 } from "@raftarium/faults";
 import { flightOf, type Envelope } from "@raftarium/node";
-import { SLOW_MOTION_DELAY_MS, messageKindOf } from "@raftarium/observer";
+import { baseLatencyMs, messageKindOf, type LatencySettings } from "@raftarium/observer";
 import type { MessageId, MessageKind, ObservationBody } from "@raftarium/observer";
 import { ClusterClock } from "./cluster-clock.ts";
 
@@ -30,7 +29,7 @@ const SLACK_US = 500;
  */
 const TIMER_MS_MAX = 1_000_000_000;
 
-export interface GateSettings {
+export interface GateSettings extends LatencySettings {
   /** The ratio of cluster time to real time, above 0. For example, 0.05 is twenty times slower. */
   readonly speed: number;
   readonly frozen: boolean;
@@ -84,6 +83,7 @@ export class LinkGate {
   /** The held messages, sorted by due time and then by arrival. */
   #held: HeldMessage[] = [];
   #faults = new Map<number, LinkFault>();
+  #latency: LatencySettings = { speed: 1 };
   #output: GateOutput | null = null;
   #timer: NodeJS.Timeout | null = null;
   #timerDue = 0;
@@ -104,12 +104,14 @@ export class LinkGate {
   }
 
   /** Replaces all settings, which also apply to messages in flight. This method is idempotent. */
-  configure({ speed, frozen, links }: GateSettings): void {
+  configure(settings: GateSettings): void {
+    const { speed, frozen, links } = settings;
     if (!(Number.isFinite(speed) && speed > 0)) {
       throw new RangeError(`cannot set the speed: expected a number above 0, got ${speed}`);
     }
     const incoming = links.filter(({ target }) => target === this.#options.nodeId);
     this.#faults = new Map(incoming.map((link) => [link.source, link]));
+    this.#latency = settings;
     this.#dropCutMessages();
     if (this.#clock.set(speed, frozen)) {
       this.#disarm();
@@ -204,9 +206,9 @@ export class LinkGate {
   }
 
   #dueUs(envelope: Envelope, fault: LinkFault, lane: string | null): number {
-    const slowMotionMs = this.#clock.speed < 1 ? SLOW_MOTION_DELAY_MS : 0;
+    const baseMs = baseLatencyMs(this.#latency, envelope.source, this.#options.nodeId);
     const jitterMs = fault.jitterMs > 0 ? fault.jitterMs * this.#options.random() : 0;
-    const delayUs = (fault.delayMs + jitterMs + slowMotionMs) * 1000;
+    const delayUs = (fault.delayMs + jitterMs + baseMs) * 1000;
     const elapsedUs = this.#options.clocksDiffer ? 0 : this.#clock.sinceUs(envelope.sentAtUs);
     const leftUs = Math.max(0, delayUs - elapsedUs);
     const due = this.#clock.nowUs() + leftUs;

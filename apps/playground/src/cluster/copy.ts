@@ -20,7 +20,10 @@ type ClusterCopy = MessageInitShape<typeof CopyClusterResponseSchema>;
 type NodeCopy = MessageInitShape<typeof NodeCopySchema>;
 
 export interface ClusterCopyOptions {
-  readonly cluster: Pick<ClusterController, "frozen" | "processes" | "route" | "links" | "timing">;
+  readonly cluster: Pick<
+    ClusterController,
+    "frozen" | "processes" | "route" | "links" | "sitesField" | "timing"
+  >;
   readonly stream: Pick<ObservationStream, "view" | "caughtUp">;
   /** The cluster name in the nodes' configuration files. */
   readonly name: string;
@@ -61,7 +64,13 @@ export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterC
     if (nodes !== null && isDeepStrictEqual(before, after)) {
       const timing = cluster.timing();
       const links = cluster.links().map(linkToWire);
-      return { cluster: name, nodes, links, ...(timing !== null && { timing }) };
+      return {
+        cluster: name,
+        nodes,
+        links,
+        ...cluster.sitesField(),
+        ...(timing !== null && { timing }),
+      };
     }
     if (performance.now() > untilMs) {
       const reason = "expected it to be idle, but clients are writing";

@@ -1,24 +1,25 @@
 /**
- * Holds the current speed, freeze state, and link, disk, clock and client faults. Each node receives them
+ * Holds the current speed, freeze state, sites, and link, disk, clock and client faults. Each node receives them
  * on every change, and before it may send messages after starting or resuming.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
-  NO_LINK_FAULT,
+  SiteTable,
+  type ActionOf,
   createHostFaultTable,
   type HostFaultAction,
   createLinkTable,
   validateAction,
   type LinkView,
 } from "@raftarium/faults";
-import { clientSettingsToWire, linkToWire } from "@raftarium/protocol";
+import { clientSettingsToWire, linkToWire, sitesToWire } from "@raftarium/protocol";
 import { createClientSettings } from "./client-settings.ts";
 import { createConfigSync } from "./config-sync.ts";
 import type { NodeConnections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
 import type { AttachedHooks, ProcessController } from "./processes.ts";
 import { sleep } from "../base/clock.ts";
-import { unavailable } from "../base/errors.ts";
+import { failedPrecondition, unavailable } from "../base/errors.ts";
 import { createTimeSettings, type TimeOptions } from "./time-settings.ts";
 
 /**
@@ -28,6 +29,9 @@ import { createTimeSettings, type TimeOptions } from "./time-settings.ts";
 const FIRST_CONFIGURE_MS_MAX = 60_000;
 const EXIT_REPORT_MS_MAX = 2_000;
 const EXIT_POLL_MS = 20;
+const ATTACHED_SITES_REFUSAL =
+  "cannot place the nodes in sites: expected the playground's own nodes, found attached ones, " +
+  "whose network has its own latency; try the layout with `raftarium start`";
 
 export interface ClusterSettingsOptions extends TimeOptions {
   /** Set for attached nodes, which receive no settings until the user first changes one. */
@@ -43,6 +47,8 @@ export function createClusterSettings(
   const { stream } = options;
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
   const links = createLinkTable(nodeIds);
+  const sites = new SiteTable((change) => stream.emit(0, 1, change));
+  const sitesField = () => sites.placement && { sites: sitesToWire(sites.placement) };
   const hostFaults = createHostFaultTable(({ nodeId }, change) =>
     stream.emit(nodeId, supervisor.view(nodeId).incarnation, change),
   );
@@ -56,7 +62,9 @@ export function createClusterSettings(
         speed: time.speed(),
         frozen: time.frozen(),
         ...(timing !== null && { timing }),
-        links: linksTo(nodeId, nodeIds(), links.links(), time.extraDelayMs()).map(linkToWire),
+        links: links.links().flatMap((each) => (each.target === nodeId ? linkToWire(each) : [])),
+        extraDelayMs: time.extraDelayMs(),
+        ...sitesField(),
         ...hostFaults.of(nodeId),
         clients: clients.faults().map(clientSettingsToWire),
       });
@@ -118,6 +126,14 @@ export function createClusterSettings(
     heal: () => changeLinks([], healAll),
     ...clients.actions,
     links: () => links.links(),
+    async setSites(action: ActionOf<"sites">): Promise<void> {
+      if (options.attached !== undefined) throw failedPrecondition(ATTACHED_SITES_REFUSAL);
+      validateAction(action, nodeIds());
+      sites.set(action);
+      await configureAll(nodeIds());
+    },
+    /** Returns the `sites` field of a protobuf message, or undefined without sites. */
+    sitesField,
     setHostFault,
     /** Sends the current settings to a node. Resolves immediately if the node is not running. */
     configure,
@@ -127,32 +143,17 @@ export function createClusterSettings(
      * can start.
      */
     ended: hostFaults.processEnded,
-    /** Gives a new node's links the fault that all links share. */
-    join: (nodeId: number): Promise<void> => changeLinks([], () => links.join(nodeId)),
-    /** Drops the link and host faults of a removed node. */
+    /** Places a new node in a site, and gives its links the fault that all links share. */
+    join: (nodeId: number): Promise<void> =>
+      changeLinks([], () => [links, sites].forEach((table) => table.join(nodeId))),
+    /** Drops the site and the link and host faults of a removed node. */
     forget(nodeId: number): void {
       hostFaults.forget(nodeId);
+      sites.forget(nodeId);
       links.prune();
       announceLinks();
     },
   };
-}
-
-/** Returns the faults of a node's incoming links, with the extra delay of the default speed. */
-function linksTo(
-  target: number,
-  nodeIds: readonly number[],
-  links: readonly LinkView[],
-  extraMs: number,
-): readonly LinkView[] {
-  const faulty = links.filter((link) => link.target === target);
-  if (extraMs === 0) return faulty;
-  return nodeIds
-    .filter((source) => source !== target)
-    .map((source) => {
-      const fault = faulty.find((link) => link.source === source) ?? NO_LINK_FAULT;
-      return { ...fault, source, target, delayMs: fault.delayMs + extraMs };
-    });
 }
 
 const configuredLinks = new WeakSet<NodeLink>();

@@ -18,7 +18,7 @@ export function stateAsObservations(
   ofCluster: (body: ObservationBody) => Observation,
   sequenceOf: (nodeId: number) => number,
 ): readonly Observation[] {
-  const { speed, frozen, defaultSpeed, extraDelayMs, timing, load } = view;
+  const { speed, frozen, defaultSpeed, extraDelayMs, timing, sites, load } = view;
   const state = [
     ofCluster({
       kind: "speed-changed",
@@ -30,6 +30,7 @@ export function stateAsObservations(
     ofCluster({ kind: "links-changed", links: [...view.links.values()] }),
   ];
   if (timing !== undefined) state.push(ofCluster({ kind: "timing-changed", timing }));
+  if (sites !== undefined) state.push(ofCluster({ kind: "sites-changed", sites }));
   if (load !== undefined) state.push(ofCluster({ kind: "load-changed", load }));
   for (const { invariant, explanation, atUs, reporter } of view.violations) {
     const violation = ofCluster({ kind: "invariant-violated", invariant, explanation });

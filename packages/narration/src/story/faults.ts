@@ -26,6 +26,7 @@ export const FAULT_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind
   "links-changed",
   ...HOST_FAULTS.map(({ kind }) => `${kind}-changed` as const),
   "timing-changed",
+  "sites-changed",
   "excluded",
   "replacement-changed",
   "client-settings-changed",

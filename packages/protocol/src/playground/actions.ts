@@ -35,7 +35,8 @@ export function rpcCallOfAction(action: RpcAction): ActionCall {
 function fieldsOf(action: RpcAction): object {
   switch (action.kind) {
     case "partition":
-      return { groups: action.groups.map((nodeIds) => ({ nodeIds })) };
+    case "sites":
+      return { ...action, groups: action.groups.map((nodeIds) => ({ nodeIds })) };
     case "client":
       return { ...action.client, nodeId: action.client.nodeId ?? 0 };
     case "step":

@@ -4,9 +4,9 @@
  */
 import type { LinkView, RaftTiming } from "@raftarium/faults";
 import { parse, stringify } from "devalue";
-import { pickHostFaults, type HostFaults } from "@raftarium/observer";
+import { pickHostFaults, type HostFaults, type SitePlacement } from "@raftarium/observer";
 import type { CopyClusterResponse } from "../gen/raftarium/playground/v1/playground_pb.ts";
-import { linkFromWire, timingFromWire } from "./observation.ts";
+import { linkFromWire, sitesFromWire, timingFromWire } from "./observation.ts";
 
 /**
  * The in-memory state of a node's process, and the incoming messages that its fault-injection gate
@@ -37,6 +37,7 @@ export interface CopiedCluster<Process, Message> {
   /** The messages in flight, ordered by the time at which they are due. */
   readonly messages: readonly Message[];
   readonly links: readonly LinkView[];
+  readonly sites?: SitePlacement;
   readonly timing: RaftTiming | null;
 }
 
@@ -48,7 +49,7 @@ export function memoryToText(memory: CopiedMemory<unknown, unknown>): string {
 export function copiedClusterFrom<Process, Message extends { readonly leftUs: number | null }>(
   response: CopyClusterResponse,
 ): CopiedCluster<Process, Message> {
-  const { cluster, links, timing } = response;
+  const { cluster, links, sites, timing } = response;
   const messages: Message[] = [];
   const nodes = response.nodes.map(({ memory, files, ...node }) => {
     const copied = memory === "" ? null : (parse(memory) as CopiedMemory<Process, Message>);
@@ -67,6 +68,7 @@ export function copiedClusterFrom<Process, Message extends { readonly leftUs: nu
     nodes,
     messages: messages.toSorted((a, b) => dueOf(a) - dueOf(b)),
     links: links.map(linkFromWire),
+    ...(sites && { sites: sitesFromWire(sites) }),
     timing: timing === undefined ? null : timingFromWire(timing),
   };
 }

@@ -5,7 +5,7 @@
  */
 import type { LinkView, RaftTiming } from "@raftarium/faults";
 import type { Envelope, NodeImage } from "@raftarium/node";
-import type { NodeView } from "@raftarium/observer";
+import type { NodeView, SitePlacement } from "@raftarium/observer";
 import { NO_HOST_FAULTS, SLOW_MOTION_DELAY_MS, type HostFaults } from "@raftarium/observer";
 import type { ConfigurationAt } from "../checks/configuration-chain.ts";
 import type { Fleet } from "../environment/fleet.ts";
@@ -52,6 +52,7 @@ export interface ClusterCopy {
   /** In-flight messages in order of arrival time. */
   readonly messages: readonly CopiedMessage[];
   readonly links: readonly LinkView[];
+  readonly sites?: SitePlacement;
   /** The Raft timing override, or null if the nodes use their configured timing. */
   readonly timing: RaftTiming | null;
 }

@@ -24,6 +24,7 @@ export interface MembershipChangerPorts extends Pick<
   readonly forget: (nodeId: number) => void;
   /** Gives a new node's links the fault that all links share. */
   readonly joinLinks: (nodeId: number) => void;
+  readonly joinSite: (nodeId: number) => void;
 }
 
 interface NewNodeOptions {
@@ -53,7 +54,7 @@ export class MembershipChanger {
   }
 
   #add({ isLegacy, replacesLearner }: NewNodeOptions, done: ActionResultCallback): void {
-    const { fleet, joinLinks } = this.#ports;
+    const { fleet, joinLinks, joinSite } = this.#ports;
     const operation = "add a node";
     const count = fleet.all.filter(({ retired }) => !retired).length;
     const nodeId = fleet.nextId;
@@ -67,6 +68,7 @@ export class MembershipChanger {
       (result) => {
         if (!result.ok) return done(result);
         if (!isLegacy) joinLinks(nodeId);
+        joinSite(nodeId);
         fleet.join(nodeId).start();
         if (replacesLearner && !isLegacy) done(ACTION_SUCCEEDED);
         else this.#promote(nodeId, done);
