@@ -7,7 +7,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { formatCallFailure } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
-import { connectNodes, connectPlayground } from "@raftarium/client/connect";
+import { connectNodes, connectPlayground, type Connection } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
 import { MISSING_TOKEN_ERROR } from "@raftarium/client/login";
 import { sanitizeOutput } from "@raftarium/system";
@@ -19,6 +19,8 @@ import { createAuthenticator, type ClientCredentials } from "./authentication.ts
 
 export interface GlobalOptions {
   readonly endpoints: readonly string[];
+  /** The environment variable that supplied `endpoints`, if one did. */
+  readonly endpointsVariable?: string;
   readonly user?: Credentials | undefined;
   /** If set, this token is sent instead of logging in as `user`. */
   readonly authJwtToken?: string | undefined;
@@ -174,13 +176,13 @@ function tlsOf({ cacert, cert, key }: Pick<ClusterAccess, "cacert" | "cert" | "k
   return isSecure ? { trustedCaFile: cacert, certFile: cert, keyFile: key } : undefined;
 }
 
-async function withConnection<Result>(
+/** Connects to a cluster. The caller closes the connection. */
+export async function connectCluster(
   { timeout, waitMsMax }: GlobalOptions,
   access: ClusterAccess,
-  act: (client: RaftClient) => Promise<Result>,
-): Promise<Result> {
+): Promise<Connection> {
   const { endpoints, authenticate, signal } = access;
-  const connection = connectNodes(endpoints, {
+  return connectNodes(endpoints, {
     timeoutMs: timeout.callMs,
     ...(signal !== null && { signal }),
     ...(await authenticate()),
@@ -188,6 +190,14 @@ async function withConnection<Result>(
     program: "raft-client",
     connectMs: waitMsMax ?? CONNECT_TIMEOUT_MS,
   });
+}
+
+async function withConnection<Result>(
+  options: GlobalOptions,
+  access: ClusterAccess,
+  act: (client: RaftClient) => Promise<Result>,
+): Promise<Result> {
+  const connection = await connectCluster(options, access);
   try {
     return await act(connection.client);
   } finally {

@@ -9,7 +9,7 @@ import { bytesOf, textOf, type KeyCommand, type RangeRequest } from "@raftarium/
 import * as fc from "fast-check";
 import { expect } from "vitest";
 import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
-import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
+import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { eventually, startChildProcess } from "../processes/spawn.ts";
 import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
@@ -192,5 +192,23 @@ etcdTest(
     const reverseImport = startImport(ours, theirs, "--once");
     expect(await reverseImport.ended, reverseImport.output()).toBe(0);
     expect(await stored(theirs)).toEqual(await stored(ours));
+    expect(reverseImport.output()).not.toContain("has authentication");
+
+    const selfImport = startImport(theirs, theirs, "--once");
+    expect(await selfImport.ended, selfImport.output()).toBe(1);
+    expect(selfImport.output()).toContain("are the same cluster");
+
+    // This step comes last in the file, because it leaves authentication enabled.
+    for (const name of ["root", "reader"]) {
+      const perm = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
+      await callUnary(theirs, Auth.method.userAdd, { name, password: "secret" });
+      await callUnary(theirs, Auth.method.roleAdd, { name });
+      await callUnary(theirs, Auth.method.roleGrantPermission, { name, perm });
+      await callUnary(theirs, Auth.method.userGrantRole, { user: name, role: name });
+    }
+    await callUnary(theirs, Auth.method.authEnable, {});
+    const readOnlyImport = startImport(theirs, ours, "--once", "--from-user", "reader:secret");
+    expect(await readOnlyImport.ended, readOnlyImport.output()).toBe(0);
+    expect(readOnlyImport.output()).toContain("has authentication");
   },
 );

@@ -126,7 +126,8 @@ export function globalOptionsOf(
   const complete = { ...options, waitMsMax, user, authJwtToken, ...Object.fromEntries(files) };
   if (!usesDefaultEndpoints || endpointsVariable === undefined) return complete;
   try {
-    return { ...complete, endpoints: parseEndpoints(io.env[endpointsVariable] ?? "") };
+    const endpoints = parseEndpoints(io.env[endpointsVariable] ?? "");
+    return { ...complete, endpoints, endpointsVariable };
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
     return program.error(`error: ${endpointsVariable}: ${error.message}`);

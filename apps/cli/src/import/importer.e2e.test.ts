@@ -72,7 +72,7 @@ class FakeStore {
       });
     });
     return new RemoteStore(
-      "fake",
+      ["fake"],
       createRaftClient({ endpoints: [{ name: "fake", transport }] }),
       () => {},
     );

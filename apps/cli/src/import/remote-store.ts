@@ -3,11 +3,12 @@
  * may be etcd.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { RaftClient } from "@raftarium/client";
-import { KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
+import type { CallOptions, Outcome, RaftClient } from "@raftarium/client";
+import { Auth, KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
 import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { retryImportRequest } from "./retry.ts";
+import { formatBytes } from "../text.ts";
+import { ImportError, isRetryable, retryImportRequest } from "./retry.ts";
 
 export type TxnOperation = MessageInitShape<typeof RequestOpSchema>;
 
@@ -20,6 +21,16 @@ export const ALL_KEYS = { key: ZERO, rangeEnd: ZERO };
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_KEYS_MAX = 5000;
 const RENEW_TIMEOUT_MS = 5000;
+/** How long a lookup waits for the other endpoints once one endpoint has responded. */
+const LOOKUP_GRACE_MS = 3000;
+/** The errors of the store and of gRPC for a request above the size limit. */
+const TOO_LARGE = /request is too large|message larger than max/;
+
+export interface LeaseLookup {
+  readonly endpoint: string;
+  readonly clusterId: bigint;
+  readonly hasLease: boolean;
+}
 
 export interface RangePage {
   readonly kvs: readonly KeyValue[];
@@ -29,7 +40,10 @@ export interface RangePage {
 
 export class RemoteStore {
   readonly name: string;
-  readonly client: RaftClient;
+  readonly endpoints: readonly string[];
+  client: RaftClient;
+  /** Called after a retryable failure. Resolves to true if it gave `client` more endpoints. */
+  addEndpoints: (() => Promise<boolean>) | null = null;
   /** True once the import may have changed a key or a lease in this cluster. */
   wasWritten = false;
   readonly #log: (text: string) => void;
@@ -42,15 +56,21 @@ export class RemoteStore {
 
   /** @param waitMsMax how long to retry a request, or null to retry it indefinitely. */
   constructor(
-    name: string,
+    endpoints: readonly string[],
     client: RaftClient,
     log: (text: string) => void,
     waitMsMax: number | null = null,
   ) {
-    this.name = name;
+    this.name = endpoints.join(",");
+    this.endpoints = [...new Set(endpoints)];
     this.client = client;
     this.#log = log;
     this.#waitMsMax = waitMsMax;
+  }
+
+  /** Returns a store for the same cluster that uses another client, and has written nothing. */
+  withClient(client: RaftClient): RemoteStore {
+    return new RemoteStore(this.endpoints, client, this.#log, this.#waitMsMax);
   }
 
   /** Returns the number of keys and the current revision. */
@@ -79,13 +99,75 @@ export class RemoteStore {
   }
 
   /**
-   * Applies the operations in one transaction. They must be idempotent, because the request is
-   * retried.
+   * Applies the operations in one transaction, or in several if the cluster's size limit requires
+   * that. They must be idempotent, because the request is retried.
    */
   async write(success: readonly TxnOperation[]): Promise<void> {
     this.wasWritten = true;
     const txn = { success: [...success] };
-    await this.#retryImportRequest(() => this.client.call(KV.method.txn, txn, "repeatable"));
+    try {
+      await this.#retryImportRequest(() => this.client.call(KV.method.txn, txn, "repeatable"));
+    } catch (error) {
+      if (!(error instanceof ImportError) || !TOO_LARGE.test(error.message)) throw error;
+      if (success.length === 1) throw explainTooLarge(error, success[0]!);
+      const half = Math.ceil(success.length / 2);
+      await this.write(success.slice(0, half));
+      await this.write(success.slice(half));
+    }
+  }
+
+  /** Returns whether authentication is enabled, or null if the cluster does not reveal that. */
+  hasAuthentication(): Promise<boolean | null> {
+    return this.#retryImportRequest<boolean | null>(async () => {
+      const status = await this.client.call(Auth.method.authStatus, {}, "read");
+      if (status.outcome === "ok") return { ...status, value: status.value.enabled };
+      // Some versions of etcd tell only root, and that rule applies only with authentication.
+      if (status.code === "permission denied") return { ...status, outcome: "ok", value: true };
+      if (isRetryable(status)) return status;
+      // etcd 3.4 lacks AuthStatus, but the error of a login without a name has the answer.
+      const login = await this.client.call(Auth.method.authenticate, {}, "read");
+      const code = login.outcome === "ok" ? null : login.code;
+      const isKnown = code === "invalid argument" || code === "failed precondition";
+      return { ...login, outcome: "ok", value: isKnown ? code === "invalid argument" : null };
+    });
+  }
+
+  /** Asks every endpoint for a lease. Returns the responses, of which there is at least one. */
+  lookUpLease(ID: bigint): Promise<LeaseLookup[]> {
+    return this.#retryImportRequest(async () => {
+      const late = new AbortController();
+      let timer: NodeJS.Timeout | undefined;
+      const results = await Promise.all(
+        this.endpoints.map(async (endpoint) => {
+          const result = await this.lookUpLeaseAt(endpoint, ID, { signal: late.signal });
+          if (result.outcome === "ok") timer ??= setTimeout(() => late.abort(), LOOKUP_GRACE_MS);
+          return result;
+        }),
+      );
+      clearTimeout(timer);
+      const responses = results.filter((result) => result.outcome === "ok");
+      const failures = results.filter((result) => result.outcome !== "ok");
+      if (responses[0] === undefined)
+        return failures.find((each) => !isRetryable(each)) ?? failures[0]!;
+      return { ...responses[0], value: responses.map(({ value }) => value) };
+    });
+  }
+
+  /** Asks one endpoint for a lease, without retries. */
+  async lookUpLeaseAt(
+    endpoint: string,
+    ID: bigint,
+    options: CallOptions,
+  ): Promise<Outcome<LeaseLookup>> {
+    const settings = { ...options, endpoint: endpoint.replace(/^http:\/\//, ""), attemptsMax: 1 };
+    // etcd looks up a lease without a quorum, so a deposed leader would miss a new lease. A
+    // linearizable read first proves that the member is up to date.
+    const read = await this.client.range({ key: ZERO, countOnly: true }, settings);
+    if (read.outcome !== "ok") return read;
+    const lease = await this.client.call(Lease.method.leaseTimeToLive, { ID }, "read", settings);
+    if (lease.outcome !== "ok") return lease;
+    const clusterId = read.value.header?.clusterId ?? 0n;
+    return { ...lease, value: { endpoint, clusterId, hasLease: lease.value.grantedTTL > 0n } };
   }
 
   /** Returns the granted TTL of a lease in seconds, or null if the lease has expired. */
@@ -150,8 +232,23 @@ export class RemoteStore {
   #retryImportRequest<Value>(
     send: Parameters<typeof retryImportRequest<Value>>[1],
   ): Promise<Value> {
-    return retryImportRequest(this.name, send, this.#log, this.#waitMsMax);
+    const attempt = async (): Promise<Outcome<Value>> => {
+      const result = await send();
+      return isRetryable(result) && (await this.addEndpoints?.()) === true ? send() : result;
+    };
+    return retryImportRequest(this.name, attempt, this.#log, this.#waitMsMax);
   }
+}
+
+function explainTooLarge(error: ImportError, { request }: TxnOperation): ImportError {
+  if (request?.case !== "requestPut") return error;
+  const { key = ZERO, value } = request.value;
+  return new ImportError(
+    `${error.message}\nThe key ${formatBytes(key)} and its value have ` +
+      `${key.length + (value?.length ?? 0)} bytes, which exceeds the target's limit. First raise ` +
+      "limits.requestBytesMax on the target's nodes (--max-request-bytes on etcd), or shorten the value.",
+    error.code,
+  );
 }
 
 /** Returns the smallest key that is greater than `key`. */

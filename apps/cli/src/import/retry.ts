@@ -2,7 +2,7 @@
  * Retries the requests of an import, because either cluster may be restarted during
  * it.
  */
-import { formatCallFailure, type Failure, type Outcome } from "@raftarium/client";
+import { formatCallFailure, type Outcome } from "@raftarium/client";
 import { setTimeout } from "node:timers/promises";
 
 const RETRY_DELAY_MS = 500;
@@ -16,13 +16,18 @@ const RETRYABLE_CODES = new Set([
   "internal",
 ]);
 
+export function isRetryable(result: Outcome<unknown>): boolean {
+  return result.outcome !== "ok" && RETRYABLE_CODES.has(result.code);
+}
+
 /** A failure that retrying cannot fix, or did not fix within --timeout. */
 export class ImportError extends Error {
-  readonly code: string;
+  /** The status code of the request that failed, or null if the import itself refuses to go on. */
+  readonly code: string | null;
 
-  constructor(storeName: string, failure: Failure) {
-    super(`${storeName}: ${formatCallFailure(failure)}`);
-    this.code = failure.code;
+  constructor(message: string, code: string | null = null) {
+    super(message);
+    this.code = code;
   }
 }
 
@@ -47,8 +52,9 @@ export async function retryImportRequest<Value>(
       return result.value;
     }
     const isTimeUp = performance.now() + RETRY_DELAY_MS >= deadlineMs;
-    if (isTimeUp || !RETRYABLE_CODES.has(result.code)) throw new ImportError(storeName, result);
-    if (!hasLogged) log(`waiting for ${storeName}: ${formatCallFailure(result)}`);
+    const message = `${storeName}: ${formatCallFailure(result)}`;
+    if (isTimeUp || !isRetryable(result)) throw new ImportError(message, result.code);
+    if (!hasLogged) log(`waiting for ${message}`);
     await setTimeout(RETRY_DELAY_MS);
   }
 }
