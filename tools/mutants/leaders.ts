@@ -201,8 +201,8 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "reads.ts",
-        from: "  return core.now - reads.leaseTick <",
-        to: "  const heardTick = core.quorum(core.now, (peer) => peer.lastHeardTick);\n  reads.leaseTick = Math.max(reads.leaseTick, heardTick);\n  return core.now - reads.leaseTick <",
+        from: "  return leaseClock(core) - reads.leaseTick <",
+        to: "  const heardTick = core.quorum(core.now, (peer) => peer.lastHeardTick);\n  reads.leaseTick = Math.max(reads.leaseTick, heardTick);\n  return leaseClock(core) - reads.leaseTick <",
       },
     ],
   },

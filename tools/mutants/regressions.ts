@@ -109,4 +109,10 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
+  {
+    bug: "a leader keeps its lease after its process was paused",
+    packageName: "raft",
+    overrides: { ...withFaults("pause leader", "isolate leader"), leaseReads: true },
+    patches: [{ file: "raft.ts", from: "return reads.endLease(core);", to: "return;" }],
+  },
 ];

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { Driver, messages, observations, optionsFor, voters, leader } from "../test/driver.ts";
 import { read, ready } from "../test/reads.ts";
-import { requestVote } from "./testing/messages.ts";
+import { append, requestVote } from "./testing/messages.ts";
 
 describe("thesis §6.4.1 lease reads", () => {
   const lease = { leaseReads: true, checkQuorum: true };
@@ -45,6 +45,45 @@ describe("thesis §6.4.1 lease reads", () => {
     node.acknowledge(2, 1, heartbeat!.readRound);
     read(node, 1);
     expect(ready(node)).toEqual([]);
+  });
+
+  test("lost time ends the lease, and only a round that starts afterward renews it", () => {
+    const node = withLease();
+    const lastRound = (): number => node.sentOf("append-entries", 2).at(-1)!.readRound;
+    read(node, 1);
+    node.tick(2);
+    const roundBefore = lastRound();
+    node.step({ kind: "time-lost" });
+    node.acknowledge(2, 1, roundBefore);
+    read(node, 2);
+    expect(ready(node)).toEqual([1]);
+    node.acknowledge(2, 1, lastRound());
+    read(node, 3);
+    expect(ready(node)).toEqual([1, 2, 3]);
+  });
+
+  test("overdue ticks count against the lease, and do not count again when they are delivered", () => {
+    const node = withLease();
+    node.tick(5);
+    node.step({ kind: "ticks-overdue", count: 3 });
+    node.tick(3);
+    read(node, 1);
+    node.step({ kind: "ticks-overdue", count: 1 });
+    read(node, 2);
+    expect(ready(node)).toEqual([1]);
+  });
+
+  test("ticks that were overdue when a heartbeat arrived do not let a follower vote earlier", () => {
+    const node = new Driver(optionsFor(2, lease));
+    const request = requestVote(5, [9, 4]);
+    node.step({ kind: "ticks-overdue", count: 3 });
+    node.receive(1, append(1, [0, 0]));
+    node.tick(12);
+    expect(node.receive(3, request)).toEqual([]);
+    node.tick(1);
+    expect(messages(node.receive(3, request), "request-vote-response")).toMatchObject([
+      { voteGranted: true },
+    ]);
   });
 
   test("a leadership transfer disables lease reads for the rest of the term", () => {

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { NO_LINK_FAULT } from "@raftarium/faults";
 import { createRng } from "./base/rng.ts";
 import type { Sabotage } from "./base/environment.ts";
+import type { FaultAction } from "./base/faults.ts";
 import { simulate } from "./fuzz/simulation.ts";
 import { sampleSwarm, withOverrides } from "./fuzz/swarm.ts";
 import type { FaultKind, FaultPlan, Swarm } from "./base/swarm-settings.ts";
@@ -64,6 +65,14 @@ const withoutDeduplication: typeof withSessions = (machine) => ({
   maintenance: () => machine.maintenance?.() ?? null,
 });
 
+function cut(nodeId: number, others: readonly number[]): FaultAction {
+  const links = others.flatMap((other) => [
+    { ...NO_LINK_FAULT, cut: true, source: nodeId, target: other },
+    { ...NO_LINK_FAULT, cut: true, source: other, target: nodeId },
+  ]);
+  return { kind: "links", links };
+}
+
 describe("lease reads", () => {
   const preset = { ...BUSY, leaseReads: true, sessions: false };
 
@@ -73,13 +82,9 @@ describe("lease reads", () => {
       const overrides = { ...preset, sleepsBetweenTicks, faults: [], network: RELIABLE_NETWORK };
       const during = { atUs: 1500 * MS, untilUs: 4000 * MS };
       const invariants = [1, 2, 3].flatMap((nodeId) => {
-        const links = [1, 2, 3].flatMap((other) => [
-          { ...NO_LINK_FAULT, cut: true, source: nodeId, target: other },
-          { ...NO_LINK_FAULT, cut: true, source: other, target: nodeId },
-        ]);
         const schedule = [
           { ...during, fault: "clock jump", deed: { kind: "clock jump", nodeId, ticks: -60 } },
-          { ...during, fault: "isolate node", deed: { kind: "links", links } },
+          { ...during, fault: "isolate node", deed: cut(nodeId, [1, 2, 3]) },
         ] as const;
         return (
           simulate({ seed: 1, nodeCount: 3, seconds: 4, overrides, schedule }).violation
@@ -90,19 +95,36 @@ describe("lease reads", () => {
     },
   );
 
+  test.each([false, true])(
+    "an isolated leader serves no stale read after a pause (sleeping clock: %s)",
+    (sleepsBetweenTicks) => {
+      const overrides = { ...preset, sleepsBetweenTicks, faults: [], network: RELIABLE_NETWORK };
+      const atUs = 1500 * MS;
+      for (const nodeId of [1, 2, 3]) {
+        const schedule = [
+          { atUs, untilUs: 3000 * MS, fault: "pause", deed: { kind: "pause", nodeId } },
+          { atUs, untilUs: 4000 * MS, fault: "isolate node", deed: cut(nodeId, [1, 2, 3]) },
+        ] as const;
+        const { violation } = simulate({ seed: 1, nodeCount: 3, seconds: 4, overrides, schedule });
+        expect(violation).toBeNull();
+      }
+    },
+  );
+
   test("lease reads cause no violation when clocks are accurate", () => {
     expect(findViolation(4, { ...preset, faults: faults("crash leader", "isolate leader") })).toBe(
       "",
     );
   });
 
-  test("the swarm enables lease reads only in runs without clock faults or pauses", () => {
-    const seeds = Array.from({ length: 60 }, (_, at) => at);
+  test("the swarm enables lease reads in runs with pauses, but not with clock faults", () => {
+    const seeds = Array.from({ length: 600 }, (_, at) => at);
     const swarms = seeds.map((seed) => sampleSwarm(createRng(seed), 5));
     const leased = swarms.filter(({ leaseReads }) => leaseReads);
     const kinds = leased.flatMap((swarm) => swarm.faults.map(({ kind }) => kind));
     expect(leased.length).toBeGreaterThan(5);
-    expect(kinds.filter((kind) => /clock|pause/.test(kind))).toEqual([]);
+    expect(kinds.filter((kind) => kind.includes("clock"))).toEqual([]);
+    expect(kinds).toContainEqual(expect.stringContaining("pause"));
     const jumps = faults("clock jump");
     expect(withOverrides(leased[0]!, { faults: jumps }).leaseReads).toBe(false);
     expect(withOverrides(leased[0]!, { faults: jumps, leaseReads: true }).leaseReads).toBe(true);

@@ -116,6 +116,8 @@ export const CORE_ABSTRACTION_RULES: AbstractionRules = {
     confirmed: pendingRead,
     roundTicks: { tick: age((min) => [min + 1]) },
     leaseTick: ageUpToMin,
+    // The search delivers every tick on time.
+    overdueTick: omitted,
   },
   peers: {
     // A peer shares the core's options object.

@@ -133,8 +133,8 @@ describe("model checking of the other presets with an injected bug", () => {
   );
 
   test("the model checker finds a stale read if the lease lasts one tick too long", async () => {
-    const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
-    const to = "core.now - reads.leaseTick < options.electionTicksMin";
+    const from = "leaseClock(core) - reads.leaseTick < options.electionTicksMin - 1";
+    const to = "leaseClock(core) - reads.leaseTick < options.electionTicksMin";
     const broken = await loadInspectableCore([{ file: "reads.ts", from, to }]);
     const { start } = LEASES_PRESET;
     const bounds = { ...LEASES_PRESET.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };

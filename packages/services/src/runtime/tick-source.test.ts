@@ -82,3 +82,50 @@ test("the tick source sleeps until a timer is due, and reports every tick exactl
   expect(reports.slice(3)).toEqual(["woke after 1", "woke after 1"]);
   ticks.stop();
 });
+
+/** Starts a source whose timer is due after 50 ms. The test moves the clock and fires the timer. */
+function startBlockedSource() {
+  const [clock, reports, timers] = [{ ms: 0 }, [] as string[], [] as (() => void)[]];
+  const ticks = new TickSource({
+    loop: {
+      ...NODE_LOOP,
+      nowMs: () => clock.ms,
+      after(_delayMs, task) {
+        timers.push(task);
+        return () => {};
+      },
+      soon: (task) => task(),
+    },
+    tickMs: 10,
+    onTick: (count) => reports.push(`woke after ${count}`),
+    onElapsed() {},
+    onOverdue: (count) => reports.push(`${count} overdue`),
+    onTimeLost: (count) => reports.push(`${count} lost`),
+    ticksUntilDue: () => 5,
+    onTickUs() {},
+  });
+  ticks.set(1, false);
+  return { ticks, clock, reports, fire: timers[0]! };
+}
+
+test.each([
+  [49, [], []],
+  [51, ["1 overdue"], ["woke after 1"]],
+  [79, ["3 overdue"], ["woke after 3"]],
+  [81, ["3 overdue", "1 lost"], ["1 lost", "woke after 3"]],
+])("at %d ms, an input is preceded by %j, and the timer reports %j", (ms, atInput, atTimer) => {
+  const { ticks, clock, reports, fire } = startBlockedSource();
+  clock.ms = ms;
+  ticks.catchUp();
+  expect(reports.splice(0)).toEqual(atInput);
+  fire();
+  ticks.catchUp();
+  expect(reports).toEqual(atTimer);
+});
+
+test("a change of speed reports the overdue time that it discards", () => {
+  const { ticks, clock, reports } = startBlockedSource();
+  clock.ms = 65;
+  ticks.set(0.5, false);
+  expect(reports).toEqual(["2 overdue", "2 lost"]);
+});

@@ -28,6 +28,13 @@ export interface TickSourceOptions {
   readonly onTick: (count: number) => void;
   /** Called by `catchUp` with the elapsed ticks. No timer is due during these ticks. */
   readonly onElapsed: (count: number) => void;
+  /** Called by `catchUp` with the ticks that have passed, but that it leaves to the next `onTick`. */
+  readonly onOverdue?: (count: number) => void;
+  /**
+   * Called when ticks are discarded because the process was paused or blocked. It precedes the next
+   * `onTick`, and each `catchUp` until then repeats it.
+   */
+  readonly onTimeLost?: (count: number) => void;
   /** Returns the number of ticks until the next known timer. The source may sleep until then. */
   readonly ticksUntilDue: () => number;
   /**
@@ -79,6 +86,8 @@ export class TickSource {
     if (intervalMs === this.#intervalMs) return;
     this.catchUp();
     const now = this.#options.loop.nowMs();
+    // The new speed starts without the time by which the current tick is overdue.
+    if (this.#isRunning && now > this.#dueAt) this.#options.onTimeLost?.(this.#ticksUntil(now));
     if (this.#intervalMs > 0)
       this.#tickFractionLeft = Math.max(0, (this.#dueAt - now) / this.#intervalMs);
     this.#intervalMs = intervalMs;
@@ -102,8 +111,13 @@ export class TickSource {
     // Do not report the tick at which a timer is due, because the event being handled may reset
     // that timer. `#wake` reports that tick.
     const beforeDue = this.#wakeAt - this.#intervalMs / 2;
-    const count = this.#countUntil(Math.min(this.#options.loop.nowMs(), beforeDue));
+    const now = this.#options.loop.nowMs();
+    const count = this.#countUntil(Math.min(now, beforeDue));
     if (count > 0) this.#options.onElapsed(count);
+    const passed = this.#ticksUntil(now);
+    const overdue = Math.min(passed, 1 + CATCH_UP_TICKS_MAX);
+    if (overdue > 0) this.#options.onOverdue?.(overdue);
+    if (passed > overdue) this.#options.onTimeLost?.(passed - overdue);
   }
 
   /**
@@ -142,9 +156,14 @@ export class TickSource {
     this.#pendingWake = null;
   }
 
+  /** Returns the number of ticks that have ended since the last count. */
+  #ticksUntil(now: number): number {
+    return Math.max(0, 1 + Math.floor((now - this.#dueAt) / this.#intervalMs));
+  }
+
   /** Counts and returns the ticks that have ended since the last count. */
   #countUntil(now: number): number {
-    const count = Math.max(0, 1 + Math.floor((now - this.#dueAt) / this.#intervalMs));
+    const count = this.#ticksUntil(now);
     this.#dueAt += count * this.#intervalMs;
     this.#count += count;
     return count;
@@ -181,8 +200,9 @@ export class TickSource {
     // Add half a tick, because sums of fractional intervals may fall just short of a whole tick.
     const catchUpLimitAt = this.#wakeAt + (CATCH_UP_TICKS_MAX + 0.5) * interval;
     const count = this.#countUntil(Math.min(now, catchUpLimitAt));
-    if (now > catchUpLimitAt)
-      this.#dueAt += interval * Math.max(0, 1 + Math.floor((now - this.#dueAt) / interval));
+    const lost = now > catchUpLimitAt ? this.#ticksUntil(now) : 0;
+    this.#dueAt += lost * interval;
+    if (lost > 0) this.#options.onTimeLost?.(lost);
     if (count > 0) this.#report(count);
     // A callback may have stopped or rescheduled the source.
     if (this.#isRunning && this.#cancelTimer === null && this.#pendingWake === null) this.#sleep();
@@ -210,6 +230,8 @@ export function createNodeClock(
       afterTick(ticks.passedMs);
     }),
     onElapsed: (count) => node.elapse(count),
+    onOverdue: (count) => node.reportOverdueTicks(count),
+    onTimeLost: guard(() => node.reportLostTime()),
     ticksUntilDue() {
       const { timerTicks, writes } = node.waitsFor();
       // While a write is pending, wake up once per heartbeat interval, so that a slow disk is

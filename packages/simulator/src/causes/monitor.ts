@@ -97,6 +97,8 @@ export class NodeCauseMonitor {
   readonly serverIdAt: ServerIdentity["serverIdAt"];
   /** The message that the node is processing, or the last one that it processed. */
   envelope: Envelope | null = null;
+  /** The time for which the process has been paused since its core's last step, in ticks. */
+  pausedTicks = 0;
 
   constructor(run: CauseMonitor, nodeId: number, { serverId, serverIdAt }: ServerIdentity) {
     this.checks = run.checks;

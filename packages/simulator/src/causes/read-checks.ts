@@ -31,6 +31,9 @@ export class ReadChecks {
   onInput(): void {
     const [core, step] = [this.#core, this.#step];
     if (core.term !== step.termBefore) this.#enterTerm();
+    // A pause of an election timeout ends the lease, whether or not the core is told about it.
+    if (this.#monitor.pausedTicks >= this.#options.electionTicksMin) this.#endLease();
+    this.#monitor.pausedTicks = 0;
     if (step.message !== null) this.#onMessage(step.message);
     else if (step.input.kind === "read") this.#onRead();
     if (step.roleBefore !== "leader" || core.term !== step.termBefore) return;
@@ -40,10 +43,14 @@ export class ReadChecks {
   }
 
   #enterTerm(): void {
+    this.#endLease();
+    this.#hasSentTimeoutNow = false;
+  }
+
+  #endLease(): void {
     this.#rounds.clear();
     this.#grantedTicks.clear();
     this.#inheritedLeaseTick = -Infinity;
-    this.#hasSentTimeoutNow = false;
   }
 
   #onRead(): void {

@@ -31,8 +31,12 @@ export class ProcessEventBacklog {
     this.#tasks.push(task);
   }
 
-  pushTick(tick: () => void): void {
-    if (this.#ticks === CATCH_UP_TICKS_MAX) return;
+  /** Queues a tick, or drops it and queues `onLost` before all other tasks. */
+  pushTick(tick: () => void, onLost: () => void): void {
+    if (this.isPaused || this.#ticks === CATCH_UP_TICKS_MAX) {
+      if (this.#tasks[0] !== onLost) this.#tasks.unshift(onLost);
+      return;
+    }
     this.#ticks += 1;
     this.push(() => {
       this.#ticks -= 1;

@@ -67,11 +67,8 @@ export const FAULT_KIND_DESCRIPTORS: Readonly<Record<FaultKind, FaultKindDescrip
     choose: ({ processes }, rng) => crash(processes, rng),
     crashCount: (nodeCount) => nodeCount,
   },
-  pause: { sample: () => ({ kind: "pause" }), breaksLeases: true },
-  "pause leader": {
-    choose: ({ leaderId }) => onNode({ kind: "pause" }, leaderId),
-    breaksLeases: true,
-  },
+  pause: { sample: () => ({ kind: "pause" }) },
+  "pause leader": { choose: ({ leaderId }) => onNode({ kind: "pause" }, leaderId) },
   partition: { choose: ({ nodeIds }, rng) => cut(partition(nodeIds, rng)) },
   "isolate leader": { choose: ({ leaderId, nodeIds }) => cut(isolate(leaderId, nodeIds)) },
   "isolate node": { choose: ({ anyId, nodeIds }) => cut(isolate(anyId(), nodeIds)) },
