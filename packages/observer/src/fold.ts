@@ -205,6 +205,7 @@ export class Fold {
       else this.#view.defaultSpeed = body.defaultSpeed;
       if (body.extraDelayMs === undefined) delete this.#view.extraDelayMs;
       else this.#view.extraDelayMs = body.extraDelayMs;
+      if (body.basicElections === true) this.#view.basicElections = true;
     } else if (body.kind === "timing-changed") {
       this.#view.timing = body.timing;
     } else if (body.kind === "sites-changed") {

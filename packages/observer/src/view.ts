@@ -286,6 +286,8 @@ export interface ClusterView {
   readonly defaultSpeed?: number;
   /** The cluster time that is added to every link so that each hop can be followed. */
   readonly extraDelayMs?: number;
+  /** True for a simulation that started without PreVote and CheckQuorum. See `electionRulesOf`. */
+  readonly basicElections?: boolean;
   /** The timing override. Omitted if the nodes use their configured timing. */
   readonly timing?: RaftTiming;
   /** The sites of the nodes. Omitted if all nodes are in one site. */

@@ -15,18 +15,6 @@ export function timingOf(view: ClusterView): RaftTiming {
   return view.timing ?? DEFAULT_TIMING;
 }
 
-/**
- * Returns the rules of elections that are in effect.
- * @param startedBasic true for a simulation that started without PreVote and CheckQuorum.
- */
-export function electionRulesOf(
-  timing: RaftTiming | undefined,
-  startedBasic = false,
-): { readonly preVote: boolean; readonly checkQuorum: boolean } {
-  const { preVote = !startedBasic, checkQuorum = !startedBasic } = timing ?? {};
-  return { preVote, checkQuorum };
-}
-
 export function hasDiskFault({ disk }: ClusterNode): boolean {
   return disk.delayMs > 0 || disk.fail || disk.full;
 }

@@ -11,9 +11,14 @@ import {
   type Lesson,
   type LessonProgress,
 } from "@raftarium/lessons";
-import { DEFAULT_TIMING, customMachineOf, type ClusterView } from "@raftarium/observer";
+import {
+  DEFAULT_TIMING,
+  customMachineOf,
+  electionRulesOf,
+  type ClusterView,
+} from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
-import { electionRulesOf, resetAllActions } from "../commands/reset-faults.ts";
+import { resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { wait } from "../base/wait.ts";
@@ -114,7 +119,7 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
   }
   await commands.thaw();
   for (const action of resetAllActions(view)) await commands.act(action);
-  const { preVote, checkQuorum } = electionRulesOf(view.timing);
+  const { preVote, checkQuorum } = electionRulesOf(view);
   if (!preVote || !checkQuorum) await commands.act({ kind: "timing", timing: DEFAULT_TIMING });
   for (const name of new Set(lesson.setUp?.flatMap(({ clientName }) => clientName ?? []))) {
     // The playground rejects this action if the client does not exist, which is harmless.

@@ -8,7 +8,7 @@ import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/varian
 import { useEffect, useRef, useState } from "react";
 import "./rules.css";
 import { FULL_RAFT_NAME } from "../base/edited-core.ts";
-import { electionRulesOf } from "../commands/reset-faults.ts";
+import { electionRulesOf } from "@raftarium/observer";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { showError, uiStore } from "../state/ui.ts";
@@ -73,9 +73,8 @@ function useMissingRule() {
 
 /** Returns true for a rule that the settings for elections have turned off. */
 function useIsTurnedOff(name: RuleName): boolean {
-  const { simulation } = useServices();
   return useTimeline(({ view }) => {
-    const rules = electionRulesOf(view.timing, simulation?.state.get().basicElections);
+    const rules = electionRulesOf(view);
     if (name === "pre-vote") return !rules.preVote;
     return (name === "check-quorum" || name === "live-leader") && !rules.checkQuorum;
   });

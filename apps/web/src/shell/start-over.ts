@@ -1,8 +1,7 @@
 /** Replaces the page's cluster with an empty one, after a confirmation. */
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
-import { clientLabel, type ClusterView } from "@raftarium/observer";
+import { clientLabel, electionRulesOf, type ClusterView } from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
-import { electionRulesOf } from "../commands/reset-faults.ts";
 import type { ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
@@ -30,8 +29,8 @@ function programsWarning({ clients = [] }: ClusterView): string {
 }
 
 /** Returns the actions that give a new cluster the current rules of elections. */
-function keptElections({ timing }: ClusterView, startsBasic = false): readonly ClusterAction[] {
-  const rules = electionRulesOf(timing, startsBasic);
+function keptElections(view: ClusterView, startsBasic = false): readonly ClusterAction[] {
+  const rules = electionRulesOf(view);
   const areInitial = rules.preVote === !startsBasic && rules.checkQuorum === !startsBasic;
   return areInitial ? [] : [{ kind: "timing", timing: { ...DEFAULT_TIMING, ...rules } }];
 }

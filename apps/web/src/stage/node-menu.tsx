@@ -6,7 +6,7 @@ import { directionStore } from "../state/direction.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { reportResult } from "../ui/notices.tsx";
 import { showNotice } from "../state/ui.ts";
-import { useCommands, useServices, useStore, useTimeline } from "../state/hooks.ts";
+import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
 import type { AnchorRect } from "../ui/floating.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { mainActionNamesOf, nodeActionsOf } from "./node-actions.ts";
@@ -22,7 +22,6 @@ interface NodeMenuProps {
 
 export function NodeMenu({ nodeId, anchor, onClose }: NodeMenuProps) {
   const commands = useCommands();
-  const { simulation } = useServices();
   const view = useTimeline((state) => state.view);
   const direction = useStore(directionStore);
   // A lesson hides the inspector.
@@ -30,7 +29,7 @@ export function NodeMenu({ nodeId, anchor, onClose }: NodeMenuProps) {
   const [showsMore, setShowsMore] = useState(false);
   const node = nodeById(view, nodeId);
   if (node === undefined) return null;
-  const actions = nodeActionsOf(view, node, commands, simulation?.state.get().basicElections);
+  const actions = nodeActionsOf(view, node, commands);
   // The instructions of lessons and challenges name these actions, so they must be in sight.
   const instructed = direction.view === null ? [] : ["Time out now", direction.menuItem];
   const mainNames = new Set([...mainActionNamesOf(view, node), ...instructed]);

@@ -27,8 +27,6 @@ export interface SimulationState {
   readonly isOfAnotherVersion: boolean;
   /** The rule that the nodes lack, or null if they run correct Raft. */
   readonly missingRule: RemovableRule | null;
-  /** True if PreVote and CheckQuorum are off. */
-  readonly basicElections: boolean;
   /** Set once the displayed branch has reached the goal that `trackGoal` named. */
   readonly goalReached: GoalReached | null;
   /** The number of times that the run has been replaced by a new one. */

@@ -229,6 +229,14 @@ export function isUpToDate(candidate: RaftStatus, voter: RaftStatus): boolean {
   return (candidate.lastTerm - voter.lastTerm || candidate.lastIndex - voter.lastIndex) >= 0;
 }
 
+/** Returns the voters that reach a quorum of nodes without a newer log. */
+function possibleWinnersOf(world: TrueClusterState): readonly RaftStatus[] {
+  return world.running.filter((node) => {
+    const running = world.running.filter((voter) => isUpToDate(node, voter));
+    return node.role !== "learner" && reachesQuorum({ ...world, running }, node);
+  });
+}
+
 /** Checks that the leader keeps a quorum without that many more voters, but not without another. */
 const checkSpares: Check = (world, _, [word]) => {
   const leader = leadersOf(world)[0]!;
@@ -252,9 +260,13 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
     /^Writes succeed(?: on its side| as long as it runs)?(?:, (?:even if|with) (\w+) .* (?:fails?|to spare))?$/,
     checkSpares,
   ],
+  [/^The other side can elect/, (world) => possibleWinnersOf(world).length > 0],
   [
-    /^The other side can elect/,
-    (world) => world.running.some((node) => reachesQuorum(world, node)),
+    /^No other node can win|^No leader: no node that reaches a majority can win$/,
+    (world) =>
+      possibleWinnersOf(world).every(({ id }) =>
+        leadersOf(world).some((leader) => world.areConnected(id, leader.id)),
+      ),
   ],
   [/^Only node (\d+) can commit$/, (world, _, [id]) => leadersOf(world)[0]?.id === Number(id)],
   [

@@ -1,5 +1,6 @@
 /** The default timeouts and the latency of slow motion, which nodes and views must agree on. */
 import type { RaftTiming } from "../observation.ts";
+import type { ClusterView } from "../view.ts";
 
 /** The one-way delay, in cluster time, that is added to every link at speeds below 1. */
 export const SLOW_MOTION_DELAY_MS = 15;
@@ -9,6 +10,15 @@ export const DEFAULT_TIMING: RaftTiming = {
   electionTimeoutMinMs: 300,
   electionTimeoutMaxMs: 600,
 };
+
+/** Returns the rules of elections that are in effect. */
+export function electionRulesOf({ timing, basicElections = false }: ClusterView): {
+  readonly preVote: boolean;
+  readonly checkQuorum: boolean;
+} {
+  const { preVote = !basicElections, checkQuorum = !basicElections } = timing ?? {};
+  return { preVote, checkQuorum };
+}
 
 /** Returns true if two timings are equal apart from PreVote and CheckQuorum. */
 export function hasSameTimeouts(a: RaftTiming, b: RaftTiming): boolean {

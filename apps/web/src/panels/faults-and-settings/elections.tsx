@@ -1,6 +1,7 @@
 /** The setting that chooses between the paper's elections and those with the thesis's additions. */
-import { electionRulesOf, timingOf } from "../../commands/reset-faults.ts";
-import { useServices, useTimeline } from "../../state/hooks.ts";
+import { electionRulesOf } from "@raftarium/observer";
+import { timingOf } from "../../commands/reset-faults.ts";
+import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { NumberSelect } from "../../ui/number-select.tsx";
 import { SettingsGroup, useActions } from "./fields.tsx";
 
@@ -12,10 +13,9 @@ const CHOICES = [
 ] as const;
 
 export function Elections() {
-  const { simulation } = useServices();
   const timing = useTimeline(({ view }) => timingOf(view));
   const act = useActions();
-  const rules = electionRulesOf(timing, simulation?.state.get().basicElections);
+  const rules = useTimeline(({ view }) => electionRulesOf(view), isJsonEqual);
   const choose = (choice: number): void => {
     const { preVote, checkQuorum } = CHOICES[choice]!;
     act([{ kind: "timing", timing: { ...timing, preVote, checkQuorum } }]);
