@@ -24,6 +24,7 @@ import {
   setOnAllLinks,
   type PartitionShape,
 } from "./shapes.ts";
+import { Sites } from "./sites.tsx";
 import { maxLatencyMs, describeStability } from "./stability.ts";
 
 const DELAYS_MS = [0, 5, 20, 50, 100, 200, 500];
@@ -214,6 +215,7 @@ export default function NetworkPanel() {
     <Panel name="network" title="Faults and settings" headerExtra={<CloseButton onClick={close} />}>
       {unavailable === null ? null : <p className="empty">{unavailable}</p>}
       <Elections />
+      <Sites />
       <Network />
       <DisksAndClocks />
       <Timing />

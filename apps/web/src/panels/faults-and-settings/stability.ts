@@ -1,11 +1,17 @@
 /** Assesses the stability of leadership from Raft's timeouts and the message latency. */
-import { SLOW_MOTION_DELAY_MS, type ClusterView, type RaftTiming } from "@raftarium/observer";
+import { NO_LINK_FAULT } from "@raftarium/faults";
+import { baseLatencyMs, linkKey, type ClusterView, type RaftTiming } from "@raftarium/observer";
 
 /** Returns the maximum one-way latency over all connected links, in cluster time. */
 export function maxLatencyMs(view: ClusterView): number {
-  const connected = [...view.links.values()].filter(({ cut }) => !cut);
-  const longest = Math.max(0, ...connected.map(({ delayMs, jitterMs }) => delayMs + jitterMs));
-  return longest + (view.extraDelayMs ?? 0) + (view.speed < 1 ? SLOW_MOTION_DELAY_MS : 0);
+  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
+  const latencies = nodeIds.flatMap((source) =>
+    nodeIds.map((target) => {
+      const { cut, delayMs, jitterMs } = view.links.get(linkKey(source, target)) ?? NO_LINK_FAULT;
+      return cut ? 0 : baseLatencyMs(view, source, target) + delayMs + jitterMs;
+    }),
+  );
+  return Math.max(0, ...latencies);
 }
 
 /**
