@@ -21,7 +21,11 @@ describe("playground commands", () => {
             nodes: [
               { id: 1n, address: "h:1", pid: 42, health: 2, role: 4, term: 3n, leaderId: 1n },
             ],
-            links: [{ source: 1n, target: 2n, cut: true }],
+            links: [
+              { source: 1n, target: 2n, cut: true },
+              { source: 1n, target: 3n, cut: true, messageKinds: [1] },
+              { source: 2n, target: 3n, delayMs: 80, dropRate: 0.1 },
+            ],
           }),
           crashNode: ({ nodeId }) => {
             if (nodeId === 9n) {
@@ -138,11 +142,12 @@ describe("playground commands", () => {
     expect(output).not.toContain("\u001B");
   });
 
-  test("the cluster command prints the nodes, the speed and the cut links", async () => {
+  test("the cluster command prints the nodes, the speed and the link faults", async () => {
     const { client } = await playground();
     const { output } = await client("cluster");
     expect(output).toMatch(/^1 +h:1 +42 +running +leader +3 +1 +0 +0$/m);
     expect(output).toContain("speed 0.05\ncut: 1 to 2\n");
+    expect(output).toContain("cut (only append): 1 to 3\ndelay 80 ms, drop 0.1: 2 to 3\n");
   });
 
   test("a request that the playground rejects prints the reason and exits with 1", async () => {

@@ -9,9 +9,11 @@ import {
   SPEED_MAX,
   SPEED_MIN,
   isFaulty,
+  type LinkView,
   type MessageKind,
   type NodeActionKind,
 } from "@raftarium/faults";
+import { linkFromWire } from "@raftarium/protocol";
 import { rpcCallOfAction, type ActionCall } from "@raftarium/protocol/actions";
 import { Health, Role } from "@raftarium/protocol/observer";
 import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/playground";
@@ -228,7 +230,7 @@ const collectGroups = (text: string, before: Groups = []): Groups => [
   parseNodeIds(text),
 ];
 
-const clusterJson = ({ speed, frozen, nodes }: GetClusterResponse): object => ({
+const clusterJson = ({ speed, frozen, nodes, links }: GetClusterResponse): object => ({
   speed,
   frozen,
   nodes: nodes.map((node) => ({
@@ -244,7 +246,26 @@ const clusterJson = ({ speed, frozen, nodes }: GetClusterResponse): object => ({
     appliedIndex: Number(node.appliedIndex),
     lastIndex: Number(node.lastIndex),
   })),
+  links: links.map(linkFromWire),
 });
+
+/** Returns one line for each distinct fault, which lists the links that have it. */
+function formatLinkFaults(links: readonly LinkView[]): string[] {
+  const groups = new Map<string, string[]>();
+  for (const link of links.filter(isFaulty)) {
+    const { delayMs, jitterMs, dropRate, duplicateRate, messageKinds } = link;
+    const faults = [
+      delayMs > 0 && `delay ${delayMs} ms`,
+      jitterMs > 0 && `jitter ${jitterMs} ms`,
+      dropRate > 0 && `drop ${dropRate}`,
+      duplicateRate > 0 && `duplicate ${duplicateRate}`,
+    ];
+    const kinds = messageKinds.length === 0 ? "" : ` (only ${messageKinds.join(", ")})`;
+    const fault = `${link.cut ? "cut" : faults.filter(Boolean).join(", ")}${kinds}`;
+    groups.set(fault, [...(groups.get(fault) ?? []), `${link.source} to ${link.target}`]);
+  }
+  return [...groups].map(([fault, names]) => `${fault}: ${names.join(", ")}`);
+}
 
 function clusterText({ nodes, speed, frozen, links }: GetClusterResponse): string {
   const header = "NODE ADDRESS PID HEALTH ROLE TERM LEADER COMMITTED LAST".split(" ");
@@ -259,10 +280,9 @@ function clusterText({ nodes, speed, frozen, links }: GetClusterResponse): strin
     node.commitIndex,
     node.lastIndex,
   ]);
-  const cuts = links.filter(({ cut }) => cut).map(({ source, target }) => `${source} to ${target}`);
-  const cut = cuts.length === 0 ? "" : `\ncut: ${cuts.join(", ")}`;
   return [
     ...formatTableLines(header, rows),
-    `speed ${speed}${frozen ? ", frozen" : ""}${cut}`,
+    `speed ${speed}${frozen ? ", frozen" : ""}`,
+    ...formatLinkFaults(links.map(linkFromWire)),
   ].join("\n");
 }
