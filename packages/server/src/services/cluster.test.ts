@@ -182,6 +182,15 @@ test("MemberAdd assigns an id that was never used, or the requested id", async (
   expect(await rejectionOf(add(true, "-3"))).toMatch(/^INVALID_ARGUMENT/);
 });
 
+test("a new member gets a skipped id once the largest possible id was used", async () => {
+  await using node = await serveScriptedNode(2);
+  node.onChange = () => {};
+  Object.assign(node.addresses, { 5: "", [Number.MAX_SAFE_INTEGER]: "" });
+  const request = { peerURLs: ["http://127.0.0.1:1"], isLearner: true };
+  const { member } = await callUnary(node.client, Cluster.method.memberAdd, request);
+  expect(member?.ID).toBe(6n);
+});
+
 test("a member can have several peer URLs, which are sorted and must be unique in the cluster", async () => {
   await using node = await serveScriptedNode(2);
   const changes: unknown[] = [];

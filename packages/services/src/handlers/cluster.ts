@@ -196,8 +196,14 @@ function assertAddressFree(configuration: Configuration, nodeId: NodeId, address
  * Returns a member id that has never been used. The configuration keeps the highest id even after
  * that member is removed.
  */
-function unusedId({ voters, learners, addresses }: Configuration): NodeId {
-  return Math.max(...voters, ...learners, ...Object.keys(addresses).map(Number)) + 1;
+function unusedId(configuration: Configuration): NodeId {
+  const { voters, learners, addresses } = configuration;
+  const used = new Set([0, ...voters, ...learners, ...Object.keys(addresses).map(Number)]);
+  const successors = [...used].map((id) => id + 1).toSorted((a, b) => b - a);
+  // If the largest possible id was used, continue after the highest id that has a free successor.
+  const isFree = (id: NodeId): boolean =>
+    Number.isSafeInteger(id) && !used.has(id) && !isRetiredId(configuration, id);
+  return successors.find(isFree) ?? successors[0]!;
 }
 
 /**
