@@ -1,5 +1,6 @@
 /** Tests how raft-client finds its credentials, and its exit code when something unexpected happens. */
 import { Server, status as Status } from "@grpc/grpc-js";
+import { AUTH_FAILED_ERROR } from "@raftarium/client/login";
 import { Auth, KV } from "@raftarium/protocol/etcd";
 import { StatusError, addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
@@ -10,7 +11,7 @@ import { unimplementedHandlers } from "./testing/serve.ts";
 
 /**
  * Starts a test node that issues the auth token `name/password` on login, and records the token of
- * each put.
+ * each put. It rejects the user `system`.
  */
 async function serve() {
   const tokens: string[] = [];
@@ -18,7 +19,9 @@ async function serve() {
   addService(server, Auth, {
     ...unimplementedHandlers(Auth),
     authenticate: ({ request }, done) =>
-      done(null, { token: `${request.name}/${request.password}` }),
+      request.name === "system"
+        ? done(new StatusError(Status.INVALID_ARGUMENT, AUTH_FAILED_ERROR))
+        : done(null, { token: `${request.name}/${request.password}` }),
   });
   addService(server, KV, {
     ...unimplementedHandlers(KV),
@@ -39,6 +42,7 @@ test.each<[string, TestEnvironment, string]>([
   ["--user ann", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/env"],
   ["", { env: { ETCDCTL_USER: "ann", ETCDCTL_PASSWORD: "a", RAFTARIUM_PASSWORD: "b" } }, "ann/b"],
   ["--user ann:inline", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/inline"],
+  ["", { env: { ETCDCTL_USER: "system:master", ETCDCTL_PASSWORD: "env" } }, "system:master/env"],
   ["--user a:nn --password flag", { env: { ETCDCTL_PASSWORD: "env" } }, "a:nn/flag"],
   ["--user ann", { input: "piped" }, "ann/piped"],
   ["--user ann", { input: "\uFEFFpiped\r\nmore" }, "ann/piped"],

@@ -2,6 +2,7 @@
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { encodingOf } from "@raftarium/protocol/file-text";
+import type { ClientUser, LoginCredentials } from "./login.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -10,8 +11,7 @@ export class CredentialsError extends Error {
   override readonly name = "CredentialsError";
 }
 
-export interface Credentials {
-  readonly name: string;
+export interface Credentials extends Omit<ClientUser, "password"> {
   /** The password, or undefined if the tool has to prompt for it. */
   readonly password: string | undefined;
 }
@@ -38,8 +38,12 @@ export function credentialsOf(
   // As in etcdctl, the user name may contain a colon if the password is given with `--password`.
   if (flags.password !== undefined) return { name: user, password: flags.password };
   const colon = user.indexOf(":");
-  if (colon >= 0) return { name: user.slice(0, colon), password: user.slice(colon + 1) };
-  return { name: user, password: readEnvironmentVariable(env, "PASSWORD") };
+  const password = readEnvironmentVariable(env, "PASSWORD");
+  if (colon < 0) return { name: user, password };
+  // etcdctl would take the colon as part of the name. That reading comes second, because an inline
+  // password overrides the variable.
+  const fallback = password !== undefined && { fallback: { name: user, password } };
+  return { name: user.slice(0, colon), password: user.slice(colon + 1), ...fallback };
 }
 
 /**
@@ -49,12 +53,13 @@ export function credentialsOf(
  * @throws CredentialsError if the input ends without a password.
  */
 export async function withPassword(
-  { name, password }: Credentials,
+  credentials: Credentials,
   prompt: (promptText: string) => Promise<string | null>,
   alternative = "set RAFTARIUM_PASSWORD",
-): Promise<{ readonly name: string; readonly password: string }> {
+): Promise<ClientUser & LoginCredentials> {
+  const { name, password } = credentials;
   const given = password ?? (await prompt(`Password of ${name}: `));
-  if (given !== null) return { name, password: given };
+  if (given !== null) return { ...credentials, password: given };
   throw new CredentialsError(
     `expected the password of ${name} on standard input, got none; type it, pipe it in, or ${alternative}`,
   );

@@ -2,16 +2,15 @@
 import { ConnectError, type Interceptor } from "@connectrpc/connect";
 import {
   AUTH_NOT_ENABLED_ERROR,
+  LoginFallback,
   MISSING_TOKEN_ERROR,
   STALE_TOKEN_ERRORS,
+  nodeMessageOf,
+  type ClientUser,
+  type LoginCredentials,
 } from "@raftarium/client/login";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
-
-export interface LoginCredentials {
-  readonly name: string;
-  readonly password: string;
-}
 
 /** Calls `Auth.Authenticate` at the node that the request is for. */
 type Authenticate = (user: LoginCredentials) => Promise<{ readonly token: string }>;
@@ -24,14 +23,15 @@ const PERMISSION_DENIED = "etcdserver: permission denied";
  * or there is no leader, and the web UI must keep working then.
  */
 export class UserLogin {
-  readonly user: LoginCredentials;
+  readonly user: ClientUser & LoginCredentials;
+  readonly #fallback = new LoginFallback();
   /**
    * The auth token. It is undefined before the first login, and empty if auth was disabled at the
    * last login.
    */
   #token: string | undefined;
 
-  constructor(user: LoginCredentials) {
+  constructor(user: ClientUser & LoginCredentials) {
     this.user = user;
   }
 
@@ -47,7 +47,7 @@ export class UserLogin {
     try {
       return await request(token);
     } catch (error) {
-      const message = messageOf(error);
+      const message = nodeMessageOf(error);
       // Without a token, a node takes the user from the client certificate. That user may lack the
       // permission, so log in after a permission error too.
       const isOtherUser = token === "" && message === PERMISSION_DENIED;
@@ -85,17 +85,11 @@ export class UserLogin {
 
   async #logIn(authenticate: Authenticate): Promise<string> {
     try {
-      this.#token = (await authenticate(this.user)).token;
+      this.#token = (await this.#fallback.logIn(this.user, authenticate)).token;
     } catch (error) {
-      if (messageOf(error) !== AUTH_NOT_ENABLED_ERROR) throw error;
+      if (nodeMessageOf(error) !== AUTH_NOT_ENABLED_ERROR) throw error;
       this.#token = "";
     }
     return this.#token;
   }
-}
-
-/** Returns the node's message from an error of Connect or of grpc-js. */
-function messageOf(error: unknown): string {
-  const { details } = error as { readonly details?: unknown };
-  return typeof details === "string" ? details : ConnectError.from(error).rawMessage;
 }

@@ -148,5 +148,5 @@ function ownUser({
   RAFTARIUM_PASSWORD,
 }: NodeJS.ProcessEnv): ClientUser | undefined {
   const user = credentialsOf({}, { RAFTARIUM_USER, RAFTARIUM_PASSWORD });
-  return user && { name: user.name, password: user.password ?? "" };
+  return user && { ...user, password: user.password ?? "" };
 }
