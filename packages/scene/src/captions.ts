@@ -58,6 +58,7 @@ function wordingsOf(
     const shortened = (length: number): string =>
       formatRow(truncateToRow(key, "", length), value && truncateToRow(value, "", length));
     const texts = [...(isStale ? [`${shortened(14)} (stale)`] : []), ...[14, 9, 5].map(shortened)];
+    if (value === null) texts.push("not set");
     return texts.map((text) => ({ text, isWarning: isStale }));
   }
   if (mark === null) return [];

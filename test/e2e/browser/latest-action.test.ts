@@ -31,8 +31,14 @@ test("the invitation leads through a failover, and old requests make room for th
   await page.getByText(/^Watch the rings/).waitFor();
   await press("Unfreeze");
   await page.getByText(/^Now press Get/).waitFor();
-  expect(await line("won term").getAttribute("data-caption")).toMatch(/^After your result/);
-  expect(await line("won term 1").getAttribute("data-caption")).toBe("Before your result");
+  const list = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
+  expect(await list.allInnerTexts()).toEqual(
+    [/won term 2/, /crashed/, /^✓ Committed fruit = pear\s*$/, /won term 1/].map((text) =>
+      expect.stringMatching(text),
+    ),
+  );
+  const result = page.getByRole("form", { name: "Client" }).getByRole("region", { name: "Result" });
+  expect(await result.innerText()).toMatch(/^✓ Committed fruit = pear.*Replay/s);
   await press("Get");
   await page.getByText(/^Now press the election's Replay/).waitFor();
   await expectReplayInView("Read");

@@ -11,7 +11,7 @@ import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { useMediaQuery, useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "../panels/client/client-panel.tsx";
-import { FormResult } from "../panels/client/client-result.tsx";
+import { Result } from "../panels/client/client-result.tsx";
 import { useRequestsReset } from "../panels/client/use-requests.ts";
 import { LazyPendingEventsPanel } from "../panels/pending-events/lazy-panel.tsx";
 import { StoryPanel } from "../panels/what-happened/story-panel.tsx";
@@ -35,10 +35,14 @@ export function preloadGuide(): Promise<unknown> | null {
 }
 
 /** Renders the client form that suits the cluster's state machine. */
-function ClientForm({ hasResult }: { readonly hasResult: boolean }) {
+function ClientForm({ isBrief }: { readonly isBrief: boolean }) {
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const Form = isCustom ? MachinePanel : ClientPanel;
-  return <Form>{hasResult ? <FormResult /> : null}</Form>;
+  return (
+    <Form>
+      <Result isBrief={isBrief} />
+    </Form>
+  );
 }
 
 export function SidePanels() {
@@ -52,7 +56,7 @@ export function SidePanels() {
   // The client panel is hidden instead of unmounted, so that it keeps its input.
   const client = (
     <Activity mode={findingsOpen && view === null ? "hidden" : "visible"}>
-      <ClientForm hasResult={!showsStory} />
+      <ClientForm isBrief={!showsStory} />
     </Activity>
   );
   const opened = (

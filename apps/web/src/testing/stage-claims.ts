@@ -72,12 +72,18 @@ const REFUSALS: Readonly<Record<string, string>> = {
 
 export const MARK_CLAIMS: SentenceChecks = [
   [
-    /^stored (v\d+v)(, not applied yet)?$/,
-    (world, id, [value, unapplied]) =>
+    /^(v\d+v) in log, not applied yet$/,
+    (world, id, [value]) =>
       entriesOf(world, value).some(
         (entry) =>
-          stores(world, id, entry) &&
-          (unapplied === undefined || reportedIndexOf(world, id, "appliedIndex") < entry.index),
+          stores(world, id, entry) && reportedIndexOf(world, id, "appliedIndex") < entry.index,
+      ),
+  ],
+  [
+    /^applied (v\d+v)$/,
+    (world, id, [value]) =>
+      entriesOf(world, value).some(
+        (entry) => stores(world, id, entry) && statusOf(world, id).appliedIndex >= entry.index,
       ),
   ],
   [
@@ -109,7 +115,7 @@ export const MARK_CLAIMS: SentenceChecks = [
       ),
   ],
   [
-    /^(v\d+v) acknowledged by (\d+)(?: (old|new))? (?:node|voter)s?, (?:needs (\d+)|from an older term)$/,
+    /^(v\d+v) in log, acknowledged by (\d+)(?: (old|new))? (?:node|voter)s?, (?:needs (\d+)|from an older term)$/,
     (world, id, [value, count, half, needed]) => {
       const voters = votersOf(world, id, half);
       return (

@@ -5,7 +5,12 @@ import { Glyph } from "../stage/glyphs.tsx";
 import { fieldsOf } from "../stage/message-popover.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 
-export function MessageFields({ messages }: { readonly messages: readonly StepMessage[] }) {
+interface MessageFieldsProps {
+  readonly messages: readonly StepMessage[];
+  readonly replyCount: number;
+}
+
+export function MessageFields({ messages, replyCount }: MessageFieldsProps) {
   const last = messages.at(-1)!.message;
   // The messages of one step can differ, so only the fields on which all agree are shown.
   const all = messages.map(({ message }) => fieldsOf(message).map((field) => field.join(" ")));
@@ -19,6 +24,7 @@ export function MessageFields({ messages }: { readonly messages: readonly StepMe
       <span>
         <Glyph kind={last.kind} reply={last.reply} entries={last.entryCount} />{" "}
         <b translate="no">{name}</b> from {nodes("source")} to {nodes("target")}
+        {replyCount === 0 ? null : `, and the ${replyCount === 1 ? "reply" : "replies"}`}
       </span>{" "}
       <code translate="no">
         <GlossaryText isTabStop={false}>{fields.join(", ")}</GlossaryText>

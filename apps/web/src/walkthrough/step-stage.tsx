@@ -38,18 +38,20 @@ interface HopProps extends Partial<StepMessage> {
   readonly target: number;
   /** True if the message arrives only in a later step. */
   readonly isLeaving?: true;
+  /** True if the step also shows the reply, which then stands out. */
+  readonly isAnswered?: boolean;
 }
 
 /** Moves a message to its receiver, or to where it was lost. A client's request has no `message`. */
-function Hop({ stage, source, target, message, isLost, isLeaving }: HopProps) {
+function Hop({ stage, source, target, message, isLost, isLeaving, isAnswered }: HopProps) {
   const palette = usePalette();
   const lane = scene.laneOf(stage.layout, source, target);
   if (lane === null) return null;
   const { from } = lane;
-  const end = scene.pointAt(
-    lane,
-    isLost ? (stage.stops.get(linkKey(source, target)) ?? 0.5) : isLeaving ? 0.25 : 1,
-  );
+  const wall = stage.stops.get(linkKey(source, target));
+  const isReply = isLeaving && message?.reply;
+  const reach = isReply ? Math.min(0.7, wall ?? 1) : isLeaving ? 0.25 : 1;
+  const end = scene.pointAt(lane, isLost ? (wall ?? 0.5) : reach);
   const angle = scene.angleAt(lane, 1);
   const color = message === undefined ? palette.text : scene.termColor(palette, message.term);
   const stroke = { stroke: color, strokeWidth: 2, round: true };
@@ -57,7 +59,7 @@ function Hop({ stage, source, target, message, isLost, isLeaving }: HopProps) {
   const at = { x: end.x - behindTip * Math.cos(angle), y: end.y - behindTip * Math.sin(angle) };
   const start = { "--start": `${from.x - at.x}px ${from.y - at.y}px` } as CSSProperties;
   return (
-    <g>
+    <g className={isReply ? "hop reply" : "hop"} opacity={isAnswered ? 0.4 : 1}>
       {drawToElements((pen) => {
         pen.line("hop", from, end, { ...stroke, ...(isLost && { dash: [4, 5] }) });
         const tip = isLost ? "M-6,-6L6,6M6,-6L-6,6" : "M-8,-5L0,0L-8,5";
@@ -80,12 +82,19 @@ function Hop({ stage, source, target, message, isLost, isLeaving }: HopProps) {
 
 type Route = Omit<HopProps, "stage">;
 
-/** Returns the messages that arrive in a step, or else those with which its nodes cause later ones. */
+/**
+ * Returns the messages that arrive in a step and their replies, or else the requests with which its
+ * nodes cause later steps.
+ */
 function routesOf(
   { decisions, view }: WalkthroughStep,
   later: readonly WalkthroughStep[],
 ): readonly Route[] {
-  const arriving = decisions.flatMap<Route>(({ relayed, messages = [] }) => relayed ?? messages);
+  const arriving = decisions.flatMap<Route>(({ relayed, messages = [], reply }) =>
+    reply === undefined
+      ? (relayed ?? messages)
+      : [...messages.map((each) => ({ ...each, isAnswered: true })), { ...reply, isLeaving: true }],
+  );
   if (arriving.length > 0) return arriving;
   const following = later.flatMap((step) => step.decisions);
   return decisions.flatMap(({ nodeId, rule }) => {
@@ -142,8 +151,8 @@ function Ring({ step, routes, inspectedId, onInspect }: RingProps) {
           <SceneMark key={mark.key} mark={mark} palette={palette} draw={scene.drawWall} />
         ))}
         <g key={step.sentence + step.view.version}>
-          {routes.map((hop) => (
-            <Hop key={linkKey(hop.source, hop.target)} {...hop} stage={stage} />
+          {routes.map((hop, at) => (
+            <Hop key={at} {...hop} stage={stage} />
           ))}
         </g>
         {stage.nodes.map((mark) => (
@@ -223,7 +232,10 @@ export function StepStage({ steps, position, ...inspection }: StepStageProps) {
         {inspected && <NodeState node={inspected} onClose={() => inspection.onInspect(null)} />}
       </div>
       {messages.length > 0 ? (
-        <MessageFields messages={messages} />
+        <MessageFields
+          messages={messages}
+          replyCount={decisions.filter(({ reply }) => reply).length}
+        />
       ) : (
         <p className="message-fields muted">
           {TIMEOUT_RULES.has(step.rule)

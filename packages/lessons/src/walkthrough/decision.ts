@@ -60,6 +60,8 @@ export interface Decision {
   readonly comparisons?: readonly Comparison[];
   /** The messages on which the node decided. */
   readonly messages?: readonly StepMessage[];
+  /** The reply that the node sent as a result. */
+  readonly reply?: StepMessage | undefined;
   /** The way of a forwarded request or of its response, which are not Raft messages. */
   readonly relayed?: Pick<StepMessage, "source" | "target">;
   /** `formerTerm` is the term of an entry that the decision replaced. */

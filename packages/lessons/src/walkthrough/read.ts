@@ -5,7 +5,7 @@ import { applyDecision } from "./apply.ts";
 import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
 import type { Decision, Moment } from "./decision.ts";
 import { FollowedEntry } from "./entry.ts";
-import { compareTerms, replyDecision } from "./replies.ts";
+import { compareTerms, replyDecision, replyOf } from "./replies.ts";
 import { leadershipChange, lossOf } from "./roles.ts";
 
 /** A read that waits at a leader. Only the heartbeat rounds after `round` can confirm it. */
@@ -246,6 +246,7 @@ function heartbeatOf(
     mark: mark("confirmed", "yes"),
     comparisons: [terms],
     messages: [{ source: leaderId, target: nodeId, message }],
+    reply: replyOf(moment),
     ...capped,
     series: "confirm",
   };

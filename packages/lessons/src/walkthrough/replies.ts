@@ -16,14 +16,21 @@ import { check, mark, operand, type Comparison, type Decision, type Moment } fro
 type Receipt = Pick<ReceivedRequest, "senderId" | "message" | "receiver">;
 
 /** Returns the decision behind the reply that a node sends at this moment, if it sends one. */
-export function replyDecision({ nodeId, body, request, verdict }: Moment): Decision | null {
+export function replyDecision(moment: Moment): Decision | null {
+  const { nodeId, body, request, verdict } = moment;
   if (request === undefined || body.kind !== "message-sent") return null;
   const { senderId, message } = request;
   const decision = describeReply(request, body.message, verdict?.rules[0]);
   if (decision === null) return null;
   const series = `${decision.rule} ${body.message.success} ${senderId}`;
   const messages = [{ source: senderId, target: nodeId, message }];
-  return { series, ...decision, messages, isInferred: true };
+  return { series, ...decision, messages, reply: replyOf(moment), isInferred: true };
+}
+
+/** Returns the message that a node sends at a moment at which it answers a request. */
+export function replyOf({ nodeId, body }: Moment): Decision["reply"] {
+  if (body.kind !== "message-sent") return undefined;
+  return { source: nodeId, target: body.target, message: body.message };
 }
 
 function describeReply(

@@ -47,6 +47,20 @@ test("a linearizable read at a follower shows the leader's confirmation", () => 
   expect(valuesOf(walkthrough, "allows the read")).toEqual(["3, 3: a majority"]);
 });
 
+test.each([
+  ["put", /Committed/, "store"],
+  ["get", /Read/, "answer-read-round"],
+] as const)(
+  "a step in which followers answer for a %s has their replies",
+  (operation, line, code) => {
+    const { run, leader } = start();
+    const { steps } = run.ask(operation, leader).wait(0.4).replay(line);
+    const { decisions } = steps.find((step) => step.decisions[0]!.code === code)!;
+    for (const { nodeId, reply } of decisions)
+      expect(reply).toMatchObject({ source: nodeId, target: leader, message: { reply: true } });
+  },
+);
+
 test("an uncontested election joins the voters in one step", () => {
   const { run, leader, a } = start({ basicElections: true });
   run.act({ kind: "crash", nodeId: leader }, { kind: "campaign", nodeId: a }).wait(0.3);

@@ -52,7 +52,7 @@ export function appliedValueOf(
 }
 
 export function formatRow(key: string, value: string | null): string {
-  return value === null ? `no ${key}` : `${key} = ${value}`;
+  return value === null ? `${key}: not set` : `${key} = ${value}`;
 }
 
 /** Returns the node with the highest index. The leader wins a tie, because the others learn from it. */
@@ -185,7 +185,7 @@ export function nodeOutcomesOf(view: ClusterView, pageKey?: string): readonly No
     });
 }
 
-/** Returns a node's accessible description, such as "fruit = pear; stored pear". */
+/** Returns a node's accessible description, such as "fruit = pear; applied pear". */
 export function describeOutcome({
   row,
   mark,

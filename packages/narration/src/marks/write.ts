@@ -146,7 +146,8 @@ function progressMark(view: ClusterView, leader: ClusterNode, write: FollowedWri
   const wait = has >= needed && term < leader.term ? "from an older term" : needs;
   return {
     wordings: [
-      `${name} ${acknowledged}, ${wait}`,
+      `${name} in log, ${acknowledged}, ${wait}`,
+      `${name} in log, ${acks}, ${wait}`,
       `${name}: ${acks}, ${wait}`,
       `${acks}, ${wait}`,
       wait,
@@ -174,14 +175,18 @@ export function writeMarkOf(
       tone: "no",
     };
   if (node.role === "leader" && hasProcess(node)) return progressMark(view, node, write);
-  if (!isStored(node, write)) return null;
-  const wordings: Mark["wordings"] = node.disk.full
-    ? [`stored ${name} in reserved space`, "in reserved space", "stored"]
-    : [`stored ${name}`, "stored"];
-  // This explains why the node still shows the previous value.
-  const isUnapplied = state === "committed" && node.appliedIndex < index;
-  return {
-    wordings: isUnapplied ? [`stored ${name}, not applied yet`, ...wordings] : wordings,
-    tone: "yes",
-  };
+  return isStored(node, write) ? { wordings: copyWordings(view, node, write), tone: "yes" } : null;
+}
+
+/** Tells an entry that is only in the log from an applied one, which explains the node's value. */
+function copyWordings(
+  view: ClusterView,
+  node: ClusterNode,
+  { index, name }: FollowedWrite,
+): Mark["wordings"] {
+  const logged = [`${name} in log`, "in log"] as const;
+  if (node.disk.full) return [`${name} in log, in reserved space`, "in reserved space", "in log"];
+  if (node.appliedIndex < index) return [`${name} in log, not applied yet`, ...logged];
+  // After a violation, the node may have applied another entry at this index.
+  return view.violations.length > 0 ? logged : [`applied ${name}`, "applied"];
 }

@@ -303,7 +303,8 @@ function formatWait(
     return formatDiagnosis({ ...diagnosis, purpose: request.write ? "write" : "read" }, null);
   }
   if (diagnosis.kind === "few-copies" && diagnosis.slow.length === 0) {
-    return `The leader waits until ${diagnosis.count.needed} of ${diagnosis.count.of} have acknowledged it`;
+    const { needed, of } = diagnosis.count;
+    return `The leader waits until ${needed} of ${of} acknowledgments have reached it`;
   }
   return formatDiagnosis(diagnosis, null);
 }

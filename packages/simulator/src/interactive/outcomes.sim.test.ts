@@ -26,15 +26,24 @@ test("a crashed node shows its stale value and the write that it missed", () => 
   sim.act({ kind: "crash", nodeId: b });
   put("plum");
   expect(said(leaderId)).toBe("fruit = plum; plum committed, acknowledged by 2 nodes");
-  expect(said(a)).toBe("fruit = plum; stored plum");
+  expect(said(a)).toBe("fruit = plum; applied plum");
   expect(said(b)).toBe("fruit = pear (stale); missed plum; 1 entry behind");
+});
+
+test("a follower tells an entry that is only in its log from an applied value", () => {
+  const { sim, leaderId, a, b, put, said } = start();
+  sim.act({ kind: "links", links: [a, b].map((source) => ({ ...CUT, source, target: leaderId })) });
+  put("red", "color", 0.05);
+  expect(said(a)).toContain("color: not set; red in log, not applied yet");
+  put("plum", "fruit", 0.05);
+  expect(said(a)).toContain("fruit = pear; plum in log, not applied yet");
 });
 
 test("an isolated leader shows what its write needs, and the other side shows its election", () => {
   const { sim, leaderId, a, b, put, said } = start();
   sim.act({ kind: "partition", groups: [[leaderId], [a, b]] });
   put("fig");
-  expect(said(leaderId)).toContain("fruit = pear; fig acknowledged by 1 node, needs 2");
+  expect(said(leaderId)).toContain("fruit = pear; fig in log, acknowledged by 1 node, needs 2");
   expect(said(a)).toContain(`no heartbeat from ${leaderId}`);
   const winnerId = sim.run(2).leaderId;
   expect(said(winnerId)).toBe(`fruit = pear; elected by ${a} and ${b}`);
@@ -52,10 +61,10 @@ test("a voter says why it refused a candidate", () => {
 test("the page's key precedes the latest write, and a value beyond the reported rows is omitted", () => {
   const { a, put, said } = start();
   put("red", "color");
-  expect(said(a)).toBe("color = red; stored red");
-  expect(said(a, "fruit")).toBe("fruit = pear; stored pear");
+  expect(said(a)).toBe("color = red; applied red");
+  expect(said(a, "fruit")).toBe("fruit = pear; applied pear");
   for (let at = 0; at < 100; at += 1) put("x", `a${at}`, at === 99 ? 0.2 : 0);
-  expect(said(a, "fruit")).toBe("stored pear");
+  expect(said(a, "fruit")).toBe("applied pear");
 });
 
 test("in a stream of writes, the stage follows the latest one that is committed", () => {

@@ -88,7 +88,7 @@ test("a paused leader counts only its acknowledgments, and its late response kee
   replicate("fig");
   sim.act({ kind: "pause", nodeId: leaderId });
   const { mark } = nodeOutcomesOf(sim.run(2).view)[leaderId - 1]!;
-  expect(mark?.wordings[0]).toBe("fig acknowledged by 1 node, needs 3");
+  expect(mark?.wordings[0]).toBe("fig in log, acknowledged by 1 node, needs 3");
   put("plum");
   sim.run(0.2).act({ kind: "resume", nodeId: leaderId });
   sim.run(0.5);

@@ -56,7 +56,6 @@ function Figures({ response, write }: Readonly<{ response: ClientResponse; write
 
 interface RequestItemProps extends RequestProps {
   readonly detail: StoryDetail;
-  readonly caption?: string | undefined;
 }
 
 /** Moves the focus from a remedy, which disappears once it has worked, to its line. */
@@ -68,14 +67,13 @@ function keepFocusOnLine({ currentTarget }: MouseEvent): void {
 }
 
 export function RequestItem(props: RequestItemProps) {
-  const { line, view, tracked, detail, caption } = props;
+  const { line, view, tracked, detail } = props;
   const response = tracked === undefined ? null : responseAt(tracked, view);
   const isOk = tracked !== undefined && response?.outcome === "ok";
   return (
     <StoryItem
       line={line}
       detail={detail}
-      caption={caption}
       figures={isOk ? <Figures response={response} write={line.write} /> : null}
       title={
         <>
@@ -90,7 +88,9 @@ export function RequestItem(props: RequestItemProps) {
       <p className="remedies" onClickCapture={keepFocusOnLine}>
         {detail !== "title" ? <RemedyButton {...props} /> : null}
         {tracked?.response === null ? (
-          <TextButton onClick={() => stopWaiting(line.id)}>Stop waiting</TextButton>
+          <TextButton className="stop-waiting" onClick={() => stopWaiting(line.id)}>
+            Stop waiting
+          </TextButton>
         ) : null}
       </p>
     </StoryItem>

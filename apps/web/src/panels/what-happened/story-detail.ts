@@ -13,7 +13,7 @@ export function isSuperseded(request: RequestLine, events: readonly StoryLine[])
   );
 }
 
-/** Returns the detail of a request below the Result. A write that did not commit keeps its reason. */
+/** Returns the detail of an earlier request. A write that did not commit keeps its reason. */
 export function requestDetailOf(
   request: RequestLine,
   lastWrite: RequestLine | undefined,

@@ -8,14 +8,15 @@ import { GlossaryText } from "../../ui/glossary-text.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { MomentButton } from "../moment-line.tsx";
 
-/** How much a line shows until the user expands or collapses it. */
-export type StoryDetail = "title" | "summary" | "steps";
+/**
+ * How much a line shows until the user expands or collapses it. A `reference` is only the title of a
+ * request whose caveat and controls are in the Result.
+ */
+export type StoryDetail = "reference" | "title" | "summary" | "steps";
 
 interface StoryItemProps {
   readonly line: StoryLine;
   readonly detail: StoryDetail;
-  /** A heading for this line and those below it. */
-  readonly caption?: string | undefined;
   /** Replaces the line's title. */
   readonly title?: ReactNode;
   /** Figures that follow the steps. */
@@ -28,10 +29,12 @@ interface StoryItemProps {
 const expandedIds = new WeakMap<Story, Set<string>>();
 
 export function StoryItem(props: StoryItemProps) {
-  const { line, detail, caption, title, figures = null, children } = props;
+  const { line, detail, title, figures = null, children } = props;
   const titleId = useId();
   const { story } = useServices().timeline.recording();
-  const [wasExpanded] = useState(() => expandedIds.get(story)?.has(line.id) === true);
+  const [wasExpanded] = useState(
+    () => detail !== "reference" && expandedIds.get(story)?.has(line.id) === true,
+  );
   const [choice, setChoice] = useState<boolean | null>(null);
   // The line stays visible only until the walkthrough's code has loaded.
   const isOpening = useSelector(walkthroughStore, (state) => state.line?.id === line.id);
@@ -57,14 +60,7 @@ export function StoryItem(props: StoryItemProps) {
   const isSummarized = !isOpen && detail === "summary";
   const explanation = isSummarized ? (summary ?? note) : isOpen && note;
   return (
-    <li
-      ref={item}
-      className="story-line"
-      data-topic={line.topic}
-      tabIndex={-1}
-      data-line={line.id}
-      data-caption={caption}
-    >
+    <li ref={item} className="story-line" data-topic={line.topic} tabIndex={-1} data-line={line.id}>
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
         {line.topic === "load" || line.topic === "omission" ? null : (
@@ -79,7 +75,7 @@ export function StoryItem(props: StoryItemProps) {
           />
         )}
       </div>
-      {line.caveat ? (
+      {line.caveat && detail !== "reference" ? (
         <p className="why">
           <GlossaryText>{line.caveat}</GlossaryText>{" "}
         </p>
@@ -99,7 +95,7 @@ export function StoryItem(props: StoryItemProps) {
           <GlossaryText>{explanation}</GlossaryText>{" "}
         </p>
       ) : null}
-      {children}
+      {detail === "reference" ? null : children}
       {isOpen || isSummarized ? (
         <p className="afterword" aria-live="off">
           {replay === undefined ? null : (
