@@ -1,10 +1,10 @@
 /** Tests the fallback to a downloaded Node.js, using a fake npm. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { isVersionAtLeast } from "./runtime.ts";
+import { PACKAGES, isVersionAtLeast } from "./runtime.ts";
 
 /** A fake npm that installs a fake Node.js, which prints its arguments. */
 const NPM = `#!/bin/sh
@@ -61,6 +61,12 @@ test("a failed Node.js download exits with 1 and prints npm's error", ({ skip })
   expect(stderr).toMatch(
     /expected Node.js 99.1 or newer .*; npm cannot download .*: 403 Forbidden/,
   );
+});
+
+test("the download for Linux is the version that a checkout tests", () => {
+  const [name, version] = PACKAGES["linux-x64"]!;
+  const manifest = new URL("../../../packages/system/package.json", import.meta.url);
+  expect(readFileSync(manifest, "utf8")).toContain(`"${name}": "${version}"`);
 });
 
 test.each([

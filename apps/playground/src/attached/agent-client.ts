@@ -3,6 +3,7 @@
  */
 import { ConnectError, createClient, type Client, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
+import { createIdentityCheck } from "@raftarium/grpc/tls";
 import type { Health } from "@raftarium/observer";
 import { healths } from "@raftarium/protocol";
 import { isLoopback, splitAddress } from "@raftarium/server/base/address";
@@ -62,7 +63,11 @@ export function createAgentClient(
     httpVersion: "1.1",
     // Send the token only over HTTPS or loopback, so that it never crosses a network in plain text.
     interceptors: scheme === "https" || isLoopback(host) ? [addToken] : [],
-    nodeOptions: { agent: false, ...(cacert !== undefined && { ca: readCertificates(cacert) }) },
+    nodeOptions: {
+      agent: false,
+      checkServerIdentity: createIdentityCheck(host),
+      ...(cacert !== undefined && { ca: readCertificates(cacert) }),
+    },
   });
   const agent = createClient(PlaygroundService, transport);
   return {

@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
+import { createIdentityCheck } from "@raftarium/grpc/tls";
 import type { StatefulSet } from "@raftarium/services/kubernetes";
 
 export interface ApiServer {
@@ -40,6 +41,7 @@ export function readStatefulSet(server: ApiServer, name: string): Promise<Statef
         port: server.port,
         path,
         ca: read("ca.crt"),
+        checkServerIdentity: createIdentityCheck(server.host),
         headers: { authorization: `Bearer ${read("token")}`, accept: "application/json" },
         timeout: REQUEST_TIMEOUT_MS,
       },

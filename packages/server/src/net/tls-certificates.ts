@@ -1,6 +1,5 @@
 /** Loads and validates the node's TLS certificates: one for clients, and one for its peers. */
 import { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
 import { endpointsOf } from "@raftarium/node";
 import {
   CLIENT_AUTH,
@@ -8,6 +7,7 @@ import {
   SERVER_AUTH,
   TlsFileError,
   allowsUsage,
+  coversHost,
   hasExtendedKeyUsage,
   type TlsFiles,
 } from "@raftarium/grpc/tls";
@@ -136,9 +136,7 @@ function describeUsage(certificate: X509Certificate): string {
 }
 
 function coversAddress(certificate: X509Certificate, address: string): boolean {
-  const { host } = splitAddress(address);
-  const found = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
-  return found !== undefined;
+  return coversHost(certificate, splitAddress(address).host);
 }
 
 /**
