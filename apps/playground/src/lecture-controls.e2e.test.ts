@@ -1,4 +1,4 @@
-/** Tests the paper's elections, snapshots, paused endpoints, combined faults and StartOver on real nodes. */
+/** Tests the paper's elections, snapshots, paused endpoints, combined faults, sites and StartOver on real nodes. */
 import { mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,6 +8,8 @@ import { DEFAULT_TIMING } from "@raftarium/faults";
 import { bytesOf } from "@raftarium/kv";
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { link } from "@raftarium/observer/testing";
+import { copiedClusterFrom } from "@raftarium/protocol/cluster-copy";
+import { StepAction } from "@raftarium/protocol/control";
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, WAIT_IF_PAUSED_HEADER } from "@raftarium/protocol/headers";
 import { MembershipService } from "@raftarium/protocol/machine";
@@ -125,4 +127,39 @@ test("a delay outlasts a partition, a pause and membership changes, and a wiped 
   await kv.put({ key });
   await stream.when((view) => nodeById(view, 3)?.rows.length === 1);
   expect(nodeById(stream.view(), 3)?.role).toBe("learner");
+});
+
+test("between sites, a forwarded request and its response each wait for their step", async () => {
+  const { rpc, kv, stream, cluster } = await start({ nodes: 3 });
+  await rpc.setTiming({
+    timing: { ...DEFAULT_TIMING, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 60_000 },
+  });
+  const leaderId = leaderOf(stream.view())!.nodeId;
+  const [nearId, farId] = [1, 2, 3].filter((id) => id !== leaderId) as [number, number];
+  const headers = { [NODE_ID_HEADER]: String(farId) };
+  await kv.put({ key }, { headers });
+  const groups = [[leaderId, nearId], [farId]].map((ids) => ({ nodeIds: ids.map(BigInt) }));
+  await rpc.setSites({ groups, roundTripMs: 80 });
+  await rpc.freeze({});
+  const leftUsAt = async (nodeId: number): Promise<number | undefined> =>
+    (await cluster.route(nodeId).control.step({ action: StepAction.PASS })).relayedLeftUs;
+  // A large value is forwarded in a call of its own, instead of on the peer stream.
+  for (const size of [1, 100_000]) {
+    const put = kv.put({ key, value: new Uint8Array(size) }, { headers });
+    await expect.poll(() => leftUsAt(leaderId)).toBe(40_000);
+    const { lastIndex } = nodeById(stream.view(), leaderId)!;
+    while (nodeById(stream.view(), leaderId)!.commitIndex <= lastIndex)
+      await rpc.step({ action: StepAction.NEXT });
+    await expect.poll(() => leftUsAt(farId)).toBe(40_000);
+    while ((await leftUsAt(farId)) !== undefined) await rpc.step({ action: StepAction.NEXT });
+    await put;
+  }
+  expect(copiedClusterFrom(await rpc.copyCluster({})).sites).toEqual(stream.view().sites);
+
+  await rpc.thaw({});
+  await rpc.heal({});
+  const { nodeId } = await rpc.wipeNode({ nodeId: BigInt(farId) });
+  expect((await rpc.getCluster({})).sites?.groups[1]?.nodeIds).toEqual([nodeId]);
+  await rpc.startOver({});
+  expect((await rpc.getCluster({})).sites).toBeUndefined();
 });

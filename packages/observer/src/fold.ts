@@ -81,7 +81,7 @@ export class Fold {
     this.#view = { ...start };
     this.#drafts = new Map(start.nodes.map((node) => [node.nodeId, node]));
     this.#flights = new MessageFlightTracker(start);
-    this.#requests = new RequestViewTracker(start.requests);
+    this.#requests = new RequestViewTracker(start.requests, this.#view);
     this.#nodes = start.nodes;
     this.#latest = start;
   }

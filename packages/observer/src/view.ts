@@ -237,6 +237,9 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly nodeId: NodeId;
   readonly startedAtUs: number;
   readonly forwardedTo: NodeId | null;
+  /** The way to the leader and the way back. Each is omitted unless its link has a delay. */
+  readonly outbound?: RelayTransit;
+  readonly inbound?: RelayTransit;
   /** The log index at which the request was proposed, or null if it has not been proposed. */
   readonly index: LogIndex | null;
   readonly term: Term | null;
@@ -259,6 +262,15 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly earlier?: readonly RequestAttemptView[];
   /** The start of the first attempt. Omitted if there was only one. */
   readonly firstStartedAtUs?: number;
+}
+
+/** A forwarded request or its response on a link. Read it with `transitFractionAt`. */
+export interface RelayTransit {
+  /** The longest time that the link takes, in cluster time. */
+  readonly durationUs: number;
+  /** The fraction of the link that was covered at `atUs`, the start or the last change of speed. */
+  readonly fraction: number;
+  readonly atUs: number;
 }
 
 export type RequestAttemptView = Pick<RequestView, "nodeId" | "forwardedTo" | "outcome" | "detail">;

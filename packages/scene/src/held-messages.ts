@@ -1,5 +1,10 @@
 /** Places the messages that wait while time is frozen, so that each can be seen and clicked. */
-import { SLOW_MOTION_DELAY_MS, linkKey, type ClusterView } from "@raftarium/observer";
+import {
+  SLOW_MOTION_DELAY_MS,
+  linkKey,
+  siteLatencyMs,
+  type ClusterView,
+} from "@raftarium/observer";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneLength, laneOf, pointAt } from "./lanes.ts";
 import type { Lane, Point, Stage } from "./types.ts";
@@ -9,8 +14,8 @@ interface Spot extends Point {
   readonly fraction: number;
 }
 
-/** The longest latency of a link without faults. A simulated link takes up to 1 ms longer. */
-const LATENCY_US = (SLOW_MOTION_DELAY_MS + 1) * 1000;
+/** The longest latency of a link without faults or sites. A simulated link takes up to 1 ms longer. */
+const LATENCY_MS = SLOW_MOTION_DELAY_MS + 1;
 /** The distance between two messages at scale 1, in pixels. */
 const GAP = 27;
 /** The margin at each end of a lane, as a fraction of its length. */
@@ -47,8 +52,11 @@ export function placeHeldMessages(
     const key = linkKey(source, target);
     const lane = laneOf(layout, source, target, bends.get(key));
     if (lane === null) continue;
-    const flightUs =
-      LATENCY_US + 1000 * ((view.extraDelayMs ?? 0) + (view.links.get(key)?.delayMs ?? 0));
+    const baseMs =
+      view.sites === undefined
+        ? LATENCY_MS + (view.extraDelayMs ?? 0)
+        : siteLatencyMs(view.sites, source, target);
+    const flightUs = 1000 * (baseMs + (view.links.get(key)?.delayMs ?? 0));
     const wanted = MARGIN + (1 - 2 * MARGIN) * Math.min(1, Math.max(0, 1 - leftUs / flightUs));
     const taken = [...placed.values()];
     for (const spot of spotsNear(lane, wanted, gap)) {

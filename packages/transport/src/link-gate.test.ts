@@ -384,3 +384,38 @@ test("configure rejects a speed of 0", () => {
     "cannot set the speed: expected a number above 0, got 0",
   );
 });
+
+describe("sites and relayed requests", () => {
+  const sites = { groups: [{ nodeIds: [1] }, { nodeIds: [2, 3] }], roundTripMs: 80 };
+
+  test("sites replace the delays of slow motion, and a fault adds to them", () => {
+    configure({ delayMs: 10 }, { sites, speed: 0.5, extraDelayMs: 20 });
+    arrive(vote());
+    arrive(vote(), { source: 3 });
+    expect(gate.waiting().map(({ leftUs }) => leftUs)).toEqual([1000, 50_000]);
+  });
+
+  test("only Raft's messages pay the delays of slow motion", () => {
+    const deliver = vi.fn<() => void>();
+    configure(null, { speed: 0.5, extraDelayMs: 20, frozen: true });
+    arrive(vote());
+    gate.relay(1, deliver);
+    expect(gate.waiting()).toMatchObject([{ leftUs: 35_000 }]);
+    expect(deliver).toHaveBeenCalledOnce();
+  });
+
+  test("a relayed request pays the distance, the delay and the jitter, and waits while time is frozen", () => {
+    const [deliver, fault] = [vi.fn<() => void>(), { delayMs: 10, jitterMs: 20 }];
+    randomValues = [0.5];
+    configure(fault, { sites });
+    gate.relay(1, deliver);
+    advanceTime(20);
+    configure(fault, { sites, frozen: true });
+    advanceTime(500);
+    configure(fault, { sites, speed: 0.5 });
+    advanceTime(79);
+    expect(deliver).not.toHaveBeenCalled();
+    advanceTime(1);
+    expect(deliver).toHaveBeenCalledOnce();
+  });
+});

@@ -14,7 +14,13 @@ import {
   type LinkFault,
 } from "@raftarium/faults";
 import { flightOf, type Envelope } from "@raftarium/node";
-import { baseLatencyMs, messageKindOf, type LatencySettings } from "@raftarium/observer";
+import {
+  baseLatencyMs,
+  isCut,
+  messageKindOf,
+  relayDelayOf,
+  type LatencySettings,
+} from "@raftarium/observer";
 import type { MessageId, MessageKind, ObservationBody } from "@raftarium/observer";
 import { ClusterClock } from "./cluster-clock.ts";
 
@@ -28,6 +34,8 @@ const SLACK_US = 500;
  * immediately.
  */
 const TIMER_MS_MAX = 1_000_000_000;
+/** Further relayed requests are lost, so that a very long delay cannot exhaust the memory. */
+const RELAYED_MAX = 100_000;
 
 export interface GateSettings extends LatencySettings {
   /** The ratio of cluster time to real time, above 0. For example, 0.05 is twenty times slower. */
@@ -82,7 +90,9 @@ export class LinkGate {
   readonly #clock: ClusterClock;
   /** The held messages, sorted by due time and then by arrival. */
   #held: HeldMessage[] = [];
-  #faults = new Map<number, LinkFault>();
+  /** The relayed requests and responses that are on their way, sorted like `#held`. */
+  #relayed: { readonly due: number; readonly deliver: () => void }[] = [];
+  #faults = new Map<number, LinkView>();
   #latency: LatencySettings = { speed: 1 };
   #output: GateOutput | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -134,6 +144,35 @@ export class LinkGate {
   }
 
   /**
+   * Delays a request that a peer has relayed, or a peer's response to one. On a link without a
+   * delay, `deliver` is called at once, even while time is frozen. The caller checks for a cut, so
+   * it also gets at once what was sent during one.
+   */
+  relay(source: number, deliver: () => void): void {
+    const { nodeId, random, beforeReceive } = this.#options;
+    const fault = this.#faults.get(source);
+    const { delayMs, jitterMs } = relayDelayOf(this.#latency.sites, fault, source, nodeId);
+    if (delayMs + jitterMs === 0 || isCut(fault)) return deliver();
+    if (this.#relayed.length >= RELAYED_MAX) return;
+    beforeReceive?.();
+    const due = this.#clock.nowUs() + (delayMs + jitterMs * random()) * 1000;
+    const before = this.#relayed.findLastIndex((other) => other.due <= due);
+    this.#relayed.splice(before + 1, 0, { due, deliver });
+    this.#arm();
+  }
+
+  /** The cluster time until the next relayed request or response arrives, or null without one. */
+  get relayedLeftUs(): number | null {
+    const [first] = this.#relayed;
+    return first === undefined ? null : Math.max(0, Math.round(first.due - this.#clock.nowUs()));
+  }
+
+  /** Delivers the next relayed request or response, whether or not it is due. */
+  deliverRelayed(): void {
+    this.#relayed.shift()?.deliver();
+  }
+
+  /**
    * Applies an action to one message that the link gate is holding: deliver it, drop it, deliver it
    * and keep a copy, queue a copy behind it, or hold it until the next `step` call regardless of time.
    * Returns false if the gate does not hold the message.
@@ -179,6 +218,7 @@ export class LinkGate {
   /** Discards all messages that the link gate is holding back. */
   close(): void {
     this.#held = [];
+    this.#relayed = [];
     this.#arm();
   }
 
@@ -225,10 +265,10 @@ export class LinkGate {
 
   #dropCutMessages(): void {
     const held = this.#held;
-    const isCut = ({ envelope, kind }: HeldMessage): boolean =>
+    const isLost = ({ envelope, kind }: HeldMessage): boolean =>
       this.#faultOf(envelope.source, kind).cut;
-    this.#held = held.filter((message) => !isCut(message));
-    for (const { envelope } of held.filter(isCut)) this.#drop(envelope, "cut");
+    this.#held = held.filter((message) => !isLost(message));
+    for (const { envelope } of held.filter(isLost)) this.#drop(envelope, "cut");
   }
 
   #drop(envelope: Envelope, reason: "cut" | "loss" | "stepped"): void {
@@ -257,17 +297,20 @@ export class LinkGate {
       const [{ envelope }] = this.#held.splice(0, 1) as [HeldMessage];
       this.#output?.deliver(envelope);
     }
+    while (!this.#clock.frozen && (this.#relayed[0]?.due ?? Infinity) <= by) this.deliverRelayed();
   }
 
   /** Sets the single timer for the earliest due message. */
   #arm(): void {
-    const first = this.#clock.frozen ? undefined : this.#held[0];
-    if (this.#timer !== null && first?.due === this.#timerDue) return;
+    const due = this.#clock.frozen
+      ? Infinity
+      : Math.min(this.#held[0]?.due ?? Infinity, this.#relayed[0]?.due ?? Infinity);
+    if (this.#timer !== null && due === this.#timerDue) return;
     this.#disarm();
-    if (first === undefined || first.due === Infinity) return;
-    const waitMs = (this.#clock.toWallUs(first.due) - this.#options.nowUs()) / 1000;
+    if (due === Infinity) return;
+    const waitMs = (this.#clock.toWallUs(due) - this.#options.nowUs()) / 1000;
     const timerMs = Math.min(Math.max(0, Math.round(waitMs)), TIMER_MS_MAX);
-    this.#timerDue = first.due;
+    this.#timerDue = due;
     this.#timer = setTimeout(() => {
       this.#timer = null;
       this.#release();

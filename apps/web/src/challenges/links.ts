@@ -26,12 +26,16 @@ import {
 const DURATION_US_MAX = 600_000_000;
 
 /**
- * Fills in `isLegacy` where an action's meaning changed after version 0.8.0. New links state it, so
+ * Fills in `isLegacy` where an action's meaning changed after its release. New links state it, so
  * an action without it comes from an older link.
  */
 function withLegacyDefault(actions: readonly TimedAction[], isLegacy: boolean): TimedAction[] {
   return actions.map(({ atUs, action }) =>
-    action.kind === "partition" || action.kind === "add-node" || action.kind === "wipe"
+    action.kind === "partition" ||
+    action.kind === "add-node" ||
+    action.kind === "wipe" ||
+    action.kind === "link" ||
+    action.kind === "links"
       ? { atUs, action: { isLegacy, ...action } }
       : { atUs, action },
   );

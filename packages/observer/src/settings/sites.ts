@@ -1,6 +1,6 @@
 /** Describes the sites (data centers) of a cluster, and the latency that they give each link. */
 import type { NodeId } from "@raftarium/raft";
-import type { SitePlacement } from "../observation.ts";
+import type { LinkFault, SitePlacement } from "../observation.ts";
 import type { ClusterView } from "../view.ts";
 import { SLOW_MOTION_DELAY_MS } from "./timing.ts";
 
@@ -40,4 +40,19 @@ export function baseLatencyMs(settings: LatencySettings, source: NodeId, target:
   const { sites, speed, extraDelayMs = 0 } = settings;
   if (sites !== undefined) return siteLatencyMs(sites, source, target);
   return extraDelayMs + (speed < 1 ? SLOW_MOTION_DELAY_MS : 0);
+}
+
+/**
+ * Returns the delay and the jitter of a forwarded request or its response. Neither is a Raft
+ * message, so slow motion's delays and faults of certain message kinds do not apply.
+ */
+export function relayDelayOf(
+  sites: SitePlacement | undefined,
+  fault: LinkFault | undefined,
+  source: NodeId,
+  target: NodeId,
+): Pick<LinkFault, "delayMs" | "jitterMs"> {
+  const { delayMs = 0, jitterMs = 0 } = fault?.messageKinds.length === 0 ? fault : {};
+  const distanceMs = sites === undefined ? 0 : siteLatencyMs(sites, source, target);
+  return { delayMs: delayMs + distanceMs, jitterMs };
 }

@@ -153,6 +153,10 @@ function drawRequest(pen: Pen, mark: ClientRequestMark, palette: Palette, drawn:
   if (out === 1 && opacity === 1) drawn.add(route);
   const isOnward = onward !== null && out === 1;
   if (isOnward) drawRoute(pen, onward, on, palette, opacity);
+  if (back === null && isOnward && mark.relayedBack !== undefined) {
+    drawBack(pen, "answer", onward, mark.relayedBack, palette);
+    return;
+  }
   if (back === null) {
     // A pending request is drawn in front of the node at which it is waiting.
     const [where, done] = isOnward ? [onward, on] : [route, out];

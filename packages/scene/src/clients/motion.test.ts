@@ -24,6 +24,31 @@ test("a forwarded request stops at a cut link unless the leader has already prop
   expect(onwardOf(clusterOf(3, [asked, forwarded, isCut, proposed]))).toBe(1);
 });
 
+test("a forwarded request crosses a delayed link in cluster time, and does not arrive early", () => {
+  const requestId = "page-1";
+  const sites = { groups: [{ nodeIds: [1] }, { nodeIds: [2, 3] }], roundTripMs: 80 };
+  const speed = { kind: "speed-changed", speed: 0.01, frozen: false } as const;
+  const events = [
+    [0, { kind: "sites-changed", sites }, 1],
+    [0, speed, 1],
+    [1, { ...STARTED, description: "put" }, 1],
+    [1, { kind: "request-forwarded", requestId, leaderId: 2 }, 1],
+    [0, { ...speed, frozen: true }, 2_000_000],
+    [0, speed, 10_000_000],
+    [2, { kind: "request-proposed", requestId, index: 1, term: 1 }, 13_000_000],
+  ] as const;
+  const progressAt = (seconds: number): number | undefined => {
+    const view = clusterOf(
+      3,
+      events.filter((event) => event[2] <= seconds * 1e6),
+    );
+    return sceneOf(view, seconds * 1e6, SIZE, OPTIONS).clientMotion.requests[0]?.on;
+  };
+  expect([1, 9, 11, 12.5, 13].map((seconds) => progressAt(seconds)?.toFixed(2)).join(" ")).toBe(
+    "0.25 0.50 0.75 0.90 1.00",
+  );
+});
+
 test("a request's status follows its text even if the text is right-to-left and truncated", () => {
   const description = `put \u2068${"שלום ".repeat(8)}שלום\u2069 = 1`;
   const view = clusterOf(3, [[1, { ...STARTED, requestId: "1", description }]]);

@@ -1,9 +1,15 @@
 /**
  * Animates requests, responses and watch events between clients and nodes. Real requests arrive too
- * fast to see, so each hop is drawn with a fixed duration. A pending request stays at the node
- * where it is waiting.
+ * fast to see, so each hop is drawn with a fixed duration, unless its link takes longer. A pending
+ * request stays at the node where it is waiting.
  */
-import { linkKey, type ClusterView, type RequestView } from "@raftarium/observer";
+import {
+  linkKey,
+  proposalsOf,
+  transitFractionAt,
+  type ClusterView,
+  type RequestView,
+} from "@raftarium/observer";
 import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/narration";
 import { laneOf } from "../lanes.ts";
 import type { Layout, Stage } from "../types.ts";
@@ -24,6 +30,8 @@ import { routeFrom } from "./routes.ts";
  * leader, or back.
  */
 const LEG_US = 340_000;
+/** A delayed request stays short of the leader until its arrival is observed. */
+const UNCONFIRMED_FRACTION_MAX = 0.9;
 const FADE_US = 500_000;
 /**
  * The maximum number of requests that are animated at once, counted separately for lease
@@ -71,6 +79,27 @@ function keyOf(request: RequestView, rows: readonly ClientMark[], view: ClusterV
   return own?.key ?? key;
 }
 
+/** Returns how far along its link a forwarded request can be. */
+function outboundLimitOf(view: ClusterView, request: RequestView, timeUs: number): number {
+  const { outbound, outcome, forwardedTo, finishedAtUs } = request;
+  const hasArrived = outcome === "ok" || proposalsOf(request).at(-1)?.leaderId === forwardedTo;
+  if (outbound === undefined || hasArrived) return 1;
+  const covered = transitFractionAt(view, outbound, finishedAtUs ?? timeUs);
+  return Math.min(UNCONFIRMED_FRACTION_MAX, covered);
+}
+
+/** Returns the progress of the leader's response, while it is on a delayed link. */
+function relayedBackOf(
+  view: ClusterView,
+  { inbound, forwardedTo, nodeId }: RequestView,
+  timeUs: number,
+  stops: StageGeometry["stops"],
+): Pick<ClientRequestMark, "relayedBack"> {
+  if (inbound === undefined || forwardedTo === null) return {};
+  const stop = stops.get(linkKey(forwardedTo, nodeId)) ?? 1;
+  return { relayedBack: Math.min(stop, transitFractionAt(view, inbound, timeUs)) };
+}
+
 function requestMarksOf(
   view: ClusterView,
   timeUs: number,
@@ -100,7 +129,12 @@ function requestMarksOf(
       route,
       onward,
       out: fraction(timeUs, startedAtUs),
-      on: Math.min(stop, fraction(timeUs, startedAtUs + LEG_US)),
+      on: Math.min(
+        stop,
+        fraction(timeUs, startedAtUs + LEG_US),
+        outboundLimitOf(view, request, timeUs),
+      ),
+      ...(timeUs >= arrivedUs && relayedBackOf(view, request, timeUs, stops)),
       back: backUs === Infinity || timeUs < backUs ? null : fraction(timeUs, backUs),
       opacity: goneUs > 0 ? 1 - goneUs / FADE_US : 1,
       succeeded: outcome === "ok",
@@ -154,9 +188,15 @@ export function isSameMotion(one: ClientMotion, other: ClientMotion): boolean {
   return (
     isSame &&
     one.watchEvents.every(({ back }, at) => back === other.watchEvents[at]?.back) &&
-    one.requests.every(({ out, on, back, opacity }, at) => {
+    one.requests.every(({ out, on, relayedBack, back, opacity }, at) => {
       const then = other.requests[at];
-      return out === then?.out && on === then.on && back === then.back && opacity === then.opacity;
+      return (
+        out === then?.out &&
+        on === then.on &&
+        relayedBack === then.relayedBack &&
+        back === then.back &&
+        opacity === then.opacity
+      );
     })
   );
 }

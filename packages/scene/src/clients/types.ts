@@ -62,6 +62,8 @@ export interface ClientRequestMark {
    */
   readonly out: number;
   readonly on: number;
+  /** The progress of the leader's response to the contacted node, if that link has a delay. */
+  readonly relayedBack?: number;
   /** The progress of the response from 0 to 1, or null if there is no response yet. */
   readonly back: number | null;
   readonly opacity: number;

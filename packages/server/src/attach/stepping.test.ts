@@ -41,7 +41,7 @@ function scripted(timeoutTicks: number, leaseReads = false) {
     ticksUntilDue: () => left,
     onTickUs() {},
   });
-  const gate = { step: () => true, pass() {} };
+  const gate = { step: () => true, pass() {}, deliverRelayed() {}, relayedLeftUs: null };
   const stepping = new NodeStepper({ node, ticks, gate, leaseReads, isFrozen: () => true });
   const leftUs = () => {
     stepping.reportTimer(true);

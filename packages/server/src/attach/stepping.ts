@@ -7,7 +7,7 @@ import type { TickSource } from "@raftarium/services";
 export interface NodeStepperOptions {
   readonly node: Pick<NodeApi<never>, "tick" | "campaign" | "waitsFor" | "basicStatus" | "observe">;
   readonly ticks: Pick<TickSource, "pass" | "usUntil">;
-  readonly gate: Pick<LinkGate, "step" | "pass">;
+  readonly gate: Pick<LinkGate, "step" | "pass" | "deliverRelayed" | "relayedLeftUs">;
   /**
    * True if lease reads are enabled. A follower's clock must then not run ahead of the leader's.
    */
@@ -44,6 +44,14 @@ export class NodeStepper {
     if (leaseReads && node.basicStatus().role !== "leader") node.campaign();
     else for (let tick = 0; tick < timerTicks; tick += 1) node.tick();
     return true;
+  }
+
+  get relayedLeftUs(): number | null {
+    return this.#options.gate.relayedLeftUs;
+  }
+
+  deliverRelayed(): void {
+    this.#options.gate.deliverRelayed();
   }
 
   pass(us: number): void {

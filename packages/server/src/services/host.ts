@@ -9,6 +9,7 @@ import { backupOf, type BackupMetadata } from "../data-dir/backup-file.ts";
 import { keepBackup } from "../data-dir/divergence-files.ts";
 import type { ConnectionGate } from "../rpc/gate-hooks.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
+import type { AfterLinkDelay } from "./link-delay.ts";
 
 /**
  * The timeout for connecting to the leader, after which the request looks up the leader again. The
@@ -30,6 +31,8 @@ export interface ServerHost extends Omit<ServiceHost, NodeJsPort | "components">
   readonly dataDir: string;
   /** Only a playground's nodes have a client gate. */
   readonly clientGate?: ConnectionGate | undefined;
+  /** Omitted unless faults can be injected into the node. */
+  readonly afterLinkDelay?: AfterLinkDelay;
   /**
    * The connect and silence timeouts of forwarding connections. They are omitted under a
    * playground, which pauses nodes and slows their time. A connection may then stay silent until

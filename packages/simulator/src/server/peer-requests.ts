@@ -45,7 +45,9 @@ export function peerPortsOf({
       over: false,
       add(response: ForwardedResponse, onSent?: () => void): void {
         const answer = transcode({ kind: "answers", answers: [response] }).answers.at(0)!;
-        network.pass(peerId, nodeId, () => finish(answer));
+        const isDelayed = network.pass(peerId, nodeId, () => finish(answer));
+        // Like a Raft message, a delayed response outlives the process that sent it.
+        if (isDelayed) hangUp();
         onSent?.();
       },
     };
