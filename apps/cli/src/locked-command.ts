@@ -1,10 +1,9 @@
 /** Runs the command of `lock`, and ends all of its processes before the lock is released. */
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { ProcessTree } from "@raftarium/system/process-tree";
+import { CommandProcesses } from "@raftarium/system/command-processes";
 import { EXIT_CODE } from "./exit-code.ts";
 
 /** Marks the command's processes. Under nested locks, it has one marker for each lock. */
@@ -12,10 +11,12 @@ const MARKER_VARIABLE = "RAFTARIUM_LOCK_IDS";
 const POLL_MS = 100;
 /** The number of polls after which the user is told why the tool has not exited. */
 const QUIET_POLLS = 20;
-/** The time that a command has to clean up after Ctrl-C, before it gets SIGTERM. */
+/** The time for cleaning up after a signal for the whole job, before the tool sends SIGTERM. */
 const CLEANUP_MS = 10_000;
-/** With these exit codes, a script reports SIGHUP, SIGINT or SIGTERM. */
-const SIGNALED_EXIT_CODES = [129, 130, 143];
+/** The time in which a service manager signals the processes of a job, one after another. */
+const SIGNAL_SPREAD_MS = 200;
+/** With these exit codes, a script reports SIGINT or SIGTERM. */
+const SIGNALED_EXIT_CODES = [130, 143];
 
 export interface LockedCommandOptions {
   readonly fence: bigint;
@@ -27,7 +28,7 @@ export interface LockedCommandOptions {
 
 /**
  * Resolves to the command's exit code. Unless the command exits normally before an interruption or a
- * loss, its processes get SIGTERM, and the call waits until all of them have ended.
+ * loss, its processes get SIGTERM at most once, and the call waits until all of them have ended.
  */
 export async function runLockedCommand(
   program: string,
@@ -41,84 +42,68 @@ export async function runLockedCommand(
     RAFTARIUM_FENCE: String(fence),
     [MARKER_VARIABLE]: `${process.env[MARKER_VARIABLE] ?? ""} ${marker}`.trim(),
   };
-  // A detached command has its own process group, but cannot prompt on the terminal.
-  const detached = process.platform !== "win32" && !hasControllingTerminal();
-  const child = spawn(program, args, { stdio: "inherit", env, detached });
+  const processes = new CommandProcesses(marker);
+  // The command stays in the tool's process group, so that both are suspended or killed together.
+  const child = spawn(program, args, { stdio: "inherit", env });
   const { pid } = child;
   if (pid === undefined) throw (await once(child, "error"))[0];
   // A command of another user, such as one under sudo, may refuse signals and keep running.
   child.on("error", (error) => warn(`cannot signal the command: ${error.message}`));
-  const tree = new ProcessTree(detached ? [pid] : [], marker);
-  tree.add(pid);
-
+  const stopWitness = startWitness(interrupted);
   const exit = new AbortController();
   child.once("exit", () => exit.abort());
-  const stopWatchdog = detached ? killGroupIfToolDies(pid) : null;
+  processes.track(pid, exit.signal);
+  const runningPids = (): ReadonlySet<number> =>
+    new Set([...processes.pids(), ...(exit.signal.aborted ? [] : [pid])]);
 
-  let isCtrlC = false;
-  process.once("SIGINT", () => (isCtrlC = !detached));
   await aborted(AbortSignal.any([exit.signal, interrupted, lost]));
-  if (child.exitCode === null || SIGNALED_EXIT_CODES.includes(child.exitCode)) {
-    // Ctrl-C has reached the command and its children, and SIGTERM would interrupt their cleanup.
-    if (isCtrlC) {
-      const deadlineMs = performance.now() + CLEANUP_MS;
-      while (!lost.aborted && performance.now() < deadlineMs && runningPids(child, tree).size > 0)
-        await setTimeout(POLL_MS);
-    }
-    await terminate(child, tree, warn);
-  }
-  stopWatchdog?.();
-  return child.exitCode ?? EXIT_CODE.failed;
-}
+  const isNormalExit = child.exitCode !== null && !SIGNALED_EXIT_CODES.includes(child.exitCode);
+  if (!isNormalExit && !lost.aborted) await setTimeout(SIGNAL_SPREAD_MS);
+  const jobSignal = await stopWitness();
+  if (isNormalExit && !interrupted.aborted) return child.exitCode;
 
-/** Sends SIGTERM to the command's processes, and waits until all of them have ended. */
-async function terminate(
-  child: ChildProcess,
-  tree: ProcessTree,
-  warn: LockedCommandOptions["warn"],
-): Promise<void> {
-  if (!tree.signal("SIGTERM")) child.kill();
-  // A stopped process handles SIGTERM only once it continues.
-  tree.signal("SIGCONT");
+  // A signal for the whole job has reached the command, and another would interrupt its cleanup.
+  const deadlineMs = jobSignal === null ? 0 : performance.now() + CLEANUP_MS;
+  while (!lost.aborted && performance.now() < deadlineMs && runningPids().size > 0)
+    await setTimeout(POLL_MS);
+  const skipOwnGroup = jobSignal === "SIGTERM";
+  if (!processes.terminate({ skipOwnGroup }) && !skipOwnGroup) child.kill();
   for (let polls = 1; ; polls += 1) {
     await setTimeout(POLL_MS);
-    const running = runningPids(child, tree);
-    if (running.size === 0) return;
-    if (polls === QUIET_POLLS) {
-      const pids = [...running].join(" ");
+    const pids = [...runningPids()].join(" ");
+    if (pids === "") return child.exitCode ?? EXIT_CODE.failed;
+    if (polls === QUIET_POLLS)
       warn(`The command is still running after SIGTERM. Wait, or run: kill -KILL ${pids}`);
-    }
   }
 }
 
-function runningPids(child: ChildProcess, tree: ProcessTree): ReadonlySet<number> {
-  const running = new Set(tree.pids());
-  if (child.exitCode === null && child.signalCode === null) running.add(child.pid!);
-  return running;
-}
-
-/** A supervisor that kills the tool's process group expects the command to die with it. */
-function killGroupIfToolDies(groupPid: number): () => void {
-  const watchdog = spawn("sh", ["-c", `read line || kill -KILL -${groupPid}`], {
-    detached: true,
-    stdio: ["pipe", "ignore", "ignore"],
+/**
+ * Starts an idle process beside the command, because a signal does not tell who else received it.
+ * The returned function ends that process, and resolves to the signal that the whole job got, if any.
+ */
+function startWitness(interrupted: AbortSignal): () => Promise<NodeJS.Signals | null> {
+  let signal: NodeJS.Signals | null = null;
+  const witness = spawn("cat", { stdio: ["pipe", "ignore", "ignore"] }).on("error", () => {});
+  // Without a witness, SIGINT is taken for Ctrl-C, which reaches the whole job.
+  if (witness.pid === undefined || process.platform === "win32")
+    process.once("SIGINT", () => (signal = "SIGINT"));
+  const closed = new Promise((resolve) => witness.once("close", resolve));
+  witness.once("exit", (_code, received) => {
+    signal ??= received;
+    // A signal that misses the tool, such as that of `killall cat`, was not for the job.
+    void setTimeout(SIGNAL_SPREAD_MS, null, { ref: false }).then(() => {
+      if (!interrupted.aborted) signal = null;
+    });
   });
-  // A container may have no shell.
-  watchdog.on("error", () => {});
-  watchdog.stdin.on("error", () => {});
-  return () => void watchdog.stdin.end("\n");
+  return async () => {
+    // A pending signal ends the witness before it reads the end of its input, however late it runs.
+    witness.stdin.destroy();
+    if (witness.pid !== undefined && process.platform !== "win32") witness.kill("SIGCONT");
+    await closed;
+    return interrupted.aborted ? signal : null;
+  };
 }
 
 export async function aborted(signal: AbortSignal): Promise<void> {
   if (!signal.aborted) await once(signal, "abort");
-}
-
-/** Programs such as ssh prompt on /dev/tty even if all standard streams are redirected. */
-function hasControllingTerminal(): boolean {
-  try {
-    closeSync(openSync("/dev/tty", "r"));
-    return true;
-  } catch {
-    return false;
-  }
 }

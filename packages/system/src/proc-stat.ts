@@ -1,5 +1,5 @@
 /** Parses /proc/PID/stat, which Linux provides (see proc(5)). */
-import { readFileSync } from "node:fs";
+import { readFileSync, readdirSync } from "node:fs";
 
 export interface ProcStat {
   readonly pid: number;
@@ -39,6 +39,13 @@ export function readProcStat(pid: number): ProcStat | null {
   } catch {
     return null;
   }
+}
+
+export function readRunningProcStats(): readonly ProcStat[] {
+  return readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap((name) => readProcStat(Number(name)) ?? [])
+    .filter(({ state }) => !hasExited(state));
 }
 
 /** Returns true if the process state is zombie or dead. */

@@ -1,7 +1,7 @@
-/** Reads information about a process from /proc on Linux, and from ps(1) on other POSIX systems. */
-import { execFile } from "node:child_process";
+/** Reads information about processes from /proc on Linux, and from ps(1) on other POSIX systems. */
+import { execFile, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { hasExited, parseProcStat } from "./proc-stat.ts";
+import { hasExited, parseProcStat, readProcStat, readRunningProcStats } from "./proc-stat.ts";
 
 export interface ProcessInfo {
   readonly pid: number;
@@ -76,4 +76,28 @@ export async function readProcessWithPs(pid: number): Promise<ProcessInfo | null
   const [, parentPid = "", state = "", started = "", command = ""] = found;
   if (hasExited(state)) return null;
   return { pid, parentPid: Number(parentPid), started, argv: command.trim().split(/\s+/) };
+}
+
+export interface ListedProcess extends Omit<ProcessInfo, "argv"> {
+  readonly groupPid: number;
+}
+
+export function hasProc(): boolean {
+  return process.platform === "linux" && readProcStat(process.pid) !== null;
+}
+
+/** Lists the running processes, or returns null if the system cannot be queried. */
+export function listProcesses(): readonly ListedProcess[] | null {
+  if (process.platform === "win32") return null;
+  if (hasProc())
+    return readRunningProcStats().map((stat) => ({ ...stat, started: String(stat.startTicks) }));
+  const columns = ["pid", "ppid", "pgid", "state", "lstart"].flatMap((name) => ["-o", `${name}=`]);
+  const { status, stdout } = spawnSync("ps", ["-A", ...columns], { encoding: "utf8" });
+  if (status !== 0) return null;
+  return [...stdout.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S+) +(.*\S)/gm)].flatMap(
+    ([, pid, parentPid, groupPid, state = "", started = ""]) =>
+      hasExited(state)
+        ? []
+        : { pid: Number(pid), parentPid: Number(parentPid), groupPid: Number(groupPid), started },
+  );
 }

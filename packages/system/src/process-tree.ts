@@ -5,13 +5,13 @@
  * tree also includes processes that left the group, as daemons do: they are recognized by their
  * parent, or by a marker in the environment that they inherited.
  */
-import { readFileSync, readdirSync } from "node:fs";
-import { hasExited, readProcStat, type ProcStat } from "./proc-stat.ts";
+import { readFileSync } from "node:fs";
+import { readProcStat, readRunningProcStats, type ProcStat } from "./proc-stat.ts";
 
 /** The unit of CPU times in /proc, which is the same on every Linux host. */
 const MS_PER_TICK = 10;
-/** The maximum number of times that `force` scans for newly forked processes. */
-const KILL_ROUNDS_MAX = 20;
+/** The maximum number of times that a signal is repeated for newly forked processes. */
+export const KILL_ROUNDS_MAX = 20;
 
 export class ProcessTree {
   /** The ids of the sessions and process groups that may still have members. */
@@ -33,12 +33,6 @@ export class ProcessTree {
     this.#rootPids = rootPids;
     this.#marker = marker;
     this.#startTicksMin = startTicksMin;
-  }
-
-  /** Adds a running process that has no session of its own. Without /proc, it has no effect. */
-  add(pid: number): void {
-    const stat = readProcStat(pid);
-    if (stat !== null) this.#known.set(pid, stat.startTicks);
   }
 
   /** Returns the pids of the running processes. Without /proc, returns only the root pids. */
@@ -81,10 +75,9 @@ export class ProcessTree {
 
   #members(): readonly ProcStat[] | null {
     if (process.platform !== "linux") return null;
-    const candidates = readdirSync("/proc")
-      .filter((name) => /^\d+$/.test(name))
-      .flatMap((name) => readProcStat(Number(name)) ?? [])
-      .filter(({ state, startTicks }) => !hasExited(state) && startTicks >= this.#startTicksMin);
+    const candidates = readRunningProcStats().filter(
+      ({ startTicks }) => startTicks >= this.#startTicksMin,
+    );
     // Forget sessions that have no processes left, as after a daemon has detached, because their
     // ids may be reused.
     const sessionIds = new Set(candidates.map(({ sessionId }) => sessionId));
@@ -112,7 +105,7 @@ export function ownStartTicks(): number {
   return readProcStat(process.pid)?.startTicks ?? 0;
 }
 
-function readEnvironment(pid: number): string | null {
+export function readEnvironment(pid: number): string | null {
   try {
     return readFileSync(`/proc/${pid}/environ`, "latin1");
   } catch {

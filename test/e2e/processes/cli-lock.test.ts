@@ -31,10 +31,15 @@ const holderOf = async (name: string) =>
 const isRunning = (pid: number) => !hasExited(readProcStat(pid)?.state ?? "X");
 
 /** Starts the tool with the arguments of a shell command line. */
-function start(args: string, { terminal = false } = {}) {
+function start(args: string, { terminal = false, hasProc = true } = {}) {
   const directory = mkdtempSync(join(tmpdir(), "lock-"));
   writeFileSync(join(directory, "worker.sh"), WORKER);
-  const line = `echo "tool $$"; exec "${process.execPath}" "${PROGRAM}" --endpoints ${endpoint} ${args}`;
+  writeFileSync(
+    join(directory, "macos.cjs"),
+    'Object.defineProperty(process, "platform", { value: "darwin" });',
+  );
+  const node = `"${process.execPath}" ${hasProc ? "" : "--require ./macos.cjs"}`;
+  const line = `echo "tool $$"; exec ${node} "${PROGRAM}" --endpoints ${endpoint} ${args}`;
   const running = terminal
     ? startChildProcess("script", ["-qefc", line, "/dev/null"], directory)
     : startChildProcess("setsid", ["--wait", "sh", "-c", line], directory);
@@ -47,7 +52,17 @@ function start(args: string, { terminal = false } = {}) {
     Number(await eventually(name, () => new RegExp(`${name} (\\d+)`).exec(running.output())?.[1]));
   const signaled = join(directory, "signaled");
   const signals = () => (existsSync(signaled) ? readFileSync(signaled).length : 0);
-  return { ...running, finish, pidOf, signals };
+  /** Returns the pid of the tool's second child, which detects a signal for the whole job. */
+  const witness = async () => {
+    const pid = await pidOf("tool");
+    const children = () => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ");
+    return eventually("the witness", () =>
+      children()
+        .map(Number)
+        .find((child) => readProcStat(child)?.name === "cat"),
+    );
+  };
+  return { ...running, witness, finish, pidOf, signals };
 }
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -99,24 +114,21 @@ test("a lost lease signals a child that has left the process group", async () =>
   expect(tool.output()).toContain("may have been lost");
 });
 
-test("a normal exit releases the lock and leaves a background child alone", async () => {
-  const tool = start("lock normal --ttl 600 -- sh -c 'sh worker.sh &'");
-  const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
-  await expect.poll(() => isRunning(pid)).toBe(false);
-  expect([isRunning(worker), tool.signals(), await holderOf("normal")]).toEqual([
-    true,
-    0,
-    undefined,
-  ]);
-});
+for (const code of [0, 129])
+  test(`the exit code ${code} releases the lock and leaves a background child alone`, async () => {
+    const tool = start(`lock normal --ttl 600 -- sh -c 'sh worker.sh & exit ${code}'`);
+    const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
+    await expect.poll(() => isRunning(pid)).toBe(false);
+    expect([isRunning(worker), tool.signals(), await holderOf("normal")]).toEqual([
+      true,
+      0,
+      undefined,
+    ]);
+  });
 
 test("SIGKILL for the tool's process group also ends the command", async () => {
   const tool = start("lock killed -- sh -c 'sh worker.sh; true'");
   const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
-  // The tool's second child is its watchdog.
-  await expect
-    .poll(() => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"))
-    .toMatch(/\d \d/);
   process.kill(-pid, "SIGKILL");
   await expect.poll(() => isRunning(worker)).toBe(false);
 });
@@ -153,3 +165,44 @@ test("on a terminal, a child can finish after Ctrl-C has ended its wrapper", asy
   tool.finish();
   expect([await tool.ended, tool.signals()]).toEqual([1, 0]);
 });
+
+test("SIGSTOP for the tool's process group also suspends the command", async () => {
+  const tool = start("lock suspended --ttl 600 -- sh worker.sh");
+  const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
+  process.kill(-pid, "SIGSTOP");
+  onTestFinished(() => void process.kill(-pid, "SIGCONT"));
+  // A shell whose child is stopped between vfork and exec has the state D.
+  await expect.poll(() => readProcStat(worker)?.state).toMatch(/[TD]/);
+});
+
+test("SIGTERM for the whole job is passed on only to a child outside the process group", async () => {
+  const job = `env -i sh -c 'sh worker.sh; true' & setsid sh -c 'echo "daemon $$"; exec sleep 60'`;
+  const tool = start("lock job --ttl 600 -- sh");
+  tool.child.stdin!.end(`${job}\n`);
+  const [daemon] = [await tool.pidOf("daemon"), await tool.pidOf("worker"), await tool.witness()];
+  process.kill(-(await tool.pidOf("tool")), "SIGTERM");
+  await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
+  expect([tool.signals(), isRunning(daemon)]).toEqual([1, false]);
+  expect(await holderOf("job")).toBeDefined();
+});
+
+test("a lost lease signals the command although the witness was killed", async () => {
+  const tool = start("lock witness --ttl 6 -- sh worker.sh");
+  await tool.pidOf("worker");
+  process.kill(await tool.witness(), "SIGTERM");
+  await client("lease", "revoke", (await holderOf("witness"))!);
+  await expect.poll(tool.signals).toBe(1);
+});
+
+testUnless(missingCommand("setsid", "--version") ?? missingCommand("ps", "--version"))(
+  "without /proc, the lock is held until the command's child has ended",
+  async () => {
+    const tool = start("lock ps --ttl 600 -- sh -c 'setsid sh worker.sh; true'", {
+      hasProc: false,
+    });
+    await tool.pidOf("worker");
+    process.kill(await tool.pidOf("tool"), "SIGTERM");
+    await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
+    expect([tool.signals(), await holderOf("ps")]).toEqual([1, expect.any(String)]);
+  },
+);

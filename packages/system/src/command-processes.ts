@@ -1,0 +1,89 @@
+/**
+ * Finds and signals the processes of a command that shares this process's group, and so cannot be
+ * signaled as a group. For a command with a group of its own, see process-tree.ts.
+ */
+import { hasProc, listProcesses, type ListedProcess } from "./process-table.ts";
+import { KILL_ROUNDS_MAX, readEnvironment, trySendSignal } from "./process-tree.ts";
+
+/** Without /proc, the marker cannot be read, so a child must be seen while its parent runs. */
+const SCAN_INTERVAL_MS = 1000;
+
+export class CommandProcesses {
+  readonly #marker: string;
+  readonly #hasProc = hasProc();
+  /** The processes that are older than the command. */
+  readonly #older: ReadonlySet<string>;
+  readonly #ownGroupPid: number | undefined;
+  /** The result of the last scan, in which a parent usually precedes its children. */
+  #members: readonly ListedProcess[] = [];
+
+  /**
+   * Must be called before the command starts.
+   *
+   * @param marker a unique text in the command's environment.
+   */
+  constructor(marker: string) {
+    const all = listProcesses() ?? [];
+    this.#marker = marker;
+    this.#older = new Set(all.map(identityOf));
+    this.#ownGroupPid = all.find(({ pid }) => pid === process.pid)?.groupPid;
+  }
+
+  /** Tracks the command's descendants until `exited` is aborted. */
+  track(commandPid: number, exited: AbortSignal): void {
+    this.#scan(commandPid);
+    if (this.#hasProc) return;
+    const timer = setInterval(() => this.#scan(commandPid), SCAN_INTERVAL_MS);
+    exited.addEventListener("abort", () => clearInterval(timer));
+  }
+
+  pids(): readonly number[] {
+    return this.#scan().map(({ pid }) => pid);
+  }
+
+  /** Sends SIGTERM to each process once. Returns false if no process could be signaled. */
+  terminate({ skipOwnGroup }: { readonly skipOwnGroup: boolean }): boolean {
+    // The processes are stopped first, so that none forks between the last scan and its signal.
+    const stopped = new Set<number>();
+    for (let round = 0; round < KILL_ROUNDS_MAX; round += 1) {
+      const countBefore = stopped.size;
+      for (const { pid, groupPid } of this.#scan()) {
+        const isSkipped = skipOwnGroup && groupPid === this.#ownGroupPid;
+        if (!isSkipped && trySendSignal(pid, "SIGSTOP")) stopped.add(pid);
+      }
+      if (stopped.size === countBefore) break;
+    }
+    for (const pid of stopped) trySendSignal(pid, "SIGTERM");
+    // Children continue first, so that a parent with job control does not find them stopped.
+    for (const { pid } of this.#members.toReversed()) trySendSignal(pid, "SIGCONT");
+    return stopped.size > 0;
+  }
+
+  #scan(commandPid?: number): readonly ListedProcess[] {
+    const all = listProcesses() ?? this.#members.filter(({ pid }) => trySendSignal(pid, 0));
+    const candidates = all.filter((entry) => !this.#older.has(identityOf(entry)));
+    const known = new Set(this.#members.map(identityOf));
+    // If this process leads its group, no caller shares it, so its orphans are the command's.
+    const led = new Set(
+      all.filter((entry) => entry.groupPid === process.pid).map(({ pid }) => pid),
+    );
+    const members = new Set(
+      candidates.filter(
+        (entry) =>
+          entry.pid === commandPid ||
+          known.has(identityOf(entry)) ||
+          (led.has(entry.pid) && !led.has(entry.parentPid)) ||
+          (this.#hasProc && readEnvironment(entry.pid)?.includes(this.#marker) === true),
+      ),
+    );
+    // Iterating over a set also visits the elements that are added meanwhile.
+    for (const { pid } of members) {
+      for (const entry of candidates) if (entry.parentPid === pid) members.add(entry);
+    }
+    return (this.#members = [...members]);
+  }
+}
+
+function identityOf({ pid, started }: ListedProcess): string {
+  return `${pid} ${started}`;
+}
