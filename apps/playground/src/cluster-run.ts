@@ -1,5 +1,8 @@
 /** One cluster from its start to its end: the nodes, their observations and the checkers. */
 import { createObservationChecker } from "@raftarium/checker";
+import { ATTACHED_MERGE_OPTIONS, attachNodes } from "./attached/attach-nodes.ts";
+import type { SuccessorCluster } from "./attached/cluster-identity.ts";
+import type { AttachOptions } from "./base/options.ts";
 import { nowUs } from "./base/clock.ts";
 import { createClientHistory } from "./history/client-history.ts";
 import { monitorLinearizability } from "./history/linearizability.ts";
@@ -34,4 +37,27 @@ export function createClusterRun(
       return nodes.close();
     },
   };
+}
+
+/**
+ * Creates the run of an attached cluster. If another cluster replaces that one, `replace` receives a
+ * new run, because the observations and the checkers' state no longer apply.
+ */
+export function createAttachedRun(
+  options: AttachOptions & { readonly clusterId?: bigint },
+  report: (text: string) => void,
+  replace: (next: ClusterRun) => void,
+): ClusterRun {
+  const onReplaced = ({ clusterId, addresses }: SuccessorCluster): void => {
+    report(
+      `Another cluster now runs at ${addresses.join(", ")}, as after a restore or a recovery. ` +
+        "The web UI shows that cluster, and starts a new recording.",
+    );
+    const known = [...new Set([...options.addresses, ...addresses])];
+    replace(createAttachedRun({ ...options, clusterId, addresses: known }, report, replace));
+  };
+  return createClusterRun(
+    (stream) => attachNodes({ ...options, stream, report, onReplaced }),
+    ATTACHED_MERGE_OPTIONS,
+  );
 }

@@ -4,6 +4,9 @@ import { copyFileSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
+import type { ConnectError } from "@connectrpc/connect";
+import { outcomeOf } from "@raftarium/client";
+import { CertificateFiles } from "@raftarium/grpc/tls";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { createSupervisor } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
@@ -47,4 +50,31 @@ test("attach sends the token to an agent on loopback that has no TLS", async () 
   // An error about node 7 proves that the token was accepted, because the agent authenticates a
   // request before it looks up the node.
   await expect(client.perform("pause", 7)).rejects.toThrow(/through the agent at \S+ .*\b7\b/);
+});
+
+test("a wrong CA, a wrong token and a refused action are definite failures, and a new CA is used at once", async () => {
+  const [old, current] = [1, 2].map(() =>
+    createAuthority(mkdtempSync(join(tmpdir(), "raftarium-agent-"))),
+  );
+  const supervisor = createSupervisor({ onChange: () => undefined });
+  const token = "a-token-that-is-long-enough";
+  const options = { files: [], host: "127.0.0.1", port: 0, token, tls: current!.node("agent") };
+  const { port, close } = await startAgentServer(supervisor, options);
+  onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
+  const certificates = new CertificateFiles({ trustedCaFile: old!.file });
+  const [right, wrong, missing] = [token, "wrong", undefined].map((agentToken) => {
+    const client = createAgentClient(`https:${port}`, "127.0.0.1:7101", {
+      agentToken,
+      certificates,
+    });
+    return () =>
+      client
+        .perform("crash", 7)
+        .catch((error: ConnectError) => `${outcomeOf(error)}: ${error.rawMessage}`);
+  });
+  expect(await right!()).toMatch(/^failed: .*certificate/);
+  copyFileSync(current!.file, old!.file);
+  expect(await right!()).toMatch(/^failed: .*agent at \S+ .*\b7\b/);
+  expect(await wrong!()).toMatch(/^failed: .*--agent-token-file, got one that it rejects/);
+  expect(await missing!()).toMatch(/^failed: .*--agent-token-file, got none/);
 });

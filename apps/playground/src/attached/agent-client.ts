@@ -1,21 +1,28 @@
 /**
  * Client for a host's agent (`raftarium agent`), which controls the node processes that it started.
  */
-import { ConnectError, createClient, type Client, type Interceptor } from "@connectrpc/connect";
+import {
+  Code,
+  ConnectError,
+  createClient,
+  type Client,
+  type Interceptor,
+} from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
-import { createIdentityCheck } from "@raftarium/grpc/tls";
+import { createIdentityCheck, type CertificateFiles } from "@raftarium/grpc/tls";
 import type { Health } from "@raftarium/observer";
 import { healths } from "@raftarium/protocol";
 import { isLoopback, splitAddress } from "@raftarium/server/base/address";
-import { readCertificates } from "@raftarium/system/bounded-files";
+import { outcomeOf } from "@raftarium/client";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { unavailable } from "../base/errors.ts";
+import { failedPrecondition } from "../base/errors.ts";
 import type { ProcessAction } from "./manual-commands.ts";
 
 export interface AgentCredentials {
   readonly agentToken?: string | undefined;
-  /** The path of the CA certificate that signed the agent's certificate. */
-  readonly cacert?: string | undefined;
+  /** The files with the CA that signed the agent's certificate. */
+  readonly certificates?: CertificateFiles | undefined;
 }
 
 /** The timeout of a process action. Stopping a node can take 3 s, and starting one much longer. */
@@ -53,37 +60,45 @@ export function createAgentClient(
   const [scheme = "", port = ""] = endpoint.split(":");
   const { host } = splitAddress(address);
   const baseUrl = `${scheme}://${address.slice(0, address.lastIndexOf(":"))}:${port}`;
-  const { agentToken, cacert } = access;
+  const { agentToken, certificates } = access;
   const addToken: Interceptor = (next) => (request) => {
     if (agentToken !== undefined) request.header.set("authorization", `Bearer ${agentToken}`);
     return next(request);
   };
-  const transport = createConnectTransport({
-    baseUrl,
-    httpVersion: "1.1",
-    // Send the token only over HTTPS or loopback, so that it never crosses a network in plain text.
-    interceptors: scheme === "https" || isLoopback(host) ? [addToken] : [],
-    nodeOptions: {
-      agent: false,
-      checkServerIdentity: createIdentityCheck(host),
-      ...(cacert !== undefined && { ca: readCertificates(cacert) }),
-    },
-  });
-  const agent = createClient(PlaygroundService, transport);
+  const checkServerIdentity = createIdentityCheck(host);
+  // Send the token only over HTTPS or loopback, so that it never crosses a network in plain text.
+  const interceptors = scheme === "https" || isLoopback(host) ? [addToken] : [];
+  // Each call has its own connection, which uses the current contents of the CA file.
+  const connect = (): Client<typeof PlaygroundService> => {
+    const nodeOptions = { agent: false, checkServerIdentity, ...certificates?.texts };
+    const transport = createConnectTransport({
+      baseUrl,
+      httpVersion: "1.1",
+      interceptors,
+      nodeOptions,
+    });
+    return createClient(PlaygroundService, transport);
+  };
   return {
     async perform(action, nodeId) {
       const request = { nodeId: BigInt(nodeId) };
       try {
-        await agent[CALLS[action]](request, { timeoutMs: ACTION_MS_MAX });
-      } catch (error) {
-        const { rawMessage } = ConnectError.from(error);
-        throw unavailable(
-          `cannot ${action} node ${nodeId} through the agent at ${baseUrl}: ${rawMessage}`,
-        );
+        await connect()[CALLS[action]](request, { timeoutMs: ACTION_MS_MAX });
+      } catch (reason) {
+        const error = ConnectError.from(reason);
+        const failure = `cannot ${action} node ${nodeId} through the agent at ${baseUrl}`;
+        if (error.code === Code.PermissionDenied) {
+          const found = agentToken === undefined ? "none" : "one that it rejects";
+          throw failedPrecondition(
+            `${failure}: expected the agent's token in --agent-token-file, got ${found}`,
+          );
+        }
+        const outcome = { [OUTCOME_HEADER]: outcomeOf(error) };
+        throw new ConnectError(`${failure}: ${error.rawMessage}`, Code.Unavailable, outcome);
       }
     },
     async healthOf(nodeId) {
-      const response = agent.getCluster({}, { timeoutMs: PROBE_MS_MAX });
+      const response = connect().getCluster({}, { timeoutMs: PROBE_MS_MAX });
       const { nodes } = await response.catch(() => ({ nodes: [] }));
       const node = nodes.find(({ id }) => id === BigInt(nodeId));
       return node && (healths.fromWire(node.health) ?? undefined);

@@ -2,7 +2,9 @@
  * Attaches to a running cluster, local or remote. Discovers all members from any one address and
  * observes them like the nodes that the playground starts itself.
  */
-import { createClient } from "@connectrpc/connect";
+import { Code, ConnectError, createClient } from "@connectrpc/connect";
+import { nodeMessageOf } from "@raftarium/client/login";
+import { endpointsOf } from "@raftarium/node";
 import { mostUpToDateNode, leaderOf, nodeById, type ClusterNode } from "@raftarium/observer";
 import { Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
 import { CertificateFiles } from "@raftarium/grpc/tls";
@@ -15,8 +17,9 @@ import type { AttachOptions } from "../base/options.ts";
 import type { NodeSet } from "../local/local-nodes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 import { AttachedProcesses } from "./attached-processes.ts";
-import { UserLogin } from "./user-login.ts";
-import { NodeMonitor } from "./node-monitor.ts";
+import { SettingsExpiry } from "./settings-expiry.ts";
+import { UserLogin, explainCredentialsError } from "./user-login.ts";
+import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.ts";
 
 /**
  * The settings for merging the observations of remote nodes. The reordering window is longer than
@@ -27,8 +30,20 @@ export const ATTACHED_MERGE_OPTIONS: MergeOptions = { windowUs: 150_000, waitUsM
 const MEMBERSHIP_POLL_MS = 1_000;
 /** How long startup waits for all members. The web UI then opens without the unreachable ones. */
 const DISCOVERY_MS_MAX = 3_000;
+/** The timeout of MemberList, which may include a login. */
+const MEMBER_LIST_MS_MAX = 5_000;
+const REJECTIONS: ReadonlySet<Code> = new Set([
+  Code.InvalidArgument,
+  Code.PermissionDenied,
+  Code.Unauthenticated,
+]);
 
-interface AttachNodesOptions extends AttachOptions {
+const FAULTS_EXPIRED =
+  "The injected faults have expired, because attach was suspended or could not reach any node. " +
+  "They stay off, and the cluster runs in real time.";
+
+interface AttachNodesOptions
+  extends AttachOptions, Pick<NodeMonitorOptions, "clusterId" | "onReplaced"> {
   readonly stream: ObservationStream;
   readonly report: (text: string) => void;
 }
@@ -39,13 +54,14 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
   const { token, user, cacert, cert, key } = options;
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key };
+  const certificates = isSecure ? new CertificateFiles(files) : undefined;
+  const expiry = new SettingsExpiry(() => {
+    if (cluster.clearFaults()) options.report(FAULTS_EXPIRED);
+  });
   const monitor = new NodeMonitor({
-    access: {
-      token,
-      login: user && new UserLogin(user),
-      certificates: isSecure ? new CertificateFiles(files) : undefined,
-    },
-    report: options.report,
+    ...options,
+    access: { token, login: user && new UserLogin(user), certificates },
+    onContact: () => expiry.recordContact(),
     stream,
     processes: () => processes,
     cluster: () => cluster,
@@ -56,7 +72,9 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
     speed: 1,
     leaseReads: false,
     attached: {
-      processes: (onChange) => (processes = new AttachedProcesses(onChange, options)),
+      processes: (onChange) =>
+        (processes = new AttachedProcesses(onChange, { ...options, certificates })),
+      expireSettings: () => expiry.check(),
       linkOptionsOf: (nodeId) => monitor.linkOptionsOf(nodeId),
       refusesControl: (nodeId) => processes.refusesControl(nodeId),
       requireControl(operation, nodeIds) {
@@ -72,12 +90,12 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
   async function followMembers(): Promise<void> {
     while (!shutdown.signal.aborted) {
       const leader = leaderOf(stream.view());
-      const memberIds = membersOf(leader ?? mostUpToDateNode(stream.view()));
-      if (!monitor.isEtcd && memberIds.some((nodeId) => !processes.has(nodeId))) {
-        const members = await listPeerAddresses(cluster).catch(() => []);
-        for (const { nodeId, address } of members) {
-          if (!processes.has(nodeId)) monitor.addTarget(address, nodeId);
-        }
+      const informed = mostUpToDateNode(stream.view());
+      const memberIds = membersOf(informed);
+      // The observed configuration has the addresses, so discovery needs no user and no leader.
+      for (const nodeId of memberIds.filter((each) => !processes.has(each))) {
+        const [address = ""] = endpointsOf(informed?.configuration.addresses[nodeId] ?? "");
+        if (address !== "") monitor.addTarget(address, nodeId);
       }
       for (const { nodeId, health } of leader === undefined ? [] : processes.views()) {
         if (!memberIds.includes(nodeId) && health !== "running") await cluster.remove(nodeId);
@@ -103,6 +121,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
       for (const address of addresses) monitor.addTarget(address);
       await known;
       void followMembers();
+      if (!monitor.isEtcd) void checkCredentials(cluster, shutdown.signal, options.report);
       const all = stream.when((view) =>
         membersOf(mostUpToDateNode(view)).every((nodeId) => nodeById(view, nodeId)?.known === true),
       );
@@ -145,13 +164,29 @@ function attachedMembership(
   };
 }
 
-/** Returns the peer address of each member. */
-async function listPeerAddresses(cluster: ClusterController) {
-  const client = createClient(EtcdCluster, cluster.route(null).transport);
-  const { members } = await client.memberList({}, { timeoutMs: MEMBERSHIP_POLL_MS });
-  return members.flatMap(({ ID, peerURLs }) =>
-    peerURLs.slice(0, 1).map((url) => ({ nodeId: Number(ID), address: new URL(url).host })),
-  );
+/**
+ * Reports missing or rejected credentials. Observing with `attach.token` needs no user, so they
+ * would otherwise go unnoticed until the first request.
+ */
+async function checkCredentials(
+  cluster: ClusterController,
+  shutdown: AbortSignal,
+  report: (text: string) => void,
+): Promise<void> {
+  while (!shutdown.aborted) {
+    try {
+      const client = createClient(EtcdCluster, cluster.route(null).transport);
+      await client.memberList({}, { timeoutMs: MEMBER_LIST_MS_MAX });
+      return;
+    } catch (error) {
+      // A login needs a leader, so try again unless the node has rejected the request.
+      if (REJECTIONS.has(ConnectError.from(error).code)) {
+        const cause = explainCredentialsError(error) ?? nodeMessageOf(error);
+        return report(`The web UI can observe the cluster, but cannot send requests: ${cause}`);
+      }
+    }
+    await sleep(MEMBERSHIP_POLL_MS);
+  }
 }
 
 function membersOf(node: ClusterNode | undefined): readonly number[] {

@@ -7,23 +7,29 @@ import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/ob
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AttachedProcesses } from "./attached-processes.ts";
+import type { NodeIdentity } from "./cluster-identity.ts";
 import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.ts";
 
 function createMonitor(view: ClusterView = EMPTY_VIEW) {
   const processes = new AttachedProcesses(() => {}, {});
   const [report, receive, connect, renew] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()];
+  const onReplaced = vi.fn();
   const monitor = new NodeMonitor({
     access: {},
     report,
+    onReplaced,
+    onContact() {},
     stream: { view: () => view, emit() {}, receive } as unknown as NodeMonitorOptions["stream"],
     processes: () => processes,
     cluster: () => ({ connect, renew, route: vi.fn() }),
   });
   onTestFinished(() => monitor.close());
-  return { monitor, processes, report, receive, connect, renew };
+  return { monitor, processes, report, receive, connect, renew, onReplaced };
 }
 
-function startNode(onProbe: () => { nodeId: bigint; incarnation: bigint }): Promise<string> {
+function startNode(
+  onProbe: () => Partial<NodeIdentity & { incarnation: bigint }>,
+): Promise<string> {
   const server = new Server();
   addService(server, ObserverService, {
     getProcess: (_call, done) => done(null, onProbe()),
@@ -71,6 +77,23 @@ test("a node that restarts between two probes is observed again", async () => {
   monitor.addTarget(await startNode(() => ({ nodeId: 3n, incarnation: incarnations.pop() ?? 2n })));
   await vi.waitFor(() => expect(renew).toHaveBeenCalled(), 30_000);
   expect(connect).toHaveBeenCalledTimes(2);
+});
+
+test.each([
+  ["cluster id", { clusterId: 8n, directoryId: 1n }],
+  ["directory, after a second restore of one backup", { clusterId: 7n, directoryId: 2n }],
+])("nodes replace the cluster only once most have another %s", async (_, restored) => {
+  const { monitor, processes, connect, onReplaced } = createMonitor();
+  const nodes = [1n, 2n, 3n].map((nodeId) => ({ nodeId, clusterId: 7n, directoryId: 1n }));
+  const addresses = await Promise.all(nodes.map((node) => startNode(() => node)));
+  for (const address of addresses) monitor.addTarget(address);
+  await vi.waitFor(() => expect(connect).toHaveBeenCalledTimes(3), 30_000);
+  Object.assign(nodes[0]!, restored);
+  await vi.waitFor(() => expect(processes.view(1).cause).toContain("another cluster"), 30_000);
+  expect(onReplaced).not.toHaveBeenCalled();
+  Object.assign(nodes[1]!, restored);
+  const successor = { clusterId: restored.clusterId, addresses: addresses.slice(0, 2) };
+  await vi.waitFor(() => expect(onReplaced).toHaveBeenCalledExactlyOnceWith(successor), 30_000);
 });
 
 test("a reopened stream begins with a gap, unless its node has restarted", () => {

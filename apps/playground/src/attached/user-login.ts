@@ -1,6 +1,7 @@
 /** The login of `attach --user`, whose token is shared by the connections to all nodes. */
 import { ConnectError, type Interceptor } from "@connectrpc/connect";
 import {
+  AUTH_FAILED_ERROR,
   AUTH_NOT_ENABLED_ERROR,
   LoginFallback,
   MISSING_TOKEN_ERROR,
@@ -16,6 +17,13 @@ import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 type Authenticate = (user: LoginCredentials) => Promise<{ readonly token: string }>;
 
 const PERMISSION_DENIED = "etcdserver: permission denied";
+
+/** Explains an error about missing or rejected credentials. Returns null for any other error. */
+export function explainCredentialsError(error: unknown): string | null {
+  const message = nodeMessageOf(error);
+  if (message === MISSING_TOKEN_ERROR) return "auth is enabled: expected --user NAME, got none";
+  return message === AUTH_FAILED_ERROR ? `${message}; check --user and its password` : null;
+}
 
 /**
  * The playground's login at attached nodes. Unlike a regular client's login, it reuses its token

@@ -2,6 +2,7 @@
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { FaultError } from "@raftarium/faults";
 import { CodecError } from "@raftarium/protocol";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { SupervisorError, type SupervisorErrorCode } from "@raftarium/supervisor";
 
 /** Creates the error for a malformed request. */
@@ -27,8 +28,10 @@ export const mapErrorCodes: Interceptor = (next) => async (request) => {
   } catch (error) {
     if (error instanceof FaultError || error instanceof CodecError)
       throw invalidArgument(error.message);
-    if (error instanceof SupervisorError) throw new ConnectError(error.message, CODES[error.code]);
-    throw error;
+    if (!(error instanceof SupervisorError)) throw error;
+    // UNAVAILABLE alone would tell a client that the action may have taken effect.
+    const outcome = error.code === "start-failed" ? {} : { [OUTCOME_HEADER]: "failed" };
+    throw new ConnectError(error.message, CODES[error.code], outcome);
   }
 };
 

@@ -37,6 +37,8 @@ export interface AttachedHooks {
   readonly linkOptionsOf: (nodeId: number) => AttachedLinkOptions;
   /** Throws unless these nodes allow remote control, such as speed changes and link faults. */
   readonly requireControl: (operation: string, nodeIds: readonly number[]) => void;
+  /** Clears the settings if they have expired on the nodes. Runs before any is changed or sent. */
+  readonly expireSettings: () => void;
   /** Returns true if the node has reported that it does not allow remote control. */
   readonly refusesControl: (nodeId: number) => boolean;
 }

@@ -48,7 +48,11 @@ test("an attached node that does not allow remote control receives no settings",
     control: { configure: async () => void configuredIds.push(nodeId) },
   });
   const stream = { onChange: () => {}, emit: () => {} } as unknown as ObservationStream;
-  const attached = { requireControl: () => {}, refusesControl: (nodeId: number) => nodeId === 2 };
+  const attached = {
+    expireSettings: () => {},
+    requireControl: () => {},
+    refusesControl: (nodeId: number) => nodeId === 2,
+  };
   const settings = createClusterSettings(
     { views: () => [{ nodeId: 1 }] } as unknown as Supervisor,
     { to: linkTo } as unknown as NodeConnections,

@@ -2,6 +2,7 @@
  * Holds the current speed, freeze state, sites, and link, disk, clock and client faults. Each node receives them
  * on every change, and before it may send messages after starting or resuming.
  */
+import { isDeepStrictEqual } from "node:util";
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
   SiteTable,
@@ -12,6 +13,7 @@ import {
   validateAction,
   type LinkView,
 } from "@raftarium/faults";
+import { NO_HOST_FAULTS } from "@raftarium/observer";
 import { clientSettingsToWire, linkToWire, sitesToWire } from "@raftarium/protocol";
 import { createClientSettings } from "./client-settings.ts";
 import { createConfigSync } from "./config-sync.ts";
@@ -35,7 +37,7 @@ const ATTACHED_SITES_REFUSAL =
 
 export interface ClusterSettingsOptions extends TimeOptions {
   /** Set for attached nodes, which receive no settings until the user first changes one. */
-  readonly attached?: Pick<AttachedHooks, "requireControl" | "refusesControl">;
+  readonly attached?: Pick<AttachedHooks, "requireControl" | "refusesControl" | "expireSettings">;
 }
 
 /** Creates the cluster's settings. Each change resolves once all running nodes have received it. */
@@ -57,6 +59,7 @@ export function createClusterSettings(
   const configure = createConfigSync({
     linkTo: (nodeId) => (takesSettings(nodeId) ? connections.to(nodeId) : undefined),
     send(nodeId, link): Promise<void> {
+      options.attached?.expireSettings();
       const timing = time.timing();
       return sendSettings(link, {
         speed: time.speed(),
@@ -80,7 +83,7 @@ export function createClusterSettings(
    * the others. With lease reads, they are ordered so that the leader's clock never falls behind.
    * Otherwise its lease would outlast the period in which followers withhold their votes.
    */
-  const { announce, ...time } = createTimeSettings(
+  const { announce, resetTime, ...time } = createTimeSettings(
     { ...options, requireControl },
     async (goesFaster) => {
       if (!options.leaseReads) return configureAll(nodeIds());
@@ -135,6 +138,13 @@ export function createClusterSettings(
     /** Returns the `sites` field of a protobuf message, or undefined without sites. */
     sitesField,
     setHostFault,
+    /** Clears all faults and time settings, without sending them. Returns true if there were any. */
+    clearFaults(): boolean {
+      const hadLinkFaults = links.links().length > 0;
+      links.heal();
+      if (hadLinkFaults) announceLinks();
+      return [hadLinkFaults, clearHostFaults(hostFaults, nodeIds()), resetTime()].includes(true);
+    },
     /** Sends the current settings to a node. Resolves immediately if the node is not running. */
     configure,
     announce,
@@ -154,6 +164,16 @@ export function createClusterSettings(
       announceLinks();
     },
   };
+}
+
+/** Clears the nodes' disk and clock faults. Returns true if there were any. */
+function clearHostFaults(
+  table: ReturnType<typeof createHostFaultTable>,
+  nodeIds: readonly number[],
+): boolean {
+  const faulty = nodeIds.filter((nodeId) => !isDeepStrictEqual(table.of(nodeId), NO_HOST_FAULTS));
+  for (const nodeId of faulty) table.setAll(nodeId, NO_HOST_FAULTS);
+  return faulty.length > 0;
 }
 
 const configuredLinks = new WeakSet<NodeLink>();
@@ -217,6 +237,7 @@ function createControl({ attached }: ClusterSettingsOptions, nodeIds: () => read
     takesSettings: (nodeId: number): boolean => isUsed && attached?.refusesControl(nodeId) !== true,
     /** Throws unless the nodes allow remote control. Must be called before any setting changes. */
     requireControl: (operation: string, some: readonly number[] = nodeIds()): void => {
+      attached?.expireSettings();
       attached?.requireControl(operation, some);
       isUsed = true;
     },

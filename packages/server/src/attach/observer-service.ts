@@ -1,5 +1,6 @@
 /** Implements ObserverService, which streams a node's observations. */
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
+import type { NodeApi } from "@raftarium/node";
 import type { ObserverService } from "@raftarium/protocol/observer";
 import { observationToWire } from "@raftarium/protocol";
 import { nowUs } from "../base/clock.ts";
@@ -22,6 +23,7 @@ export interface ProcessInfo {
 export function observerService(
   hub: ObservationHub,
   { nodeId, incarnation, ...process }: ProcessInfo,
+  node: Pick<NodeApi<unknown>, "senderTo">,
 ): ServiceHandlers<typeof ObserverService> {
   return {
     observe(call) {
@@ -35,6 +37,8 @@ export function observerService(
       ...process,
       nodeId: BigInt(nodeId),
       incarnation: BigInt(incarnation),
+      clusterId: BigInt(node.senderTo(nodeId).clusterId),
+      directoryId: BigInt(node.senderTo(nodeId).directoryId),
       pid: globalThis.process.pid,
       agent: globalThis.process.env[AGENT_VARIABLE] ?? "",
       nowUs: BigInt(nowUs()),

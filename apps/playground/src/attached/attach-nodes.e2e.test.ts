@@ -1,0 +1,79 @@
+/** Tests what `attach` shows and reports about embedded nodes. */
+import { mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connectNodes } from "@raftarium/client/connect";
+import { leaderOf } from "@raftarium/observer";
+import { Auth } from "@raftarium/protocol/etcd";
+import { startCluster, startNode } from "@raftarium/server/embedded";
+import { freePorts } from "@raftarium/supervisor";
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { AttachOptions } from "../base/options.ts";
+import { createAttachedRun, type ClusterRun } from "../cluster-run.ts";
+
+const token = "a-token-that-is-long-enough";
+const POLL = { timeout: 60_000 };
+
+async function attach(address: string, user?: AttachOptions["user"]) {
+  const lines: string[] = [];
+  const replace = vi.fn<(next: ClusterRun) => void>();
+  const run = createAttachedRun(
+    { addresses: [address], token, user },
+    (line) => void lines.push(line),
+    replace,
+  );
+  onTestFinished(() => run.close());
+  await run.start();
+  return { ...run, replace, output: () => lines.join("\n") };
+}
+
+test("missing or rejected credentials are named, and every member is still observed", async () => {
+  await using nodes = await startCluster({ nodes: 2, attach: { token } });
+  const { client, close } = connectNodes(nodes.endpoints, { timeoutMs: POLL.timeout });
+  onTestFinished(close);
+  await client.call(Auth.method.userAdd, { name: "root", password: "right" }, "write");
+  await client.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write");
+  await client.call(Auth.method.authEnable, {}, "write");
+  for (const [user, cause] of [
+    [{ name: "root", password: "wrong" }, "check --user and its password"],
+    [undefined, "expected --user NAME, got none"],
+  ] as const) {
+    const { output, stream } = await attach(nodes.endpoints[0]!, user);
+    await expect.poll(output, POLL).toContain(cause);
+    await expect.poll(() => stream.view().nodes.filter(({ known }) => known), POLL).toHaveLength(2);
+  }
+});
+
+test("faults stay off after the host of attach has slept, but a new fault applies", async () => {
+  await using nodes = await startCluster({ nodes: 2, attach: { token, control: true } });
+  const { cluster, output, stream } = await attach(nodes.endpoints[0]!);
+  await expect.poll(() => cluster.processes(), POLL).toHaveLength(2);
+  await cluster.setFrozen(true);
+  await cluster.partition([[1], [2]]);
+  // Only the wall clock advances during sleep.
+  vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 60_000 });
+  onTestFinished(() => void vi.useRealTimers());
+  await cluster.setSpeed(0.5);
+  await stream.caughtUp();
+  expect(stream.view()).toMatchObject({ frozen: false, speed: 0.5 });
+  expect(stream.view().links.size).toBe(0);
+  expect(output()).toContain("The injected faults have expired");
+});
+
+test("a new cluster at the same address gets a new run", async () => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const found = (id: number) => {
+    const dataDir = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
+    return startNode({ id, listen: address, peers: [{ id, address }], dataDir });
+  };
+  await using first = await found(4);
+  const { replace, output } = await attach(address);
+  await first.stop();
+  await using second = await found(1);
+  await expect.poll(output, POLL).toContain(`Another cluster now runs at ${address}`);
+  const [next] = replace.mock.calls[0]!;
+  onTestFinished(() => next.close());
+  await next.start();
+  await expect.poll(() => leaderOf(next.stream.view())?.nodeId, POLL).toBe(second.id);
+  expect(next.stream.view().nodes).toHaveLength(1);
+});
