@@ -17,11 +17,15 @@ spec:
     metadata: { labels: { app: raftarium-simulation } }
     spec:
       restartPolicy: Never
-      securityContext: { runAsNonRoot: true, runAsUser: 10001 }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: simulate
           image: raftarium
           imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           # Shards are numbered from 1, but the Job's completion indexes start at 0.
           command:
             - sh

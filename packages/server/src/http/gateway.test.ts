@@ -236,14 +236,13 @@ test("the Kubernetes manifest's readiness probe needs a leader, and its bootstra
   const container = ["spec", "template", "spec", "containers", 0];
   expect(set.getIn(["spec", "podManagementPolicy"])).toBe("Parallel");
   expect(peerService.getIn(["spec", "publishNotReadyAddresses"])).toBe(true);
-  for (const probe of ["startupProbe", "livenessProbe"]) {
-    expect(set.hasIn([...container, probe, "grpc"])).toBe(true);
-  }
-  const path = String(set.getIn([...container, "readinessProbe", "httpGet", "path"]));
   const { node, request } = await serve();
-  expect((await request(path))[0]).toBe(200);
+  const probe = async (name: string): Promise<unknown> =>
+    (await request(String(set.getIn([...container, name, "httpGet", "path"]))))[0];
+  const probes = ["startupProbe", "livenessProbe", "readinessProbe"];
+  expect(await Promise.all(probes.map(probe))).toEqual([200, 200, 200]);
   node.leaderId = null;
-  expect((await request(path))[0]).toBe(503);
+  expect(await Promise.all(probes.map(probe))).toEqual([200, 200, 503]);
 });
 
 test("an unknown path gets 404 for any method, and only /metrics is served for other methods than GET", async () => {
