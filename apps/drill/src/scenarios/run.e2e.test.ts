@@ -105,6 +105,8 @@ function drillOf(pid = PID, load = 0) {
     return result;
   }
   return {
+    drill,
+    program,
     run,
     awaitHook,
     cluster,
@@ -277,3 +279,29 @@ test.each([
   });
   expect(result.status).toBe(status);
 });
+
+test.each([
+  ["succeeds", 1_000, true, "fail", /^$/],
+  ["fails", 120_000, false, "inconclusive", /nor after a restart while etcd was available$/],
+  ["is slow", 110_000, true, "inconclusive", /a normal start was slow too/],
+])(
+  "a --ready command that fails after a start without etcd is judged by a normal start that %s",
+  async (_outcome, normalMs, isReady, status, reason) => {
+    const { drill, program, awaitHook, watch } = drillOf();
+    watch();
+    await Promise.all([drill.waitUntilSteady(1000), vi.advanceTimersByTimeAsync(30_000)]);
+    const restart = vi.spyOn(program, "restart");
+    awaitHook.mockImplementation(async () => {
+      const isNormal = restart.mock.calls.length === 2;
+      await new Promise((resolve) => setTimeout(resolve, isNormal ? normalMs : 120_000));
+      return isNormal && isReady ? null : { message: "", output: [] };
+    });
+    const result = drill.run({ name: "down-at-startup", title: "", description: "" });
+    await vi.advanceTimersByTimeAsync(400_000);
+    expect(await result).toMatchObject({
+      status,
+      reason: expect.stringMatching(reason),
+      findings: status === "fail" ? [{ kind: "startup-not-retried" }] : [],
+    });
+  },
+);

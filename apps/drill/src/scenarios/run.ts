@@ -20,6 +20,7 @@ import type { ClientFaultAction } from "@raftarium/faults";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { nowUs, sleep } from "@raftarium/app-playground/base/clock";
 import type { ClusterController } from "@raftarium/app-playground/cluster/cluster";
+import type { DrillProblem } from "../process/hooks.ts";
 import { StallCanary } from "./canary.ts";
 import type { ProbeWriter, ProtectedKeys } from "./probes.ts";
 import { reservePort } from "./port-reservation.ts";
@@ -160,8 +161,8 @@ export class ScenarioRun {
   }
 
   /** Reports a defect of the whole program. */
-  report(defect: Defect): void {
-    this.#report(this.models[0] ?? this.#firstModel, defect.kind, defect);
+  report(defect: Defect, model: ClientModel | undefined = this.models[0]): void {
+    this.#report(model ?? this.#firstModel, defect.kind, defect);
   }
 
   /** Discards the measured outage, for a scenario in which nothing fails. */
@@ -290,10 +291,17 @@ export class ScenarioRun {
 
   /** Waits for a restarted program to finish its startup. */
   async awaitSteady(): Promise<void> {
+    const problem = await this.awaitStartup();
+    if (problem !== null) throw new Error(problem.message);
+  }
+
+  /** Waits as `awaitSteady` does, but returns the problem if the `--ready` command keeps failing. */
+  async awaitStartup(): Promise<DrillProblem | null> {
     this.#state.subject.detector.cluster.isOverloaded = false;
     const startup = await waitUntilSteady(this.#state, this.#state.subject, 0);
-    if (startup.state === "not-ready") throw new Error(startup.problem.message);
+    if (startup.state === "not-ready") return startup.problem;
     this.#assess();
+    return null;
   }
 
   /** Changes a key in each range. Returns the number of ranges in which that was possible. */
