@@ -1,17 +1,17 @@
-/** Implements `raftarium drill`: its modes, signals, report files and exit codes. */
+/** Implements `raftarium drill`: its modes and exit codes. */
 import { once } from "node:events";
-import { accessSync, constants, existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
-import { constants as osConstants } from "node:os";
-import { dirname, relative } from "node:path";
-import { ignoreOutputErrors, onLauncherExit, printLine } from "@raftarium/system";
+import { relative } from "node:path";
+import { ignoreOutputErrors, printLine } from "@raftarium/system";
+import { requireWritable } from "@raftarium/system/output-path";
+import { stoppedExitCode, withStopSignal } from "@raftarium/system/stop-signal";
 import { UsageError, runCommand, shellQuote } from "@raftarium/system/command-line";
 import type { PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { STDOUT_FILE_NAME, parseDrillOptions, type DrillOptions } from "./options.ts";
 import { requireExecutable } from "./process/environment.ts";
 import { VIEWER_PORT, latestRecording, loadRecording, serveRecording } from "./recordings.ts";
-import { formatJunit } from "./report/junit.ts";
+import { ReportFiles } from "./report/files.ts";
 import { createProgressDisplay, textStyleOf } from "./report/progress.ts";
-import { EXIT_CODES, formatJson, verdictOf, type DrillReport } from "./report/report.ts";
+import { EXIT_CODES, verdictOf, type DrillReport } from "./report/report.ts";
 import { formatConclusion, formatScenarioList } from "./report/text.ts";
 import { recordingsDirectory, runSession } from "./session.ts";
 
@@ -21,19 +21,6 @@ export interface DrillDistribution {
   readonly commandName: string;
   readonly assets: (report: (text: string) => void) => PlaygroundAssets;
 }
-
-const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-type StopSignal = (typeof SIGNALS)[number];
-
-/** The shutdown timeout after a signal. The watchdogs then kill the remaining processes. */
-const SHUTDOWN_MS_MAX = 10_000;
-/**
- * A signal that repeats within this time counts only once, because a launcher such as pnpm forwards
- * Ctrl-C to the drill, which has already received it.
- */
-const REPEATED_SIGNAL_MS_MIN = 1_000;
-
-const exitCodeOf = (signal: StopSignal): number => 128 + osConstants.signals[signal];
 
 /** Runs the command, and exits once its output has been written. */
 export async function drill(
@@ -52,7 +39,8 @@ export async function drill(
       printLine(process.stdout, formatScenarioList(options.scenarios, textStyleOf(process.stdout)));
       return 0;
     }
-    return options.open === undefined ? test(options, distribution) : open(options, distribution);
+    if (options.open !== undefined) return open(options, distribution);
+    return withStopSignal((signal) => test(options, distribution, signal));
   });
   for (const stream of [process.stdout, process.stderr]) {
     await new Promise((resolve) => stream.write("", resolve));
@@ -60,30 +48,20 @@ export async function drill(
   process.exit(exitCode);
 }
 
-/** Returns a signal that aborts when the command must stop. Its reason is the `StopSignal`. */
-function stopSignal(): AbortSignal {
-  const controller = new AbortController();
-  let firstMs = Infinity;
-  function stop(signal: StopSignal): void {
-    if (performance.now() - firstMs > REPEATED_SIGNAL_MS_MIN) process.exit(exitCodeOf(signal));
-    firstMs = Math.min(firstMs, performance.now());
-    setTimeout(() => process.exit(exitCodeOf(signal)), SHUTDOWN_MS_MAX).unref();
-    controller.abort(signal);
-  }
-  for (const signal of SIGNALS) process.on(signal, () => stop(signal));
-  onLauncherExit(() => {
-    if (!controller.signal.aborted) stop("SIGHUP");
-  });
-  return controller.signal;
-}
-
-async function test(options: DrillOptions, distribution: DrillDistribution): Promise<number> {
+async function test(
+  options: DrillOptions,
+  distribution: DrillDistribution,
+  signal: AbortSignal,
+): Promise<number> {
   if (process.platform === "win32") {
     throw new UsageError("the drill needs POSIX signals, which Windows lacks; run it in WSL");
   }
   // Skip the check with `--setup`, because the setup command may create the executable.
   if (options.setup === undefined) requireExecutable(options.command[0] ?? "");
-  for (const name of ["json", "junit", "recording"] as const) requireWritable(name, options[name]);
+  for (const name of ["json", "junit", "recording"] as const) {
+    const path = options[name];
+    if (path !== undefined && path !== STDOUT_FILE_NAME) requireWritable(name, path);
+  }
 
   const screen = [options.json, options.junit].includes(STDOUT_FILE_NAME)
     ? process.stderr
@@ -91,20 +69,21 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
   const progress = createProgressDisplay(screen, options.scenarios, options.repeat);
   if (options.note !== undefined) progress.note(options.note);
   const assets = distribution.assets((text) => progress.note(text));
-  const signal = stopSignal();
-  const report = await runSession({ options, assets, progress, signal }).finally(() =>
-    progress.end(),
-  );
+  const files = new ReportFiles(options);
+  const onResults = (results: DrillReport): void => files.update(results);
+  const report = await runSession({ options, assets, progress, signal, onResults })
+    .catch((error: unknown) => {
+      if (error instanceof UsageError) files.discard();
+      throw error;
+    })
+    .finally(() => progress.end());
 
   const openCommand = openCommandFor(report, distribution.commandName);
   screen.write(`\n${formatConclusion(report, openCommand, textStyleOf(screen))}\n`);
-  const areWritten = [
-    writeReport(options.json, formatJson(report)),
-    writeReport(options.junit, formatJunit(report)),
-  ].every(Boolean);
+  const areWritten = files.finish(report);
   const verdict = verdictOf(report);
   if (verdict === "failed") return EXIT_CODES.failed;
-  if (signal.aborted) return exitCodeOf(signal.reason as StopSignal);
+  if (signal.aborted) return stoppedExitCode(signal);
   return EXIT_CODES[areWritten ? verdict : "inconclusive"];
 }
 
@@ -112,37 +91,6 @@ function openCommandFor({ recording }: DrillReport, commandName: string): string
   if (recording === null) return null;
   const path = relative(".", recording);
   return `${commandName} --open ${shellQuote(path.startsWith("..") ? recording : path)}`;
-}
-
-/** Checks before the drill that an output file is writable, so that a bad path loses no result. */
-function requireWritable(option: string, path: string | undefined): void {
-  if (path === undefined || path === STDOUT_FILE_NAME) return;
-  let problem: string | undefined;
-  try {
-    mkdirSync(dirname(path), { recursive: true });
-    accessSync(existsSync(path) ? path : dirname(path), constants.W_OK);
-    if (path === "") problem = "an empty name";
-    else if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) problem = "a directory";
-  } catch (error) {
-    problem = (error as NodeJS.ErrnoException).code;
-  }
-  if (problem !== undefined) {
-    throw new UsageError(
-      `cannot write --${option} ${path}: expected a writable file, got ${problem}`,
-    );
-  }
-}
-
-/** Writes a report file. Returns false after printing an error if that fails. */
-function writeReport(path: string | undefined, text: string): boolean {
-  try {
-    if (path === STDOUT_FILE_NAME) process.stdout.write(text);
-    else if (path !== undefined) writeFileSync(path, text);
-    return true;
-  } catch (error) {
-    printLine(process.stderr, `cannot write ${path}: ${(error as Error).message}`);
-    return false;
-  }
 }
 
 /** Serves a recording until the command is interrupted. */
@@ -153,15 +101,19 @@ async function open(options: DrillOptions, distribution: DrillDistribution): Pro
   const recording = await loadRecording(path);
   const port = options.port ?? VIEWER_PORT;
   const webUi = await assets.page(port);
-  const signal = stopSignal();
-  const server = await serveRecording(recording, webUi, port).catch((error: Error) => {
-    throw new UsageError(error.message, { cause: error });
+  return withStopSignal(async (signal) => {
+    const server = await serveRecording(recording, webUi, port).catch((error: Error) => {
+      throw new UsageError(error.message, { cause: error });
+    });
+    printLine(process.stdout, `The recording ${path} is at ${server.address} until Ctrl-C`);
+    if (server.port !== VIEWER_PORT) {
+      printLine(
+        process.stdout,
+        `In the report's links, replace ${VIEWER_PORT} with ${server.port}.`,
+      );
+    }
+    if (!signal.aborted) await once(signal, "abort");
+    await server.close();
+    return 0;
   });
-  printLine(process.stdout, `The recording ${path} is at ${server.address} until Ctrl-C`);
-  if (server.port !== VIEWER_PORT) {
-    printLine(process.stdout, `In the report's links, replace ${VIEWER_PORT} with ${server.port}.`);
-  }
-  if (!signal.aborted) await once(signal, "abort");
-  await server.close();
-  return 0;
 }

@@ -9,15 +9,13 @@ export function currentHostLoad(): number {
   return loadavg()[0]! / Math.max(1, cpus().length);
 }
 
-/** Starts sampling the load. Returns a function that stops sampling and returns the mean load. */
-export function startHostLoadSampling(): () => number {
+/** Samples the load until `signal` aborts. Returns a function that returns the mean so far. */
+export function startHostLoadSampling(signal: AbortSignal): () => number {
   let [sum, count] = [0, 1];
   const timer = setInterval(() => {
     sum += currentHostLoad();
     count += 1;
   }, SAMPLE_MS).unref();
-  return () => {
-    clearInterval(timer);
-    return Math.round(((sum + currentHostLoad()) / count) * 10) / 10;
-  };
+  signal.addEventListener("abort", () => clearInterval(timer));
+  return () => Math.round(((sum + currentHostLoad()) / count) * 10) / 10;
 }

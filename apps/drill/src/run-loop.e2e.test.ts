@@ -11,6 +11,7 @@ async function runLoop(startCount: number, instanceCount = 1) {
   const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
   const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
   const profile = { agents: [], watches: [], leases: [], locks: [] } as unknown as UsageProfile;
+  const savedCounts: number[] = [];
   await runScenarios(
     {
       drill: {
@@ -42,16 +43,21 @@ async function runLoop(startCount: number, instanceCount = 1) {
       linkTo: async () => "",
       nowUs: () => 0,
       onSpawned: () => calls.push("load"),
+      onScenarioEnded: () => savedCounts.push(results.rows.length),
     },
     results,
   );
-  return { calls: calls.join(" "), ...results };
+  return { calls: calls.join(" "), savedCounts, ...results };
 }
 
 test("the program is restarted only after a scenario that broke it", async () => {
   const { calls, problems } = await runLoop(Infinity);
   expect(calls).toBe("start load breaks start breaks start harmless harmless");
   expect(problems).toEqual([]);
+});
+
+test("the results are published after each scenario", async () => {
+  expect((await runLoop(Infinity)).savedCounts).toEqual([1, 2, 3, 4]);
 });
 
 test("an instance that does not connect is noted once", async () => {

@@ -41,6 +41,8 @@ export interface RunLoopContext {
    * the cluster until it receives load.
    */
   readonly onSpawned: () => void;
+  /** Called once a scenario's row is in the results, and before it is displayed. */
+  readonly onScenarioEnded: () => void;
 }
 
 /** The numbers of output lines that are shown before and after the time of a finding. */
@@ -67,6 +69,7 @@ export async function runScenarios(context: RunLoopContext, results: DrillResult
         row = await rowOf(context, scenario, run, result);
       }
       results.rows.push(row);
+      context.onScenarioEnded();
       progress.scenarioEnded(row);
     }
   }

@@ -39,6 +39,8 @@ export interface SessionContext {
   readonly assets: PlaygroundAssets;
   readonly progress: ProgressDisplay;
   readonly signal: AbortSignal;
+  /** Receives the results so far, at the start and after each scenario. */
+  readonly onResults: (report: DrillReport) => void;
 }
 
 /** Returns the directory for the recordings of drills without `--recording`. */
@@ -60,10 +62,17 @@ export async function runSession(context: SessionContext): Promise<DrillReport> 
   let playground: Playground | null = null;
   let recording: string | null = null;
   const tlsDirectory = options.tls ? mkdtempSync(join(tmpdir(), "raftarium-drill-tls-")) : null;
-  const meanLoad = startHostLoadSampling();
+  const meanLoad = startHostLoadSampling(ended.signal);
   const addProblem = (message: string) => results.problems.push({ message, output: [] });
+  function reportSoFar(): DrillReport {
+    const { command, strict, repeat } = options;
+    const [durationMs, load] = [Math.round(performance.now() - startedMs), meanLoad()];
+    return { command, strict, repeat, startedAt, durationMs, load, recording, ...results };
+  }
+  const publish = (): void => context.onResults(reportSoFar());
 
   try {
+    publish();
     progress.status("starting the cluster");
     const certificates =
       tlsDirectory === null ? undefined : await generateCertificates(tlsDirectory);
@@ -80,7 +89,7 @@ export async function runSession(context: SessionContext): Promise<DrillReport> 
       user: options.user,
     };
     const running = { ...context, signal: AbortSignal.any([signal, ended.signal]) };
-    await drillProgram(running, playground, access, launcher, results);
+    await drillProgram(running, playground, access, launcher, results, publish);
   } catch (error) {
     if (error instanceof UsageError && results.rows.length === 0) throw error;
     if (signal.aborted) addProblem("The drill was interrupted.");
@@ -95,22 +104,13 @@ export async function runSession(context: SessionContext): Promise<DrillReport> 
         return null;
       });
     }
+    // The program may take longer to stop than a CI runner waits.
+    publish();
     await launcher.close();
     await playground?.close();
     if (tlsDirectory !== null) rmSync(tlsDirectory, { recursive: true, force: true });
   }
-  const { command, strict, repeat } = options;
-  const durationMs = Math.round(performance.now() - startedMs);
-  return {
-    command,
-    strict,
-    repeat,
-    startedAt,
-    durationMs,
-    load: meanLoad(),
-    recording,
-    ...results,
-  };
+  return reportSoFar();
 }
 
 function startCluster(
@@ -153,6 +153,7 @@ async function drillProgram(
   access: ClusterAccess,
   launcher: CommandLauncher,
   results: DrillResults,
+  onScenarioEnded: () => void,
 ): Promise<void> {
   const { stream } = playground;
   const expand = (argument: string): string => expandPlaceholders(argument, access);
@@ -229,6 +230,7 @@ async function drillProgram(
         begunUs: stream.begunUs,
         linkTo: createFindingUrlBuilder(stream),
         nowUs,
+        onScenarioEnded,
         onSpawned() {
           if (options.load !== undefined) loads.push(startLoadCommand(expand(options.load), hooks));
         },

@@ -112,7 +112,13 @@ test("--merge exits with 0 only if every shard is present and none reports a vio
   // The second shard was interrupted before it finished its seeds.
   stderr = "";
   expect(await merge([first, second.replace('"seeds":3', '"seeds":2'), third])).toBe(66);
-  expect(stderr).toContain("missing parts (of 3): 2\n");
+  expect(stderr).toMatch(/^parts that ended early, .* \(of 3\): 2\n.*--shard 2\/3 --json\n$/);
+});
+
+test("a --recording that cannot be written is refused before any seed runs", async () => {
+  expect(await main(["--seed", "1", "--recording", directory])).toBe(64);
+  expect(stderr).toContain("expected a writable file, got a directory");
+  expect(stdout).toBe("");
 });
 
 test("--merge counts a duplicate shard once, and rejects duplicates whose results differ", async () => {

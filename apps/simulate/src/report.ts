@@ -302,13 +302,18 @@ export function formatMissingShards(
   options: SimulateCommandOptions,
   run: ShardSpec,
   missing: readonly number[],
+  unfinished: readonly number[],
 ): string {
   const { firstSeed, seedCount, nodeCount, seconds, partCount } = run;
   const nodes = nodeCount === null ? "" : ` --nodes ${nodeCount}`;
+  const line = (label: string, parts: readonly number[]): string =>
+    parts.length === 0 ? "" : `${label} (of ${partCount}): ${parts.join(", ")}\n`;
   return (
-    `missing parts (of ${partCount}): ${missing.join(", ")}\n  run each of them, for example: ` +
+    line("missing parts", missing) +
+    line("parts that ended early, after --minutes, --bail or a signal", unfinished) +
+    "  run each of them, for example: " +
     `${commandOf(options)} --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
-    `--shard ${missing[0]}/${partCount} --json`
+    `--shard ${missing[0] ?? unfinished[0]}/${partCount} --json`
   );
 }
 

@@ -97,14 +97,6 @@ test("a sequence that the watchdog stops is unfinished, and its seed passes", ()
   expect(status).toBe(0);
 });
 
-test("the results are printed even if the recording cannot be saved", () => {
-  const args = ["--seed", "1", "--seconds", "1", "--json", "--recording", createDirectory()];
-  const { status, stdout, stderr } = simulateWithOverlay(new Map(), args);
-  expect(JSON.parse(stdout)).toMatchObject({ seeds: 1, failed: 0 });
-  expect(stderr).toContain("cannot save --recording");
-  expect(status).toBe(64);
-});
-
 test("mutants --ordinary reports which bugs of a file are found", () => {
   const file = join(createDirectory(), "bugs.json");
   const bugs = [onStart("throws", "throw new Error();"), onStart("harmless", "")];

@@ -219,6 +219,44 @@ describe("--state-machine", () => {
     expect(replayed).toMatch(/node \d +appended \d+:\d+ 6( \(session .*)?$/m);
   });
 
+  /** Runs the dice with another `apply`, in which `directory` is the folder of the recording. */
+  function runWithApply(body: string, args: string): CommandResult {
+    const root = mkdtempSync(join(tmpdir(), "dice-"));
+    const [file, directory] = [join(root, "dice.ts"), join(root, "artifacts")];
+    const header = `import { rmSync } from "node:fs"; const directory = ${JSON.stringify(directory)};`;
+    writeFileSync(file, header + DICE.replace(/apply: .*/, `apply(state) { ${body} },`));
+    const recording = join(directory, "run.jsonl.gz");
+    return run(
+      "",
+      `--state-machine ${file} --jobs 1 --no-shrink --commands 0 --json --recording ${recording} ${args}`,
+    );
+  }
+
+  test.each([
+    ["Math.random()", 1, 1],
+    ["1", 0, 66],
+  ])("a recording that cannot be saved keeps the verdict on adding %s", (value, failed, code) => {
+    const body = `rmSync(directory, { recursive: true, force: true }); return state.total += ${value};`;
+    const { exitCode, output } = runWithApply(body, "--seed 1 --seconds 5");
+    expect(output).toContain(`"failed":${failed}`);
+    expect(output).toContain("cannot save --recording");
+    expect(exitCode).toBe(code);
+  });
+
+  test("simulate prints its results so far after a repeated SIGTERM", ({ skip }) => {
+    skip(process.platform === "win32", "Windows has no SIGTERM");
+    const body = `globalThis.calls = (globalThis.calls ?? 0) + 1;
+      if (globalThis.calls === 300) for (const _ of [1, 2]) process.kill(process.pid);
+      return state.total += 1;`;
+    const { exitCode, output } = runWithApply(
+      body,
+      "--seeds 400 --seconds 3 --shard 1/2 --minutes 9",
+    );
+    expect(output).toMatch(/"seeds":[1-9]/);
+    expect(output).toContain("warning: if --minutes ends this --shard early");
+    expect(exitCode).toBe(143);
+  });
+
   test("simulate exits with 66 if no run completes the upgrade", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE.replace("Math.random()", "0"));

@@ -115,24 +115,34 @@ describe.concurrent("bad input and signals", () => {
   test.for([
     ["SIGINT", 130],
     ["SIGKILL", "SIGKILL"],
-  ] as const)("no process is left after %s", IN_TURN, async ([signal, exit], context) => {
-    // Only Linux has setsid(1), and the /proc file system through which the drill finds a
-    // daemonized child.
-    const setsid = process.platform === "linux" ? "setsid" : "";
-    const script = `(${setsid} sh -c 'echo daemon $$; exec sleep 600' &); sleep 600`;
-    const running = drill(context, "--verbose -- sh -c", script);
-    const daemon = await eventually("the daemon", () => /daemon (\d+)/.exec(running.output())?.[1]);
-    const family = new Set([running.pid, Number(daemon)]);
-    const table = parents();
-    for (const pid of family)
-      for (const [child, parent] of table) if (parent === pid) family.add(child);
-    // The processes are the drill, the daemon, the program, three nodes and two watchdogs.
-    expect(family.size).toBeGreaterThanOrEqual(8);
+  ] as const)(
+    "%s leaves no process and no earlier report",
+    IN_TURN,
+    async ([signal, exit], context) => {
+      // Only Linux has setsid(1), and the /proc file system through which the drill finds a
+      // daemonized child.
+      const setsid = process.platform === "linux" ? "setsid" : "";
+      const script = `(${setsid} sh -c 'echo daemon $$; exec sleep 600' &); sleep 600`;
+      for (const file of ["old.json", "old.xml"]) writeFileSync(join(directory, file), "passed");
+      const running = drill(context, "--json old.json --junit old.xml --verbose -- sh -c", script);
+      const daemon = await eventually(
+        "the daemon",
+        () => /daemon (\d+)/.exec(running.output())?.[1],
+      );
+      const family = new Set([running.pid, Number(daemon)]);
+      const table = parents();
+      for (const pid of family)
+        for (const [child, parent] of table) if (parent === pid) family.add(child);
+      // The processes are the drill, the daemon, the program, three nodes and two watchdogs.
+      expect(family.size).toBeGreaterThanOrEqual(8);
 
-    running.child.kill(signal);
-    expect(await running.ended, running.output()).toBe(exit);
-    await context.expect
-      .poll(() => [...parents().keys()].filter((pid) => family.has(pid)), { interval: 200 })
-      .toEqual([]);
-  });
+      running.child.kill(signal);
+      expect(await running.ended, running.output()).toBe(exit);
+      expect(JSON.parse(read("old.json"))).toMatchObject({ verdict: "inconclusive" });
+      expect(read("old.xml")).toMatch(/<error message="The drill .*was interrupted/);
+      await context.expect
+        .poll(() => [...parents().keys()].filter((pid) => family.has(pid)), { interval: 200 })
+        .toEqual([]);
+    },
+  );
 });
