@@ -206,12 +206,6 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
   }, `${url}?simulate=42&at=1`);
 });
 
-/**
- * The lessons to play in the browser, each of which uses a feature that the others do not. The
- * tests in packages/lessons play every lesson.
- */
-const LESSONS_TO_PLAY = ["how-many", "missing-nothing"];
-
 /** Plays the current lesson from its first step to its conclusion. */
 async function playLesson(page: Page): Promise<void> {
   const lesson = page.getByRole("region", { name: "Lesson" });
@@ -247,6 +241,7 @@ async function giveLecture(page: Page): Promise<void> {
   expect(await page.locator(":root[data-lecture]").count()).toBe(1);
 }
 
+// The tests in packages/lessons play every lesson, and the nightly tests do so in WebKit.
 test("lessons run from the first step to the conclusion", { timeout: 600_000 }, async () => {
   await visit(async (page) => {
     const lesson = page.getByRole("region", { name: "Lesson" });
@@ -267,14 +262,6 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
 
     await page.goto(`${url}?lesson=a-write&lecture`);
     await giveLecture(page);
-
-    for (const name of LESSONS_TO_PLAY) {
-      await page.goto(`${url}?lesson=${name}`);
-      await playLesson(page);
-    }
-    await nextLessonLink.click();
-    await playLesson(page);
-    await lesson.getByRole("link", { name: "Explore on your own" }).waitFor();
   });
 });
 

@@ -27,6 +27,7 @@ for (const { name, steps } of LESSONS) {
       await click(tab, "Do it for me");
       await waitForText(tab, "✓ Done");
     }
+    if (name === LESSONS.at(-1)?.name) await waitForText(tab, "Explore on your own");
   });
 }
 

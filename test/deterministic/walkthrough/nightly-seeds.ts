@@ -1,0 +1,26 @@
+/** Checks every walkthrough of runs with faults against the simulator's state and its probes. */
+import { expect, test } from "vitest";
+import { DECISION_CODE } from "../../../packages/lessons/src/walkthrough/code.ts";
+import { instrument } from "./instrument.ts";
+
+const PARTS = 4;
+const SEEDS_PER_PART = 13;
+const DAY_MS = 86_400_000;
+
+/** Each day has new seeds. To repeat a failure, set FIRST_SEED to its seed and run the first part. */
+const FIRST_SEED = Number(
+  process.env["FIRST_SEED"] ?? Math.floor(Date.now() / DAY_MS) * PARTS * SEEDS_PER_PART,
+);
+
+/** Defines the tests of one part. Each part has its own file, so that the parts run in parallel. */
+export async function testSeedsOfPart(part: 1 | 2 | 3 | 4): Promise<void> {
+  const coverageOf = await instrument(DECISION_CODE);
+  const first = FIRST_SEED + (part - 1) * SEEDS_PER_PART;
+  test.each(Array.from({ length: SEEDS_PER_PART }, (_, at) => first + at))(
+    "every step is true, in order, marks lines that ran, and leads to its line's outcome for seed %i",
+    (seed) => {
+      const { falsehoods, unreached } = coverageOf(seed);
+      expect([...falsehoods, ...unreached].slice(0, 3)).toEqual([]);
+    },
+  );
+}
