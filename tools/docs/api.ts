@@ -1,4 +1,5 @@
 /** Generates the client API's lists of methods and limits from the server's own definitions. */
+import { RenewalService } from "@raftarium/protocol/machine";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
 import { TURN_MS_MAX } from "../../packages/grpc/src/admission/admission-queue.ts";
@@ -49,7 +50,9 @@ function callerOf(method: DescMethod): string {
 }
 
 export function servicesList(): string {
-  const services = CLIENT_SERVICES.toSorted((a, b) => a.typeName.localeCompare(b.typeName, "en"));
+  const services = [...CLIENT_SERVICES, RenewalService].toSorted((a, b) =>
+    a.typeName.localeCompare(b.typeName, "en"),
+  );
   const lines = services.flatMap(({ typeName, methods }) => [
     `- ${code(typeName)}`,
     ...[...new Set(methods.map(callerOf))].map((caller) => {

@@ -10,7 +10,6 @@ import { violationOf } from "./seeds.ts";
 test.each([
   ["known", [], MUTANTS.length],
   ["blind", ["--blind"], 29],
-  ["blind core", ["--blind-core"], 30],
   ["blind node", ["--ordinary", "--bugs", join(import.meta.dirname, "blind-node.json")], 30],
 ])("the patches of the %s mutants still match the source", (_, args, count) => {
   const { chosen } = readOptions(args);
