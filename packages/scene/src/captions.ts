@@ -13,7 +13,8 @@ import {
   type Box,
 } from "./boxes.ts";
 import { truncateToRow } from "./clients/rows.ts";
-import { LINE_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
+import { CAPTION_LINES, LINE_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
+import { areApart, cornersOf } from "./sites/polygons.ts";
 import type { CaptionLine, Layout, NodeMark, Stage } from "./types.ts";
 
 /** The distance between the centers of a tally's dots, as a fraction of the font size. */
@@ -89,6 +90,19 @@ export function lineBox({ x, y, width, size }: CaptionLine): Box {
   return { x, y: y - size * 0.32, halfWidth: width / 2 + 3, halfHeight: size * 0.62 };
 }
 
+/** Returns true if a line of a node's caption does not fit into the outline of its site. */
+function leavesSite(
+  { sites, captionRoom, textScale }: Layout,
+  { nodeId, role }: NodeMark,
+  box: Box,
+): boolean {
+  const site = sites?.find(({ nodeIds }) => nodeIds.includes(nodeId));
+  if (site === undefined || captionRoom === undefined) return false;
+  // Followers in the same state use the same words, even if one of them has more room.
+  if (role === "follower" && box.halfWidth > captionRoom.halfWidth * textScale + 6) return true;
+  return cornersOf(box).some((corner) => areApart(site.corners, [corner], site.radius));
+}
+
 /** Returns the stage with a caption for each node that has an outcome. */
 export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): Stage {
   const { layout, walls, links } = stage;
@@ -100,13 +114,16 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
   const fixed = [
     ...stage.nodes.map((node) => nodeBox(layout, node)),
     ...controlBoxes(layout),
+    ...stage.sites.map(({ label }) => label),
     ...walls.flatMap(({ label }) => (label === null ? [] : textBox(label))),
     ...links.flatMap(({ labels }) => labels.map(textBox)),
   ];
+  const lineCount = layout.captionRoom?.lines ?? CAPTION_LINES;
   // All captions have the same rows, so that no line jumps when a mark comes or goes.
-  const rows = outcomes.some(({ row }) => row !== undefined)
-    ? ["word", "value", "outcome"]
-    : ["word", "outcome"];
+  const rows =
+    lineCount === CAPTION_LINES && outcomes.some(({ row }) => row !== undefined)
+      ? ["word", "value", "outcome"]
+      : ["word", "outcome"].slice(0, lineCount);
   const captions = stage.nodes.map((mark) => {
     const rise = { above: 1, left: 0.5, right: 0.5, below: 0 }[
       layout.positions.get(mark.nodeId)!.labelSide
@@ -125,7 +142,7 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
     isBrief: boolean,
   ): void {
     const { node, outcome } = caption;
-    if (outcome === undefined) return;
+    if (outcome === undefined || !rows.includes(part)) return;
     const taken = [
       ...fixed,
       ...captions.flatMap((other) => (other === caption ? [] : other.lines.map(lineBox))),
@@ -144,7 +161,11 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
     });
     const isFree = (line: CaptionLine): boolean => {
       const box = lineBox(line);
-      return isInsideDrawing(layout, box) && taken.every((other) => overlapArea(box, other) === 0);
+      return (
+        isInsideDrawing(layout, box) &&
+        taken.every((other) => overlapArea(box, other) === 0) &&
+        !leavesSite(layout, node, box)
+      );
     };
     // A crowded ring may have no room off the links. The line's backdrop then interrupts them.
     const line =

@@ -6,16 +6,19 @@ import { drawNode, drawTimer } from "./draw-nodes.ts";
 import type { Palette } from "./palette.ts";
 import type { Pen } from "./pen.ts";
 import type { Scene } from "./scene.ts";
+import { drawSiteOverlay, drawSiteOutline } from "./sites/marks.ts";
 import type { Stage } from "./types.ts";
 
 /**
- * Draws the static layer of the cluster drawing: links, the walls that show partitions, and nodes.
+ * Draws the static layer of the cluster drawing: sites, links, the walls of partitions, and nodes.
  */
 export function drawStage(pen: Pen, stage: Stage, palette: Palette): void {
+  for (const mark of stage.sites) drawSiteOutline(pen, mark, palette);
   for (const mark of stage.links) drawLink(pen, mark, palette);
   for (const mark of stage.walls) drawWall(pen, mark, palette);
   for (const mark of stage.links) drawLinkLabels(pen, mark, palette);
   for (const mark of stage.nodes) drawNode(pen, mark, palette);
+  for (const mark of stage.sites) drawSiteOverlay(pen, mark, palette);
 }
 
 /**

@@ -6,7 +6,7 @@ import { textBox } from "./boxes.ts";
 import { lineBox } from "./captions.ts";
 import type { Palette } from "./palette.ts";
 import type { Pen } from "./pen.ts";
-import type { Layout, NodeId, NodeMark } from "./types.ts";
+import type { Layout, NodeId, NodeMark, Point } from "./types.ts";
 
 export interface NodeGroup {
   readonly nodeIds: readonly NodeId[];
@@ -16,7 +16,7 @@ export interface NodeGroup {
 
 interface OutlineMark {
   readonly path: string;
-  /** The group's position in its list, which selects a solid, dashed or dotted line. */
+  /** Selects a solid, dashed or dotted line. */
   readonly rank: number;
 }
 
@@ -53,6 +53,19 @@ export function voterGroupsOf(view: ClusterView): readonly NodeGroup[] {
   }));
 }
 
+/** Returns the path that runs at `radius` around the clockwise corners of a convex polygon. */
+export function roundedHullPath(corners: readonly Point[], radius: number): string {
+  const hull = path();
+  for (const [at, { x, y }] of corners.entries()) {
+    const [before, after] = [corners.at(at - 1)!, corners[(at + 1) % corners.length]!];
+    const from = Math.atan2(y - before.y, x - before.x) - Math.PI / 2;
+    const to = Math.atan2(after.y - y, after.x - x) - Math.PI / 2;
+    hull.arc(x, y, radius, from, corners.length === 1 ? from + 2 * Math.PI : to);
+  }
+  hull.closePath();
+  return hull.toString();
+}
+
 /** Returns a rounded hull for each group. The nodes lie on a ring, so each is a corner of its hull. */
 export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readonly OutlineMark[] {
   return groups.map(({ nodeIds }, rank) => {
@@ -62,15 +75,8 @@ export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readon
       .slice(0, rank)
       .filter((group) => group.nodeIds.some((id) => nodeIds.includes(id)));
     const radius = layout.timerRadius + 2 + 3 * inner.length;
-    const hull = path();
-    for (const [at, { x, y }] of corners.entries()) {
-      const [before, after] = [corners.at(at - 1)!, corners[(at + 1) % corners.length]!];
-      const from = Math.atan2(y - before.y, x - before.x) - Math.PI / 2;
-      const to = Math.atan2(after.y - y, after.x - x) - Math.PI / 2;
-      hull.arc(x, y, radius, from, corners.length === 1 ? from + 2 * Math.PI : to);
-    }
-    hull.closePath();
-    return { path: hull.toString(), rank };
+    // The solid line is left to the sites.
+    return { path: roundedHullPath(corners, radius), rank: layout.sites ? rank + 1 : rank };
   });
 }
 

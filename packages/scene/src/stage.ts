@@ -11,16 +11,19 @@ import {
   isExcluded,
   isParticipating,
   linkKey,
+  sitesOf,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
 import { formatNodeStatus } from "@raftarium/narration";
-import { LABEL_GAP, labelBox, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
+import { LABEL_GAP, labelBoxes, nodeBox, overlapArea, textBox, type Box } from "./boxes.ts";
 import { hasOtherClients } from "./clients/rows.ts";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";
 import { linkExceptionsOf, type LinkException } from "./link-faults.ts";
+import { withSites } from "./sites/layout.ts";
+import { ringOrderOf, siteMarksOf } from "./sites/marks.ts";
 import { wallsOf } from "./walls.ts";
 import type {
   Label,
@@ -169,19 +172,15 @@ function linkMark(
   };
 }
 
-type Network = Omit<Stage, "nodes">;
+type Network = Omit<Stage, "nodes" | "sites">;
 
 function networkOf(view: ClusterView, size: Size, hasClients: boolean): Network {
-  const layout = layoutOf(
-    view.nodes.map((node) => node.nodeId),
-    size,
-    hasClients,
-  );
+  const layout = withSites(layoutOf(ringOrderOf(view), size, hasClients), sitesOf(view));
   const exceptions = linkExceptionsOf(view);
-  const occupied = [...layout.positions.values()].flatMap((position) => [
-    nodeBox(layout, position),
-    labelBox(layout, position),
-  ]);
+  const occupied = [
+    ...[...layout.positions.values()].map((position) => nodeBox(layout, position)),
+    ...labelBoxes(layout),
+  ];
   const links = view.nodes.flatMap((node, at) =>
     view.nodes
       .slice(at + 1)
@@ -205,7 +204,8 @@ function cachedNetworkOf(view: ClusterView, size: Size): Network {
     (node) => `${node.nodeId} ${node.health} ${node.role} ${node.term} ${isExcluded(node)}`,
   );
   const hasClients = hasOtherClients(view);
-  const key = [view.links, hasClients, size.width, size.height, size.isUnlabeled, ...nodeKeys];
+  const sizeKeys = [size.width, size.height, size.isUnlabeled, size.isStatusOnly];
+  const key = [view.links, view.sites, hasClients, ...sizeKeys, ...nodeKeys];
   const isSame = last?.key.length === key.length && key.every((part, at) => part === last?.key[at]);
   if (last === null || !isSame) last = { key, network: networkOf(view, size, hasClients) };
   return last.network;
@@ -221,5 +221,5 @@ export function stageOf(view: ClusterView, size: Size): Stage {
     if (position === undefined) continue;
     nodes.push(nodeMark(view, node, layout, position));
   }
-  return { ...network, nodes };
+  return { ...network, nodes, sites: siteMarksOf(view, layout) };
 }

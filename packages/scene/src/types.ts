@@ -3,7 +3,7 @@
  * radians, and the y axis points down.
  */
 import type { Tally } from "@raftarium/narration";
-import type { ClusterNode, MessageFlight } from "@raftarium/observer";
+import type { ClusterNode, MessageFlight, Site } from "@raftarium/observer";
 
 /** The path from one node to another, or from a client to a node. */
 export interface Lane {
@@ -26,11 +26,19 @@ export interface Point {
   readonly y: number;
 }
 
+/** A rectangle, given by its center. */
+export interface Box extends Point {
+  readonly halfWidth: number;
+  readonly halfHeight: number;
+}
+
 export interface Size {
   readonly width: number;
   readonly height: number;
   /** If true, a cluster drawing of this size reserves no room for the nodes' labels. */
   readonly isUnlabeled?: boolean;
+  /** If true, each node's label is only its status, so the outlines of sites need less room. */
+  readonly isStatusOnly?: boolean;
 }
 
 export type LabelSide = "above" | "below" | "left" | "right";
@@ -39,6 +47,34 @@ export type LabelSide = "above" | "below" | "left" | "right";
 export interface NodePosition extends Point {
   readonly nodeId: NodeId;
   readonly labelSide: LabelSide;
+}
+
+/** The room that is reserved for each node's caption, at text scale 1. */
+export interface CaptionRoom {
+  readonly halfWidth: number;
+  readonly lines: number;
+}
+
+/** A site's outline runs at `radius` around a convex polygon, whose corners are in clockwise order. */
+export interface SiteOutline extends Site {
+  readonly corners: readonly Point[];
+  readonly radius: number;
+}
+
+export interface SiteLabel extends Box {
+  /** The prediction takes one line or two, or is reduced to its figure. */
+  readonly form: "wide" | "wrapped" | "brief";
+  readonly anchor: "start" | "middle" | "end";
+}
+
+export interface SiteArea extends SiteOutline {
+  readonly label: SiteLabel;
+}
+
+export interface SiteMark extends SiteArea {
+  /** The lines below the site's name, such as "a put here takes 160 ms". */
+  readonly status: readonly string[];
+  readonly textScale: number;
 }
 
 export interface Layout {
@@ -62,6 +98,10 @@ export interface Layout {
   /** True if clients other than the web UI exist, and their list fits beside the nodes. */
   readonly hasColumn: boolean;
   readonly positions: ReadonlyMap<NodeId, NodePosition>;
+  /** Omitted if all nodes are in one site. */
+  readonly sites?: readonly SiteArea[];
+  /** Set if the outlines of the sites enclose the captions, and so limit their size. */
+  readonly captionRoom?: CaptionRoom;
 }
 
 /** The label of a link or a wall, positioned by the midpoint of its baseline. */
@@ -190,6 +230,7 @@ export interface Stage {
   readonly nodes: readonly NodeMark[];
   readonly links: readonly LinkMark[];
   readonly walls: readonly WallMark[];
+  readonly sites: readonly SiteMark[];
   /**
    * For each cut link direction, the fraction of its path at which messages stop, keyed by
    * `linkKey`. Other directions have no entry.

@@ -2,13 +2,14 @@
 import {
   dotBox,
   isInsideDrawing,
-  labelBox,
+  labelBoxes,
   nodeBox,
   overlapArea,
   textBox,
   type Box,
 } from "./boxes.ts";
 import { vectorBetween } from "./geometry.ts";
+import { pointsAround } from "./sites/polygons.ts";
 import type { Label, Layout, Point, WallMark } from "./types.ts";
 
 /** The gaps that are tried between the end of a wall and the edge of its label. */
@@ -45,7 +46,11 @@ function candidatesFor(label: Label, dots: readonly Point[]): readonly Label[] {
 /** Moves each wall's label to a free position, and omits a label for which there is none. */
 export function placeWallLabels(layout: Layout, walls: readonly WallMark[]): readonly WallMark[] {
   const taken: Box[] = [
-    ...[...layout.positions.values()].flatMap((at) => [nodeBox(layout, at), labelBox(layout, at)]),
+    ...[...layout.positions.values()].map((at) => nodeBox(layout, at)),
+    ...labelBoxes(layout),
+    ...(layout.sites ?? []).flatMap(({ corners, radius }) =>
+      pointsAround(corners, radius, 8).map(dotBox),
+    ),
     ...walls.flatMap(({ dots }) => dots.map(dotBox)),
   ];
   const isFree = (box: Box) =>

@@ -1,13 +1,14 @@
 /**
  * Computes the dotted walls that show cut links. An isolated node gets an arc, a partition into
  * groups gets straight walls between them, and any other cut gets a short wall across one or both
- * lanes.
+ * lanes. A site that is cut off gets a wall along its outline.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
 import { mean } from "d3-array";
-import { dotBox, isInsideDrawing, labelBox, overlapArea } from "./boxes.ts";
+import { dotBox, isInsideDrawing, labelBoxes, overlapArea } from "./boxes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { fractionEnteringCircle, fractionCrossingLine, laneOf, pointAt } from "./lanes.ts";
+import { fractionAtSiteWall, siteWallDots, walledSitesOf } from "./sites/walls.ts";
 import type { Lane, Layout, NodeId, Point, Stage, WallMark } from "./types.ts";
 import { placeWallLabels } from "./wall-label.ts";
 
@@ -19,9 +20,9 @@ function dotsAlong(from: Point, to: Point): readonly Point[] {
   return Array.from({ length: count }, (_, at) => interpolate(from, to, at / (count - 1)));
 }
 
-/** Returns the dots that lie inside the drawing and cover no node's label. */
+/** Returns the dots that lie inside the drawing and cover no label. */
 function visibleDots(layout: Layout, dots: readonly Point[]): readonly Point[] {
-  const labels = [...layout.positions.values()].map((position) => labelBox(layout, position));
+  const labels = labelBoxes(layout);
   return dots.filter((dot) => {
     const box = dotBox(dot);
     return isInsideDrawing(layout, box) && labels.every((label) => overlapArea(box, label) === 0);
@@ -140,7 +141,14 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
   const groupOf = (nodeId: NodeId) => groups.findIndex((group) => group.includes(nodeId));
   const radius = layout.timerRadius + 34 * Math.max(layout.scale, 0.7);
 
-  const borders = together.length > 1 ? bordersOf(layout, groups, radius) : [];
+  const sites = walledSitesOf(layout, groups);
+  for (const site of sites) {
+    // The site's own label says that it is cut off.
+    const dots = visibleDots(layout, siteWallDots(layout, site, DOT_GAP));
+    walls.push({ key: `site-${site.name}`, dots, label: null });
+  }
+  const borders =
+    sites.length === 0 && together.length > 1 ? bordersOf(layout, groups, radius) : [];
   for (const [at, border] of borders.entries()) {
     const wall = partitionWall(
       layout,
@@ -149,7 +157,7 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
     );
     walls.push(at === 0 ? wall : { ...wall, label: null });
   }
-  const isolated = borders.length === 0 ? alone.flat() : [];
+  const isolated = walls.length === 0 ? alone.flat() : [];
   for (const nodeId of isolated) {
     const wall = isolationWall(layout, nodeId, radius);
     if (wall !== null) walls.push(wall);
@@ -162,6 +170,12 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       if (lane === null) continue;
       const key = linkKey(source, target);
       const apart = groupOf(source) !== groupOf(target);
+      const left = sites.find((site) => site.nodeIds.includes(source));
+      const walled = left ?? sites.find((site) => site.nodeIds.includes(target));
+      if (apart && walled !== undefined) {
+        stops.set(key, fractionAtSiteWall(lane, walled, walled === left));
+        continue;
+      }
       if (apart && borders.length > 0) {
         stops.set(key, firstCrossing(lane, borders));
         continue;

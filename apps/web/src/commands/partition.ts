@@ -7,13 +7,14 @@ import {
   isMajority,
   type ClusterView,
 } from "@raftarium/observer";
+import { ringOrderOf } from "@raftarium/scene";
 
 /**
  * Splits the nodes into two groups with the leader in the minority, so that it cannot commit. If
  * enough voters are running, the other group gets a majority of them and elects a new leader.
  */
 export function splitWithLeaderInMinority(view: ClusterView): readonly (readonly number[])[] {
-  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
+  const nodeIds = ringOrderOf(view);
   const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
   // Group nodes that are drawn next to each other, so that one straight line separates the two
   // groups.

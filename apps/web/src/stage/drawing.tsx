@@ -8,6 +8,8 @@ import {
   drawLinkLabels,
   drawNode,
   drawOutline,
+  drawSiteOverlay,
+  drawSiteOutline,
   outlinesOf,
   type NodeGroup,
   drawWall,
@@ -82,6 +84,9 @@ export function StageSvgLayer(props: DrawingProps) {
   return (
     <svg viewBox={`0 0 ${width} ${height}`}>
       <title>Nodes on a ring, the links between them, and what is cut</title>
+      {marks.sites.map((mark) => (
+        <SceneMark key={mark.name} mark={mark} palette={palette} draw={drawSiteOutline} />
+      ))}
       {outlinesOf(marks.layout, groups).map((mark) => (
         <SceneMark key={mark.rank} mark={mark} palette={palette} draw={drawOutline} />
       ))}
@@ -105,7 +110,7 @@ export function StageSvgLayer(props: DrawingProps) {
           </g>
         ))}
         {marks.nodes
-          .filter(({ caption }) => caption !== undefined || groups.length > 0)
+          .filter(({ caption }) => caption !== undefined || groups.length + marks.sites.length > 0)
           .map((mark) => (
             <SceneMark key={mark.nodeId} mark={mark} palette={palette} draw={drawLabelBackdrop} />
           ))}
@@ -126,6 +131,11 @@ export function StageSvgLayer(props: DrawingProps) {
             </g>
           );
         })}
+        {marks.sites.map((mark) => (
+          <g key={mark.name} className="site">
+            <SceneMark mark={mark} palette={palette} draw={drawSiteOverlay} />
+          </g>
+        ))}
       </g>
       {stroke === "" ? null : <path className="cut-stroke" d={stroke} />}
     </svg>

@@ -58,6 +58,8 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
     if (length === 0) return null;
     return length === nodes.length ? "The nodes" : "Some nodes";
   });
+  // The solid line is left to the sites, as in `outlinesOf`.
+  const firstRank = useTimeline(({ view }) => (view.sites === undefined ? 0 : 1));
   return (
     <div className="stage-notes">
       {bug === undefined ? null : (
@@ -72,7 +74,7 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
         </p>
       )}
       {groups.map(({ text, detail }, rank) => (
-        <p key={text + detail} className="group-key" data-rank={rank % 3}>
+        <p key={text + detail} className="group-key" data-rank={(firstRank + rank) % 3}>
           <b>{text}</b> <span>{detail}</span>
         </p>
       ))}

@@ -46,6 +46,7 @@ import { NodeControls } from "./node-controls.tsx";
 import { usePopup } from "./use-popup.ts";
 import { NodeDescriptions, useOutcomes } from "./outcomes.tsx";
 import { createStagePainter, type StagePainter } from "./painter.ts";
+import { SiteButtons } from "./sites.tsx";
 import { useDragToCutLinks } from "./use-cutting.ts";
 import { createStageComputer, useStage, type StageComputer } from "./use-stage.ts";
 
@@ -136,7 +137,11 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const measured = useSize(element);
   const isUnlabeled = directed?.hasLogs === true;
-  const size = useMemo(() => ({ ...measured, isUnlabeled }), [measured, isUnlabeled]);
+  const isStatusOnly = directed !== undefined;
+  const size = useMemo(
+    () => ({ ...measured, isUnlabeled, isStatusOnly }),
+    [measured, isUnlabeled, isStatusOnly],
+  );
   const palette = usePalette();
   const [stageFor] = useState(createStageComputer);
   const stage = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
@@ -196,6 +201,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
             style={{ left: x - radius, top: y - radius, width: 2 * radius, height: 2 * radius }}
           />
         ))}
+        <SiteButtons sites={marks.sites} popup={popup} />
         <ClientButtons layout={marks.layout} onPress={pressClient} />
         <StageSvgLayer
           marks={marks}

@@ -29,6 +29,10 @@ export function createStageComputer(): StageComputer {
 export function useStage(stageFor: StageComputer, size: Size): Stage {
   return useTimeline(
     ({ view }) => stageFor(view, size),
-    (a, b) => a.links === b.links && a.layout === b.layout && isJsonEqual(a.nodes, b.nodes),
+    (a, b) =>
+      a.links === b.links &&
+      a.layout === b.layout &&
+      isJsonEqual(a.nodes, b.nodes) &&
+      isJsonEqual(a.sites, b.sites),
   );
 }

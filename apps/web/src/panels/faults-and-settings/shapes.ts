@@ -7,6 +7,7 @@ import {
   type LinkFault,
 } from "@raftarium/faults";
 import { isCut, leaderOf, linkKey, type ClusterView } from "@raftarium/observer";
+import { ringOrderOf } from "@raftarium/scene";
 
 export type LinkSetting = "delayMs" | "jitterMs" | "dropRate" | "duplicateRate";
 
@@ -70,7 +71,7 @@ function passes(
 
 /** Returns the action that cuts and reconnects links to form exactly the given partition shape. */
 export function partitionInto(shape: PartitionShape, view: ClusterView): ClusterAction {
-  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
+  const nodeIds = ringOrderOf(view);
   const leaderAt = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
   const links = linksOf(view).flatMap((link): readonly LinkView[] => {
     const [from, to] = [nodeIds.indexOf(link.source), nodeIds.indexOf(link.target)];
