@@ -248,6 +248,8 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly detail: string;
   readonly durationUs: number;
   readonly finishedAtUs: number | null;
+  /** The speed of a cluster with sites. Omitted if it changed or time froze during the request. */
+  readonly steadySpeed?: number;
   /** Set if the request was a serializable read that returned a stale value. */
   readonly stale?: StaleRead;
   /** The last confirmation that the leader gave while this linearizable read was waiting. */

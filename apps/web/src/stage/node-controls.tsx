@@ -68,7 +68,7 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
         aria-haspopup="menu"
         onPointerEnter={prefetchMenu}
         onFocus={prefetchMenu}
-        aria-expanded={popup.open?.nodeId === nodeId}
+        aria-expanded={popup.open?.owner === nodeId}
         onClick={(event) => press(event.currentTarget)}
       />
       {commands.unavailable === null ? (

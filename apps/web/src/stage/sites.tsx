@@ -22,11 +22,13 @@ export function SiteButtons({ sites, popup }: SiteButtonsProps) {
       aria-label={`Site ${name}, ${formatNodes(nodeIds)}`}
       aria-description={status.join("")}
       aria-haspopup="menu"
+      aria-expanded={popup.open?.owner === name}
       onClick={({ currentTarget: button }) => {
         const anchor = button.getBoundingClientRect();
         popup.show(
           <SiteMenu key={name} name={name} anchor={anchor} onClose={popup.close} />,
           button,
+          name,
         );
       }}
     />

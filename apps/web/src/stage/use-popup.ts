@@ -3,9 +3,10 @@ import { useEffect, useRef, useState, type ReactNode } from "react";
 import { uiStore } from "../state/ui.ts";
 import { selectionEpoch } from "../state/selections.ts";
 
-/** The open menu or popover, and the node that it belongs to, if any. */
+/** The open menu or popover. */
 interface OpenPopup {
-  readonly nodeId: number | null;
+  /** The id of the node or the name of the site that it belongs to, if any. */
+  readonly owner: number | string | null;
   readonly menu: ReactNode;
 }
 
@@ -14,9 +15,9 @@ export function usePopup() {
   const opener = useRef<HTMLElement | SVGElement | null>(null);
   const [open, setOpen] = useState<OpenPopup | null>(null);
   useEffect(() => selectionEpoch.subscribe(() => setOpen(null)), []);
-  const show = (menu: ReactNode, from: typeof opener.current, nodeId: number | null = null) => {
+  const show = (menu: ReactNode, from: typeof opener.current, owner: OpenPopup["owner"] = null) => {
     opener.current = from;
-    setOpen({ nodeId, menu });
+    setOpen({ owner, menu });
   };
   const close = () => {
     setOpen(null);

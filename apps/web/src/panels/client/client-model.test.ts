@@ -1,6 +1,6 @@
 /** Tests for the client panel's validation, concurrency limit and result text. */
 import { describe, expect, test } from "vitest";
-import type { ObservationBody } from "@raftarium/observer";
+import { EMPTY_VIEW, type ObservationBody } from "@raftarium/observer";
 import type { ClientResponse } from "../../commands/types.ts";
 import { responseAt, type TrackedRequest } from "../../state/page-requests.ts";
 import {
@@ -153,8 +153,8 @@ test("a long value is shortened to its label", () => {
 });
 
 test("response details list the session, attempts and duration", () => {
-  expect(formatResponseDetails(response)).toBe("took 412 ms");
-  expect(formatResponseDetails({ ...response, once: { session: 7, attempts: 2 } })).toBe(
-    "session 7, sent 2 times, took 412 ms",
-  );
+  expect(formatResponseDetails(response, EMPTY_VIEW, "")).toBe("took 412 ms");
+  expect(
+    formatResponseDetails({ ...response, once: { session: 7, attempts: 2 } }, EMPTY_VIEW, ""),
+  ).toBe("session 7, sent 2 times, took 412 ms");
 });

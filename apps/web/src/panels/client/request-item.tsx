@@ -48,10 +48,10 @@ const ReturnedValue = memo(function ReturnedValue({
 });
 
 /** A write has its revision only in a tooltip, because it would be mistaken for its log index. */
-function Figures({ response, write }: Readonly<{ response: ClientResponse; write: boolean }>) {
-  const details = formatResponseDetails(response);
+function Figures({ response, line, view }: RequestProps & { readonly response: ClientResponse }) {
+  const details = formatResponseDetails(response, view, line.id);
   const all = response.revision === null ? details : `revision ${response.revision}, ${details}`;
-  return write ? <span title={all}>{details}</span> : <GlossaryText>{all}</GlossaryText>;
+  return line.write ? <span title={all}>{details}</span> : <GlossaryText>{all}</GlossaryText>;
 }
 
 interface RequestItemProps extends RequestProps {
@@ -74,7 +74,7 @@ export function RequestItem(props: RequestItemProps) {
     <StoryItem
       line={line}
       detail={detail}
-      figures={isOk ? <Figures response={response} write={line.write} /> : null}
+      figures={isOk ? <Figures {...props} response={response} /> : null}
       title={
         <>
           <span className="symbol" aria-hidden="true">
