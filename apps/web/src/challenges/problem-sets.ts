@@ -122,8 +122,8 @@ export async function openSet(parameters: URLSearchParams): Promise<OpenSet> {
 
 /** Returns the address of another page of the open set. */
 export function setPageLink(page: Readonly<Record<string, string>> = {}): string {
-  const kept = [...new URLSearchParams(location.search)].filter(
-    ([name]) => name === "set" || name === "answers",
+  const kept = [...new URLSearchParams(location.search)].filter(([name]) =>
+    ["set", "answers", "theme"].includes(name),
   );
   return linkTo(new URLSearchParams([...kept, ...Object.entries(page)]).toString());
 }
