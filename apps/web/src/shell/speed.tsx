@@ -2,7 +2,7 @@
 import { speedText } from "@raftarium/narration";
 import { formatLatency } from "@raftarium/scene";
 import { useState } from "react";
-import { useCommands, useTimeline } from "../state/hooks.ts";
+import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { reportResult } from "../ui/notices.tsx";
 
@@ -15,7 +15,8 @@ function isAbout(shown: number, now: number): boolean {
 
 export function SpeedSelect() {
   const commands = useCommands();
-  const speed = useTimeline((state) => state.view.speed);
+  const { timeline } = useServices();
+  const speed = useTimeline((state) => state.playbackSpeed ?? state.view.speed);
   const flightUs = useTimeline((state) => state.flightUs, isAbout);
   const flight = flightUs === 0 ? "" : `. A message now takes ${formatLatency(flightUs)}.`;
   const [requested, setRequested] = useState<number | null>(null);
@@ -32,6 +33,7 @@ export function SpeedSelect() {
 
   const choose = (next: number) => {
     setRequested(next);
+    timeline.setPlaybackSpeed(next);
     // The lessons do not expect the extra link delay.
     const result = commands.setSpeed(next, lessonNavigation.get().name === null);
     reportResult(result);

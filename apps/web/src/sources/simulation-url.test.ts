@@ -8,7 +8,12 @@ const compress = (text: string): string => deflateRawSync(text).toString("base64
 
 test("a simulated run survives a round trip through its URL", async () => {
   const actions = [{ atUs: 1_500_000, action: { kind: "crash", nodeId: 1 } }] as const;
-  const shared = { run: { seed: 7, nodeCount: 3, actions }, atUs: 2_000_000, traceHash: "ab" };
+  const shared = {
+    run: { seed: 7, nodeCount: 3, actions },
+    atUs: 2_000_000,
+    traceHash: "ab",
+    speed: 0.2,
+  };
   const url = (await encodeRunUrl(shared, "http://localhost/")) ?? "";
   expect(await read(new URL(url).search)).toEqual(shared);
 });
@@ -18,7 +23,7 @@ test("only a new run has longer hops, and its link keeps them", async () => {
     expect((await read(search)).run.extraDelayMs, search).toBeUndefined();
     expect((await read(search)).run.appliesWholeBatches, search).toBeUndefined();
   }
-  for (const search of ["", "simulate", "simulate&nodes=3"]) {
+  for (const search of ["", "simulate", "simulate&nodes=3", "simulate&theme=dark"]) {
     const url = await encodeRunUrl(await read(search), "http://localhost/");
     expect((await read(new URL(url!).search)).run, search).toMatchObject({
       extraDelayMs: 20,
@@ -36,6 +41,7 @@ test("a simulation URL that would take too much time or memory to open is reject
   await expect(read(`simulate&actions=${late}`)).rejects.toThrow("within 21600 seconds");
   await expect(read(`simulate&actions=${many}`)).rejects.toThrow("more than 1048576 bytes");
   await expect(read("simulate&nodes=300000")).rejects.toThrow("from 1 to 9");
+  await expect(read("simulate&speed=0")).rejects.toThrow("from 0.001 to 1, got 0");
   const run = { seed: 7, nodeCount: 3, actions: [] };
   expect(await encodeRunUrl({ run, atUs: 1e15, traceHash: null }, "http://localhost/")).toBeNull();
 });

@@ -20,6 +20,8 @@ export interface TimelineState {
   readonly seekUs: number | null;
   /** True while the past is being played back. */
   readonly playing: boolean;
+  /** The speed that the user has chosen for the past, or null for the recorded one. */
+  readonly playbackSpeed: number | null;
   /**
    * The current cluster time in microseconds, or 0 if unknown. It advances even without
    * observations.
@@ -54,6 +56,7 @@ const INITIAL_STATE: TimelineState = {
   live: true,
   seekUs: null,
   playing: false,
+  playbackSpeed: null,
   nowUs: 0,
   isLoadingHistory: false,
   connection: { state: "connecting", detail: "" },

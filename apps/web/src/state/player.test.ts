@@ -76,3 +76,14 @@ test("playback runs more slowly at a reduced rate", () => {
   player.advance(730, 90_000);
   expect(shown()).toEqual([13_000, 13_000]);
 });
+
+test("a chosen speed replaces the recorded one, until the past is left", () => {
+  player.load({ at: (timeUs) => ({ ...EMPTY_VIEW, timeUs, speed: timeUs < 2000 ? 0.25 : 1 }) });
+  player.seek(0);
+  player.play();
+  player.setSpeed(0.5);
+  const timesUs = [0, 1, 2].map((atMs) => (player.advance(atMs, 9000), player.shown()!.timeUs));
+  expect(timesUs).toEqual([0, 2000, 2500]);
+  player.leave();
+  expect(player.speed()).toBeNull();
+});

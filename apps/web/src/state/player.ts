@@ -21,6 +21,7 @@ export function createPlayer(first: Playback) {
   let pendingUs: number | null = null;
   /** The playback rate, where 1 is the original speed. */
   let rate = 1;
+  let speed: number | null = null;
   let playing: { readonly fromUs: number; readonly sinceMs: number | null } | null = null;
 
   function resolvePending(): void {
@@ -41,6 +42,7 @@ export function createPlayer(first: Playback) {
 
   function leave(): void {
     playing = null;
+    speed = null;
     shown = null;
     pendingUs = null;
   }
@@ -49,6 +51,11 @@ export function createPlayer(first: Playback) {
     /** Returns the displayed past moment, or null when live. */
     shown: () => shown,
     isPlaying: () => playing !== null,
+    speed: () => speed,
+    /** Plays cluster time at this speed instead of the recorded one, until the past is left. */
+    setSpeed(next: number | null): void {
+      if (shown !== null) speed = next;
+    },
     /**
      * Switches to another playback, such as a different or longer run, and looks up the same moment
      * in it.
@@ -79,10 +86,10 @@ export function createPlayer(first: Playback) {
     advance(atMs: number, endUs: number): void {
       if (playing === null) return resolvePending();
       const { fromUs, sinceMs } = playing;
-      if (sinceMs === null) playing = { fromUs, sinceMs: atMs };
-      const dueUs = fromUs + (atMs - (sinceMs ?? atMs)) * 1000 * rate;
-      if (dueUs >= endUs) playing = null;
-      show(Math.min(dueUs, endUs), rate);
+      const currentRate = speed === null ? rate : speed / shown!.view.speed;
+      const dueUs = fromUs + (atMs - (sinceMs ?? atMs)) * 1000 * currentRate;
+      playing = dueUs < endUs ? { fromUs: dueUs, sinceMs: atMs } : null;
+      show(Math.min(dueUs, endUs), currentRate);
     },
   };
 }

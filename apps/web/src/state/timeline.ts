@@ -123,6 +123,7 @@ function sampleState(
     live: shown === null,
     seekUs: shown?.timeUs ?? null,
     playing: player.isPlaying(),
+    playbackSpeed: player.speed(),
     nowUs,
     isLoadingHistory: since !== null,
     flightUs: recording.flightUs(),
@@ -226,6 +227,7 @@ export function createTimeline() {
     ),
     /** Starts playback from the displayed past moment. */
     play: notifying(() => player.play()),
+    setPlaybackSpeed: notifying((speed: number) => player.setSpeed(speed)),
     pause: notifying(() => player.pause()),
     goLive: notifying(() => player.leave()),
   };

@@ -42,6 +42,35 @@ test("replaying a session's recorded actions reproduces its trace hash", () => {
   expect(new SessionDriver().begin(RUN, atUs).ready.traceHash).not.toBe(traceHash);
 });
 
+test("a shared run's past has the sender's pace and events, also after a restore", () => {
+  const sender = new SessionDriver().begin(RUN, "leader").wait(1);
+  const action = { kind: "crash", nodeId: leaderOf(sender.view)!.nodeId } as const;
+  const { run, atUs, traceHash } = sender.send({ kind: "act", id: 1, action }).wait(20).moment();
+  const paceOf = ({ received }: SessionDriver) => {
+    const all = received.flatMap((each) => (each.kind === "observations" ? each.observations : []));
+    const crashAt = all.findIndex(({ body }) => "health" in body && body.health === "crashed");
+    const [before, after] = [all.slice(0, crashAt), all.slice(crashAt)];
+    const victory = after.find(
+      ({ body }) => body.kind === "role-changed" && body.role === "leader",
+    );
+    return {
+      failoverUs: victory!.timeUs - after[0]!.timeUs,
+      speed: before.findLast(({ body }) => body.kind === "speed-changed")?.body,
+      tickUs: before
+        .flatMap(({ body }) => ("timer" in body ? (body.timer?.tickUs ?? []) : []))
+        .at(-1),
+    };
+  };
+  const receiver = new SessionDriver()
+    .send({ kind: "begin", run, until: atUs, speed: FROZEN, pastSpeed: SLOW.speed })
+    .send({ kind: "keep", id: 1 });
+  const { answer: kept } = receiver.response(1) as { answer: SavedSession };
+  for (const driver of [receiver, new SessionDriver().send({ kind: "restore", kept }).wait(0.1)]) {
+    expect(paceOf(driver)).toEqual(paceOf(sender));
+    expect(driver.ready.traceHash).toBe(traceHash);
+  }
+});
+
 test("an action in the past forks a new branch, and both branches can be continued", () => {
   const driver = new SessionDriver().begin(RUN, "leader").wait(2);
   const backUs = driver.view.timeUs;

@@ -50,9 +50,18 @@ export class TimeScale {
     this.#segments.push(next);
   }
 
+  segmentAt(virtualUs: number): TimeSegment {
+    return this.#segments.findLast(({ fromUs }) => fromUs <= virtualUs) ?? this.#last;
+  }
+
+  /** Returns the virtual time at which the next segment starts, or Infinity in the last one. */
+  nextChangeUs(virtualUs: number): number {
+    return this.#segments.find(({ fromUs }) => fromUs > virtualUs)?.fromUs ?? Infinity;
+  }
+
   /** Converts a virtual time to a display time. */
   shown(virtualUs: number): number {
-    const at = this.#segments.findLast(({ fromUs }) => fromUs <= virtualUs) ?? this.#last;
+    const at = this.segmentAt(virtualUs);
     return Math.round(at.shownUs + (virtualUs - at.fromUs) * at.stretch);
   }
 
@@ -85,18 +94,18 @@ export class TimeScale {
       case "message-dropped":
         return { ...body, sentAtUs: this.shown(body.sentAtUs) };
       case "timer-changed":
-        return { ...body, timer: this.#timerOf(body.timer) };
+        return { ...body, timer: this.#timerOf(body.timer, nowUs) };
       case "node-view":
         return {
           ...body,
-          view: { ...this.#waitingOf(body.view), timer: this.#timerOf(body.view.timer) },
+          view: { ...this.#waitingOf(body.view), timer: this.#timerOf(body.view.timer, nowUs) },
         };
       case "durable-advanced":
         return this.#waitingOf(body);
       case "request-finished":
         return { ...body, durationUs: this.shown(nowUs) - this.shown(nowUs - body.durationUs) };
       case "load-changed": {
-        const latencyMs = body.load.latencyMs * this.#last.stretch;
+        const latencyMs = body.load.latencyMs * this.segmentAt(nowUs).stretch;
         return { ...body, load: { ...body.load, latencyMs } };
       }
       default:
@@ -110,9 +119,9 @@ export class TimeScale {
     return { ...value, waitingSinceUs: this.shown(waitingSinceUs) };
   }
 
-  #timerOf(timer: TimerView | null): TimerView | null {
+  #timerOf(timer: TimerView | null, nowUs: number): TimerView | null {
     if (timer === null) return null;
-    const tickUs = this.frozen ? 0 : timer.tickUs * this.#last.stretch;
+    const tickUs = this.frozen ? 0 : timer.tickUs * this.segmentAt(nowUs).stretch;
     return { ...timer, atUs: this.shown(timer.atUs), tickUs };
   }
 }
