@@ -2,10 +2,10 @@
  * The headline that summarizes the cluster in at most two lines. Truncated text expands on hover,
  * tap or focus.
  */
-import { headlineOf, clusterSummaryOf, richText, spansToText } from "@raftarium/narration";
-import { currentViolationOf, type ClusterView } from "@raftarium/observer";
+import { spansToText } from "@raftarium/narration";
 import { useEffect, useRef, useState } from "react";
-import { directionStore, useDirectedView, withoutSymbols } from "../state/direction.ts";
+import { directionStore } from "../state/direction.ts";
+import { pageHeadlineOf } from "../state/headline.ts";
 import { isJsonEqual, useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { showError } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
@@ -43,16 +43,9 @@ export function Headline() {
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
-  const { expectsViolations, headline: declared } = useStore(directionStore).view ?? {};
-  const directed = useDirectedView();
-  const told = (each: ClusterView): ClusterView =>
-    expectsViolations === true
-      ? { ...each, violations: [] }
-      : withoutSymbols(each, directed?.hidden);
-  const broken = useTimeline((state) => currentViolationOf(told(state.view)) !== undefined);
-  const summaryOf = directed === null ? clusterSummaryOf : headlineOf;
-  const spans = useTimeline(
-    ({ view }) => (declared === undefined ? summaryOf(told(view)) : richText`${declared}`),
+  const direction = useStore(directionStore);
+  const { spans, isBroken } = useTimeline(
+    ({ view }) => pageHeadlineOf(view, direction),
     isJsonEqual,
   );
   // When a past moment is shown, the headline says so but omits the timestamp. The timeline already
@@ -74,7 +67,7 @@ export function Headline() {
       <div className="sentence-place" onPointerEnter={open} onPointerLeave={close}>
         <p
           ref={line}
-          className={broken ? "sentence broken" : "sentence"}
+          className={isBroken ? "sentence broken" : "sentence"}
           data-whole={whole ? "" : undefined}
           tabIndex={0}
           onFocus={open}
@@ -88,7 +81,7 @@ export function Headline() {
           {lost === "" ? spansToText(spans) : lost}
         </p>
       </div>
-      {broken && lost === "" ? <WhyButton /> : null}
+      {isBroken && lost === "" ? <WhyButton /> : null}
     </>
   );
 }

@@ -1,53 +1,41 @@
 /** The items of the Share menu, which load when it is first opened. */
 import { copyLink } from "../share/link.ts";
+import { slideItemsOf, type ShareItem } from "../slides/menu-items.ts";
 import { useServices, type AppServices } from "../state/hooks.ts";
 import { isThirdPartyCluster } from "../state/node-names.ts";
 import { showError } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
-import { Menu, type MenuItem } from "../ui/menu.tsx";
-
-interface Item extends MenuItem {
-  /**
-   * Runs the menu item. Items load their code lazily, except 'Copy link': after a lazy load, Safari
-   * would no longer treat the clipboard write as a user gesture.
-   */
-  readonly run: (services: AppServices) => Promise<void>;
-}
+import { Menu } from "../ui/menu.tsx";
 
 const files = () => import("../share/files.ts");
+const moments = () => import("../slides/moments.ts");
 
-const ITEMS: readonly Item[] = [
-  {
-    name: "Copy link",
-    hint: "to this moment",
-    run: copyLink,
-  },
+/**
+ * Items load their code lazily, except 'Copy link': after a lazy load, Safari would no longer treat
+ * the clipboard write as a user gesture.
+ */
+const itemsOf = (services: AppServices): readonly ShareItem[] => [
+  { name: "Copy link", hint: "to this moment", run: () => copyLink(services) },
   {
     name: "Save recording",
     hint: "all of it, as a file",
-    run: async ({ timeline }) => (await files()).saveRecording(timeline),
+    run: async () => (await files()).saveRecording(services.timeline),
   },
-  {
-    name: "Save picture",
-    hint: "PNG, for slides",
-    run: async ({ timeline }) => (await files()).savePng(timeline),
-  },
-  {
-    name: "Save as SVG",
-    hint: "sharp at any size",
-    run: async ({ timeline }) => (await files()).saveSvg(timeline),
-  },
-  {
-    name: "Save video",
-    hint: "ten seconds from here",
-    run: async ({ timeline }) => (await import("../share/video.ts")).saveVideo(timeline),
-  },
+  ...slideItemsOf(
+    async () => {
+      // The cluster moves on while the code loads.
+      const frame = services.timeline.frame(performance.now());
+      return (await moments()).slideOf(frame);
+    },
+    async () => (await moments()).clipOf(services.timeline),
+    "ten seconds from here",
+  ),
   {
     name: "Open recording",
     hint: "or drop it here",
-    run: async ({ read }) => {
+    run: async () => {
       const file = await (await files()).chooseFile();
-      if (file !== undefined) await read(file);
+      if (file !== undefined) await services.read(file);
     },
   },
   {
@@ -58,7 +46,7 @@ const ITEMS: readonly Item[] = [
 ];
 
 // For third-party output, the original file is the one to share, so omit 'Save recording'.
-const isOffered = ({ name }: Item) => name !== "Save recording" || !isThirdPartyCluster();
+const isOffered = ({ name }: ShareItem) => name !== "Save recording" || !isThirdPartyCluster();
 
 export default function ShareItems({ anchor, onClose }: OpenMenuProps) {
   const services = useServices();
@@ -66,11 +54,11 @@ export default function ShareItems({ anchor, onClose }: OpenMenuProps) {
     <Menu
       anchor={anchor}
       label="Share"
-      items={ITEMS.filter(isOffered)}
+      items={itemsOf(services).filter(isOffered)}
       onClose={onClose}
       onChoose={(item) => {
         onClose();
-        item.run(services).catch(showError);
+        item.run().catch(showError);
       }}
     />
   );

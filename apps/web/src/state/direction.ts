@@ -5,7 +5,7 @@ import { useLayoutEffect, type ReactNode } from "react";
 import { useSelector } from "./hooks.ts";
 import { createStore } from "../base/store.ts";
 
-interface Direction {
+export interface Direction {
   /** The declared view, or null in the playground. */
   readonly view: StageView | null;
   /** The element that takes the place of the playground's stage. Its code loads with the lesson. */

@@ -3,7 +3,7 @@ import { useEffect, useEffectEvent, useState } from "react";
 import { hasModifier } from "../ui/shortcuts.ts";
 
 /** The time for which Play shows a step, which is enough to read its sentence. */
-const STEP_MS = 4000;
+export const STEP_MS = 4000;
 
 const MOVES: Readonly<Record<string, number>> = {
   ArrowRight: 1,
@@ -15,6 +15,8 @@ const MOVES: Readonly<Record<string, number>> = {
   End: Infinity,
   Home: -Infinity,
 };
+
+const MENU_KEYS = new Set(["ArrowDown", "ArrowUp", "Home", "End", "Tab", "Escape"]);
 
 export interface StepControls {
   readonly position: number;
@@ -41,6 +43,8 @@ export function useSteps(count: number, initial: number, onEscape: () => void): 
   const press = useEffectEvent((event: KeyboardEvent) => {
     const { key, target } = event;
     if (key === "Escape" && document.querySelector(".tip.definition") !== null) return;
+    const isInMenu = target instanceof Element && target.closest("[role=menu]") !== null;
+    if (isInMenu && MENU_KEYS.has(key)) return;
     // The shortcuts of the hidden page would crash or step the cluster.
     event.stopImmediatePropagation();
     if (key === "Escape") return onEscape();

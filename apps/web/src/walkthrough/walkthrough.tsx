@@ -14,6 +14,7 @@ import { GlossaryText } from "../ui/glossary-text.tsx";
 import { markLiterals } from "../ui/literals.tsx";
 import { Evidence } from "./evidence.tsx";
 import { lastStepUs, loadWalkthrough } from "./load.ts";
+import { ShareSteps } from "./share-steps.tsx";
 import { StepStage } from "./step-stage.tsx";
 import { useSteps, type StepControls } from "./use-steps.ts";
 import "./walkthrough.css";
@@ -158,6 +159,9 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
           <p className="step-sentence" role="status">
             <GlossaryText key={step?.sentence}>{step?.sentence ?? placeholder}</GlossaryText>
           </p>
+          <div className="controls">
+            <ShareSteps steps={steps} position={controls.position} />
+          </div>
         </header>
         <Controls {...controls} steps={steps} onClose={close} />
         <div className="stage-area">
