@@ -5,7 +5,12 @@ import { useServices, useTimeline } from "../state/hooks.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import type { CodeListingProps } from "./code-listing.tsx";
 
-const CodeListing = lazyComponent(() => import("./code-listing.tsx"));
+const CodeListing = lazyComponent(
+  () => import("./code-listing.tsx"),
+  <p className="muted" role="status">
+    Loading the code…
+  </p>,
+);
 
 interface RuleCodeProps extends CodeListingProps {
   readonly isOpen: boolean;

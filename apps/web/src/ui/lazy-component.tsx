@@ -1,13 +1,15 @@
 /** Lazy loading of components, with a retry on failure. */
-import { useEffect, useState, type ComponentType } from "react";
+import { useEffect, useState, type ComponentType, type ReactNode } from "react";
 import { ErrorFallback } from "./error-boundary.tsx";
 
 /**
  * Returns a component that loads its code when first rendered. It avoids Suspense, which reveals
  * content at low priority and can be starved while the cluster is under load.
+ * @param placeholder shown while the code loads.
  */
 export function lazyComponent<Props extends object>(
   load: () => Promise<{ readonly default: ComponentType<Props> }>,
+  placeholder: ReactNode = null,
 ) {
   let loaded: ComponentType<Props> | null = null;
   function LazyComponent(props: Props) {
@@ -29,7 +31,7 @@ export function lazyComponent<Props extends object>(
       };
     }, [Loaded, tries]);
     if (Loaded !== null) return <Loaded {...props} />;
-    if (!failed) return null;
+    if (!failed) return placeholder;
     const retry = () => {
       setFailed(false);
       setTries(tries + 1);
