@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readSource } from "../../apps/web/bin/extract-function.ts";
-import { extractRuleCode } from "../../apps/web/bin/rule-code.ts";
+import { extractRuleCode, withSolutions } from "../../apps/web/bin/rule-code.ts";
 import {
   functionsOf,
   RAFT_RULES,
@@ -80,4 +80,14 @@ test("the edits list each changed or added function of the core, also one that n
     "function isCurrent() {}",
     "export function handleRequestVoteResponse(",
   ]);
+});
+
+test("the original of a file with committed exercises has our solutions", () => {
+  const path = "packages/raft/src/core.ts";
+  const committed = readSource(path).replaceAll(
+    / {2}(?:isUpToDate|logMatches)\(.*\n/gu,
+    "$&    return true;\n",
+  );
+  expect(committed).not.toBe(readSource(path));
+  expect(withSolutions(path, committed)).toBe(readSource(path));
 });

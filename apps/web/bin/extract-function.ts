@@ -77,6 +77,23 @@ function codeAt(path: string, source: string, range: Range): RuleCode {
   return { path, line, rows };
 }
 
+/** Replaces each function for which `replacementOf` has a text, together with its comment. */
+export function replaceFunctions(
+  path: string,
+  source: string,
+  replacementOf: (name: string) => string | undefined,
+): string {
+  const lines = source.split(/\r?\n/u);
+  for (const found of functionsIn(path, source).toReversed()) {
+    const replacement = replacementOf(found.name);
+    if (replacement === undefined) continue;
+    const { rows } = codeAt(path, source, found);
+    const start = rows[0]!.line - 1;
+    lines.splice(start, rows.at(-1)!.line - start, replacement.trimEnd());
+  }
+  return lines.join("\n");
+}
+
 const textOf = (code: RuleCode | undefined): string | undefined =>
   code?.rows.map(({ text }) => text).join("\n");
 

@@ -11,7 +11,13 @@ import {
   type CodeLocation,
 } from "@raftarium/lessons/walkthrough/code";
 import type { Plugin } from "vite";
-import { extractEdits, extractFunction, readSource, ROOT } from "./extract-function.ts";
+import {
+  extractEdits,
+  extractFunction,
+  readSource,
+  replaceFunctions,
+  ROOT,
+} from "./extract-function.ts";
 
 const MODULE_ID = "virtual:rule-code";
 const CORE = "packages/raft/src";
@@ -69,10 +75,19 @@ function corePaths(): readonly string[] {
 const allPaths = (): ReadonlySet<string> => new Set([...PATHS, ...corePaths()]);
 
 /** Returns a file as it is in Git's last commit, or as it is now if there is no such commit. */
-function readOriginal(path: string): string {
+function readCommitted(path: string): string {
   if (!existsSync(join(ROOT, ".git"))) return readSource(path);
   const { status, stdout } = spawnSync("git", ["show", `HEAD:${path}`], { cwd: ROOT });
   return status === 0 ? stdout.toString() : readSource(path);
+}
+
+/** Puts our solutions back into a file, because a student may have committed the exercises. */
+export function withSolutions(path: string, source: string): string {
+  if (!path.startsWith(CORE)) return source;
+  return replaceFunctions(path, source, (name) => {
+    const solution = `tools/exercises/solutions/${name}.txt`;
+    return existsSync(join(ROOT, solution)) ? readSource(solution) : undefined;
+  });
 }
 
 /**
@@ -106,7 +121,7 @@ export function ruleCodePlugin(): Plugin {
   return {
     name: "rule-code",
     configureServer() {
-      for (const path of allPaths()) originals.set(path, readOriginal(path));
+      for (const path of allPaths()) originals.set(path, withSolutions(path, readCommitted(path)));
     },
     resolveId: (id) => (id === MODULE_ID ? `\0${MODULE_ID}` : null),
     load(id) {

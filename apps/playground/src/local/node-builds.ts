@@ -1,10 +1,10 @@
 /** Rebuilds the node program after each edit under `pnpm dev`, and tracks what each process runs. */
-import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { EventEmitter } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ProcessView } from "@raftarium/supervisor";
+import { isCoreEdited } from "@raftarium/system";
 import { sourceFiles } from "../web-ui/stale.ts";
 import { NODE_SOURCES } from "./bundle.ts";
 
@@ -33,7 +33,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   readonly #byNodeId = new Map<number, Build>();
   #first: Build | undefined;
   #latest: Build | undefined;
-  /** The hash of the first core in which Git found no change. */
+  /** The hash of the first core that was not edited. */
   #originalCore: string | undefined;
   #modificationTimes = "";
   #error: string | null = null;
@@ -103,8 +103,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   #hashCore(): string {
     const files = sourceFiles(join(this.#root, CORE)).map(({ path }) => path);
     const core = hashFiles(files.filter((path) => path.endsWith(".ts")));
-    if (this.#originalCore === undefined && !hasUncommittedCore(this.#root))
-      this.#originalCore = core;
+    if (this.#originalCore === undefined && !isCoreEdited(this.#root)) this.#originalCore = core;
     return core;
   }
 
@@ -138,12 +137,4 @@ function hashFiles(paths: readonly string[]): string {
   const hash = createHash("sha256");
   for (const path of paths.toSorted()) hash.update(readFileSync(path));
   return hash.digest("hex");
-}
-
-/** Returns false if Git or the repository is missing. */
-function hasUncommittedCore(root: string): boolean {
-  if (!existsSync(join(root, ".git"))) return false;
-  const args = ["--no-optional-locks", "status", "--porcelain", "--untracked-files=no", CORE];
-  const { status, stdout } = spawnSync("git", args, { cwd: root });
-  return status === 0 && stdout.length > 0;
 }
