@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { readSource, ROOT } from "../../apps/web/bin/extract-function.ts";
 import type { FunctionName } from "../../packages/raft/test/figure-2/index.ts";
+import { isCoreEdited } from "../../packages/system/src/index.ts";
 import { readOptions, runExercises } from "./command.ts";
 import { NAMES, PATHS, readFunction, readVersion } from "./source.ts";
 
@@ -32,10 +33,13 @@ async function exercises(...args: string[]): Promise<{ exitCode: number; output:
   return { exitCode, output: lines.join("\n") };
 }
 
+function edit(path: string, from: string | RegExp, to: string): void {
+  writeFileSync(join(root, path), read(path).replace(from, to));
+}
+
 async function write(name: FunctionName, body: string): Promise<void> {
   await exercises("--start", name);
-  const placeholder = `throw new Error("${name} is not written yet");`;
-  writeFileSync(join(root, PATHS[name]), read(PATHS[name]).replace(placeholder, body));
+  edit(PATHS[name], `throw new Error("${name} is not written yet");`, body);
 }
 
 test("each solution equals the core's function, and each task has its signature", () => {
@@ -66,6 +70,9 @@ test("each function is graded independently, and the first mistake is explained"
     "majorityValue      failed",
     "maybeCommit        not written yet",
     "handleRejection    passed",
+    "followCommit       not written yet",
+    "handleSuccess      not written yet",
+    "enterTerm          not written yet",
     "",
     expect.stringMatching(/^majorityValue, at packages\/raft\/src\/quorum.ts:\d+$/u),
     "  Situation: The voters have the ids 1, 3 and the values 8, 4.",
@@ -74,6 +81,67 @@ test("each function is graded independently, and the first mistake is explained"
     "  Logged:    [ 1, 3 ]",
   ]);
   expect(await exercises("handleRejection")).toMatchObject({ exitCode: 0 });
+});
+
+test("--json gives every function's status and failing case", async () => {
+  await write("isUpToDate", "return true;");
+  // This body equals ours, but the student wrote it below the task.
+  await write("logMatches", "return this.log.term(prevLogIndex) === prevLogTerm;");
+  await write("appendNew", "if (");
+  const { exitCode, output } = await exercises("--json", ...NAMES.slice(0, 4));
+  expect(exitCode).toBe(1);
+  expect(JSON.parse(output)).toMatchObject({
+    functions: [
+      { name: "isUpToDate", status: "failed", failingCase: { expected: "false", actual: "true" } },
+      { name: "handleRequestVote", status: "passed (our solution)", failingCase: null },
+      { name: "logMatches", status: "passed", failingCase: null, error: null },
+      { name: "appendNew", status: "failed", error: expect.stringContaining("ERROR") as string },
+    ],
+  });
+});
+
+test("a function without cases fails", async () => {
+  edit("packages/raft/test/figure-2/index.ts", "enterTerm: TERM_CASES", "enterTerm: []");
+  const { exitCode, output } = await exercises("enterTerm");
+  expect(output).toContain("expected cases for enterTerm");
+  expect(exitCode).toBe(1);
+});
+
+test.each<[FunctionName, string, string, string]>([
+  ["handleRequestVote", ', "longer-log"', "", "refuses with the reason undefined"],
+  ["handleRequestVote", "(message)) return", "(message))", "replies 2 times: it refuses"],
+  [
+    "handleRejection",
+    "commonIndex + 1",
+    "Math.max(commonIndex, core.commitIndex) + 1",
+    "never stores",
+  ],
+  ["appendNew", "append(entry)", "append({ index, term })", "without its command"],
+  ["followCommit", ", lastNewIndex)", ", core.log.lastIndex)", "commitIndex is 3"],
+  ["handleSuccess", "index <=", "index ===", "matchIndex is 4"],
+  ["enterTerm", "term === core.term", "false", "currentTerm 4 and votedFor null"],
+])("%s fails if %j becomes %j", async (name, from, to, actual) => {
+  const solution = readVersion(name, "solution");
+  edit(PATHS[name], solution, solution.replace(from, to));
+  expect((await exercises(name)).output.split("Actual:")[1]).toContain(actual);
+});
+
+test("a copy from before an exercise existed is graded without it", async () => {
+  edit(PATHS.followCommit, /followCommit/gu, "inlined");
+  expect(await exercises("--restore", "all")).toMatchObject({ exitCode: 0 });
+  const { exitCode, output } = await exercises();
+  expect(output).toContain("followCommit       not in this copy");
+  expect(exitCode).toBe(0);
+  expect(await exercises("followCommit")).toMatchObject({ exitCode: 1 });
+});
+
+test("a solved exercise counts as an edit of the core, even if Git reports none", async () => {
+  const solutions = "tools/exercises/solutions";
+  cpSync(join(ROOT, solutions), join(root, solutions), { recursive: true });
+  edit(PATHS.enterTerm, /\n/gu, "\r\n");
+  expect(isCoreEdited(root)).toBe(false);
+  await write("enterTerm", "mine();");
+  expect(isCoreEdited(root)).toBe(true);
 });
 
 test.each([
@@ -123,6 +191,7 @@ test("--restore changes nothing if the student's version cannot be saved", async
 test.each([
   [["isUptodate"], 'got "isUptodate"'],
   [["--start"], "got none"],
+  [["--restore", "all", "--json"], "omit one of them"],
   [["--start", "appendNew", "--restore", "logMatches"], "omit one of them"],
 ])("the arguments %j are refused", (args, message) => {
   expect(() => readOptions(args)).toThrow(message);

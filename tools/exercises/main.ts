@@ -1,4 +1,4 @@
-/** The `pnpm exercises` command, with which a student writes seven functions of the Raft core. */
+/** The `pnpm exercises` command, with which a student writes functions of the Raft core. */
 import { join } from "node:path";
 import { print, runCommand } from "../../test/support/command.ts";
 import { readOptions, runExercises, USAGE } from "./command.ts";

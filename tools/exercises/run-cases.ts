@@ -12,17 +12,21 @@ export interface Failure {
   readonly logged: readonly string[];
 }
 
-/** The file descriptor for reports. Its last line is the verdict in JSON: a Failure, or null. */
+/** Null means that every case passed. */
+export type Report = Failure | "no cases" | null;
+
+/** The file descriptor for reports in JSON. Its last line is the verdict. */
 export const REPORT_FD = 3;
 
 const CASE_CPU_MS_MAX = 1000;
 const LOGGED_LINES_MAX = 20;
 
-function report(failure: Failure | null): void {
-  writeSync(REPORT_FD, `\n${JSON.stringify(failure)}`);
+function report(verdict: Report): void {
+  writeSync(REPORT_FD, `\n${JSON.stringify(verdict)}`);
 }
 
-export function runCases(cases: readonly Case[]): void {
+export function runCases(cases: readonly Case[] = []): void {
+  if (cases.length === 0) return report("no cases");
   for (const { situation, expected, run } of cases) {
     const logged: string[] = [];
     const log = (...values: unknown[]): void => {

@@ -65,6 +65,14 @@ describe("§5.1 terms", () => {
 });
 
 describe("§5.2 leader election", () => {
+  test("a repeated request is refused if the voter's log has overtaken the candidate's", () => {
+    const node = new Driver(optionsFor(1, { recovered: recovered(5, logOf(1), { votedFor: 2 }) }));
+    node.tick(5);
+    const replies = messages(node.receive(2, requestVote(5, [0, 0])), "request-vote-response");
+    expect(replies).toMatchObject([{ voteGranted: false }]);
+    expect(node.raft.status().electionElapsedTicks).toBe(5);
+  });
+
   test("nodes start as followers", () => {
     expect(new Driver(optionsFor(1)).raft.status()).toMatchObject({ role: "follower", term: 0 });
   });

@@ -1,4 +1,4 @@
-/** Runs the cases of the seven functions that implement the decisions of Figure 2. */
+/** Runs the cases of the functions that implement the decisions of Figure 2. */
 import { describe, expect, test } from "vitest";
 import { CASES } from "../test/figure-2/index.ts";
 

@@ -56,6 +56,28 @@ export function recovered(
   };
 }
 
+/** The part of a log that is committed, and the part of that which a snapshot has replaced. */
+export interface Prefix {
+  readonly commitIndex?: LogIndex;
+  readonly snapshotIndex?: LogIndex;
+}
+
+/** Builds the state of one of three voters from the term of each entry, compacted or not. */
+export function recoveredWith(
+  term: Term,
+  log: readonly Term[],
+  { snapshotIndex: index = 0, commitIndex = index }: Prefix,
+  votedFor: NodeId | null = null,
+): RecoveredState {
+  const configuration = voters(1, 2, 3);
+  return {
+    hardState: { term, votedFor, commitIndex },
+    snapshot:
+      index === 0 ? null : { index, term: log[index - 1]!, configuration, configurationIndex: 0 },
+    entries: logOf(...log).slice(index),
+  };
+}
+
 export function optionsFor(id: NodeId, overrides: Partial<RaftOptions> = {}): RaftOptions {
   return {
     id,

@@ -1,6 +1,7 @@
 /** The logs of the paper's Figure 7, and a leader that repairs a follower's log. */
 import type { Term } from "../src/index.ts";
-import { Driver, logOf, optionsFor, recovered } from "./driver.ts";
+import { Driver, only, optionsFor, recoveredWith, type Prefix } from "./driver.ts";
+import { data } from "./snapshots.ts";
 
 export const FIGURE_7_LEADER: readonly Term[] = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
 export const FIGURE_7_FOLLOWERS: Readonly<Record<string, readonly Term[]>> = {
@@ -18,9 +19,18 @@ export class Repair {
   readonly follower: Driver;
   rejectionCount = 0;
 
-  constructor(leaderLog: readonly Term[], followerLog: readonly Term[]) {
-    this.leader = new Driver(optionsFor(1, { recovered: recovered(7, logOf(...leaderLog)) }));
-    this.follower = new Driver(optionsFor(2, { recovered: recovered(7, logOf(...followerLog)) }));
+  constructor(
+    leaderLog: readonly Term[],
+    followerLog: readonly Term[],
+    leaderPrefix: Prefix = {},
+    followerPrefix: Prefix = {},
+  ) {
+    this.leader = new Driver(
+      optionsFor(1, { recovered: recoveredWith(7, leaderLog, leaderPrefix) }),
+    );
+    this.follower = new Driver(
+      optionsFor(2, { recovered: recoveredWith(7, followerLog, followerPrefix) }),
+    );
     this.leader.lead(3);
   }
 
@@ -28,10 +38,12 @@ export class Repair {
   exchange(roundTrips: number): this {
     const { leader, follower } = this;
     for (let round = 0; round < roundTrips; round++) {
-      for (const request of leader.sentOf("append-entries", 2)) follower.receive(1, request);
-      for (const response of follower.sentOf("append-entries-response")) {
-        if (!response.success) this.rejectionCount++;
-        leader.receive(2, response);
+      for (const { to, message } of leader.sent()) if (to === 2) follower.receive(1, message);
+      for (const { message } of follower.sent()) {
+        if (message.type === "append-entries-response" && !message.success) this.rejectionCount++;
+        for (const read of only(leader.receive(2, message), "read-snapshot-chunk")) {
+          leader.step({ ...read, kind: "snapshot-chunk", data, done: true });
+        }
       }
     }
     return this;

@@ -1,5 +1,7 @@
 /** The form of a test case that a student can read without knowing the test's code. */
-import type { Term } from "../../src/index.ts";
+import type { Core } from "../../src/core.ts";
+import type { LogIndex, Term } from "../../src/index.ts";
+import { Driver, observations, optionsFor, recoveredWith, type Prefix } from "../driver.ts";
 
 export interface Case {
   readonly situation: string;
@@ -21,4 +23,42 @@ export function formatLog(terms: Terms): string {
     run.length > 6 ? `${run[0]} (${run.length} times)` : run.join(", "),
   );
   return `[${texts.join(", ")}]`;
+}
+
+export interface LogState extends Prefix {
+  /** The last entry on the disk, if later ones are still being written. */
+  readonly durableIndex?: LogIndex;
+}
+
+/** Returns node 2 as an observed follower. */
+export function followerWith(term: Term, log: Terms, state: LogState): Driver {
+  const recovered = recoveredWith(term, log, state);
+  const node = new Driver(optionsFor(2, { recovered, observing: true }));
+  (node.raft.inside() as Core).log.durableIndex = state.durableIndex ?? log.length;
+  return node;
+}
+
+/** Formats a log with its committed, compacted and durable parts. */
+export function formatState(terms: Terms, state: LogState): string {
+  const { snapshotIndex = 0, commitIndex = snapshotIndex, durableIndex } = state;
+  const committed = commitIndex === 0 ? "" : `, with commitIndex ${commitIndex}`;
+  const compacted = snapshotIndex === 0 ? "" : ` and a snapshot through index ${snapshotIndex}`;
+  const durable =
+    durableIndex === undefined ? "" : `, which is on its disk only through index ${durableIndex}`;
+  return formatLog(terms) + committed + compacted + durable;
+}
+
+/** Quotes a string, so that it does not pass for a number or a boolean. */
+export function formatValue(value: unknown): string {
+  return typeof value === "string" || typeof value === "object"
+    ? JSON.stringify(value)
+    : String(value);
+}
+
+/** Describes the commitIndex of an observed node, which started with the commitIndex `before`. */
+export function describeCommit(node: Driver, before: LogIndex): string {
+  const { commitIndex } = node.raft.status();
+  const reported = observations(node.effects, "commit-advanced").at(-1)?.commitIndex ?? before;
+  const flaw = reported === commitIndex ? "" : ", but it was not set with core.commitTo";
+  return `commitIndex is ${commitIndex}${flaw}.`;
 }

@@ -1,9 +1,10 @@
 /** The cases of the receiver of RequestVote (sections 5.2 and 5.4.1). */
 import type { Core } from "../../src/core.ts";
-import type { Effect, NodeId, RequestVote, Term } from "../../src/index.ts";
+import type { Effect, NodeId, RequestVote, Term, VoteRefusal } from "../../src/index.ts";
 import { requestVote } from "../../src/testing/messages.ts";
-import { Driver, logOf, only, optionsFor, recovered } from "../driver.ts";
-import { formatLog, repeated, type Case, type Terms } from "./case.ts";
+import { Driver, messages, only, optionsFor, recoveredWith, type Prefix } from "../driver.ts";
+import { followerWith, formatLog, formatState, formatValue, repeated } from "./case.ts";
+import type { Case, LogState, Terms } from "./case.ts";
 
 const requestOf = (term: Term, log: Terms): RequestVote =>
   requestVote(term, [log.length, log.at(-1) ?? 0]);
@@ -21,73 +22,107 @@ const ASCENDING_LOGS: readonly Terms[] = [
   [1, 10],
 ];
 
-function upToDateCase(own: Terms, candidate: Terms, expected: boolean): Case {
+function upToDateCase(own: Terms, candidate: Terms, expected: boolean, state: LogState = {}): Case {
   const request = requestOf(11, candidate);
   return {
     situation:
-      `The voter's log is ${formatLog(own)}. The candidate's log is ${formatLog(candidate)}, ` +
+      `The voter's log is ${formatState(own, state)}. The candidate's log is ${formatLog(candidate)}, ` +
       `so lastLogIndex is ${request.lastLogIndex} and lastLogTerm is ${request.lastLogTerm}.`,
     expected: String(expected),
     run() {
-      const { raft } = new Driver(optionsFor(1, { recovered: recovered(11, logOf(...own)) }));
-      return String((raft.inside() as Core).isUpToDate(request));
+      const { raft } = followerWith(11, own, state);
+      return formatValue((raft.inside() as Core).isUpToDate(request));
     },
   };
 }
 
-export const UP_TO_DATE_CASES: readonly Case[] = ASCENDING_LOGS.flatMap((own, ownRank) =>
-  ASCENDING_LOGS.map((candidate, rank) => upToDateCase(own, candidate, rank >= ownRank)),
-);
+export const UP_TO_DATE_CASES: readonly Case[] = [
+  ...ASCENDING_LOGS.flatMap((own, ownRank) =>
+    ASCENDING_LOGS.map((candidate, rank) => upToDateCase(own, candidate, rank >= ownRank)),
+  ),
+  ...[{ commitIndex: 2 }, { snapshotIndex: 2 }, { snapshotIndex: 3 }].flatMap((state) => [
+    upToDateCase([1, 2, 2], [1], false, state),
+    upToDateCase([1, 2, 2], [1, 2], false, state),
+    upToDateCase([1, 2, 2], [1, 1, 1, 1], false, state),
+    upToDateCase([1, 2, 2], [1, 2, 2], true, state),
+    upToDateCase([1, 2, 2], [1, 2, 2, ...repeated(3, 300)], true, state),
+  ]),
+  upToDateCase([1, 1], [1], false, { durableIndex: 1 }),
+  upToDateCase([1, 2], [1, 1], false, { durableIndex: 1 }),
+];
 
 const ELECTION_TERM = 5;
 const VOTER_LOG: Terms = [1, 1, 2];
 const STALE_LOG: Terms = [1, 1, 1, 1];
+const LONG_LOG: Terms = [1, 1, ...repeated(2, 300)];
 
-interface Election {
+/** The wire format has only these reasons, so any other one would crash the node. */
+const REASONS: ReadonlySet<VoteRefusal["why"]> = new Set([
+  "has-voted",
+  "longer-log",
+  "hears-leader",
+  "later-term",
+]);
+
+interface Election extends Prefix {
   /** The voter's term and vote before the request. */
   readonly term: Term;
   readonly votedFor: NodeId | null;
   readonly candidateLog: Terms;
-  readonly isGranted: boolean;
+  /** Null if both replies are safe. */
+  readonly isGranted: boolean | null;
 }
 
-const formatReply = (to: NodeId, term: Term, isGranted: boolean): string =>
-  `${isGranted ? "grants" : "refuses"} node ${to} its vote in term ${term}`;
+function formatReply(to: NodeId, term: Term, isGranted: boolean | null): string {
+  const verb = isGranted === null ? "grants or refuses" : isGranted ? "grants" : "refuses";
+  return `${verb} node ${formatValue(to)} its vote in term ${term}`;
+}
 
-function repliesIn(effects: readonly Effect[]): string[] {
+function repliesIn(effects: readonly Effect[], isEitherSafe: boolean): string[] {
   return only(effects, "send").map(({ to, message }) =>
     message.type === "request-vote-response" && !message.preVote
-      ? formatReply(to, message.term, message.voteGranted)
+      ? formatReply(to, message.term, isEitherSafe ? null : message.voteGranted)
       : `sends ${JSON.stringify(message)}`,
   );
 }
 
-function voteCase({ term, votedFor, candidateLog, isGranted }: Election): Case {
+function voteCase(election: Election): Case {
+  const { term, votedFor, candidateLog, isGranted } = election;
   const earlierVote = term === ELECTION_TERM ? votedFor : null;
   const describe = (replies: readonly string[], vote: NodeId | null, isReset: boolean): string => {
-    const outcome = `Node 1 ${replies.join(" and ") || "does not reply"}. votedFor is ${vote}.`;
+    const count = replies.length > 1 ? `replies ${replies.length} times: it ` : "";
+    const outcome = `Node 1 ${count}${replies.join(" and ") || "does not reply"}. votedFor is ${formatValue(vote)}.`;
     // The paper leaves open whether a repeated vote resets the timer.
-    if (isGranted && earlierVote !== null) return outcome;
+    if (earlierVote === 2) return outcome;
     return `${outcome} The election timer ${isReset ? "is reset" : "keeps running"}.`;
   };
   const reply = formatReply(2, ELECTION_TERM, isGranted);
+  const expected = describe([reply], isGranted ? 2 : earlierVote, isGranted === true);
   return {
     situation:
-      `Node 1 has currentTerm ${term}, votedFor ${votedFor} and the log ${formatLog(VOTER_LOG)}. ` +
+      `Node 1 has currentTerm ${term}, votedFor ${votedFor} and the log ${formatState(VOTER_LOG, election)}. ` +
       `Node 2 has the log ${formatLog(candidateLog)}, and requests a vote in term ${ELECTION_TERM}.`,
-    expected: describe([reply], isGranted ? 2 : earlierVote, isGranted),
+    expected,
     run() {
-      const state = recovered(term, logOf(...VOTER_LOG), { votedFor });
-      const node = new Driver(optionsFor(1, { recovered: state }), false);
+      const recovered = recoveredWith(term, VOTER_LOG, election, votedFor);
+      const node = new Driver(optionsFor(1, { recovered }), false);
       node.tick(5);
-      const effects = node.receive(2, requestOf(ELECTION_TERM, candidateLog));
-      const early = repliesIn(effects);
-      if (early.length > 0 && only(effects, "persist").length > 0) {
-        return "Node 1 replies before currentTerm and votedFor are on stable storage.";
-      }
-      const replies = [...early, ...repliesIn(node.persist())];
+      const early = node.receive(2, requestOf(ELECTION_TERM, candidateLog));
+      const effects = [...early, ...node.persist()];
       const status = node.raft.status();
-      return describe(replies, status.votedFor, status.electionElapsedTicks === 0);
+      const replies = repliesIn(effects, isGranted === null);
+      const actual = describe(replies, status.votedFor, status.electionElapsedTicks === 0);
+      // A wrong decision is reported first, because it can cause the other flaws.
+      if (actual !== expected) return actual;
+      if (only(early, "send").length > 0 && only(early, "persist").length > 0)
+        return "Node 1 replies before currentTerm and votedFor are on stable storage.";
+      if (status.leaderId !== null) return "Node 1 sets leaderId, although no node has won yet.";
+      const { refusal } = messages(effects, "request-vote-response")[0]!;
+      if (refusal === undefined || REASONS.has(refusal.why)) return actual;
+      return (
+        `Node 1 refuses with the reason ${formatValue(refusal.why)}, which a node cannot send. ` +
+        'Pass "has-voted" or "longer-log" to rejectVote.'
+      );
     },
   };
 }
@@ -101,7 +136,14 @@ export const VOTE_CASES: readonly Case[] = [
   { term: 5, votedFor: 3, candidateLog: [1, 1, 2, 4], isGranted: false },
   { term: 5, votedFor: 1, candidateLog: VOTER_LOG, isGranted: false },
   { term: 5, votedFor: 2, candidateLog: VOTER_LOG, isGranted: true },
-  { term: 5, votedFor: 2, candidateLog: STALE_LOG, isGranted: false },
+  // Figure 2 compares the logs again, whereas LogCabin repeats the vote.
+  { term: 5, votedFor: 2, candidateLog: STALE_LOG, isGranted: null },
+  { term: 5, votedFor: 3, candidateLog: STALE_LOG, isGranted: false },
   { term: 4, votedFor: 3, candidateLog: VOTER_LOG, isGranted: true },
   { term: 4, votedFor: 3, candidateLog: STALE_LOG, isGranted: false },
+  { term: 4, votedFor: null, commitIndex: 2, candidateLog: [1, 1], isGranted: false },
+  { term: 4, votedFor: null, commitIndex: 3, candidateLog: VOTER_LOG, isGranted: true },
+  { term: 4, votedFor: null, snapshotIndex: 3, candidateLog: VOTER_LOG, isGranted: true },
+  { term: 4, votedFor: null, snapshotIndex: 3, candidateLog: [], isGranted: false },
+  { term: 4, votedFor: null, snapshotIndex: 2, candidateLog: LONG_LOG, isGranted: true },
 ].map((election) => voteCase(election));
