@@ -43,8 +43,23 @@ export function overlayOf({ bug, packageName, patches }: Bug): SourceOverlay {
   return overlay;
 }
 
+/** Keeps the checks strict even if the maintainer has uncommitted changes in the core. */
+const STRICT_CHECKS = [
+  join(ROOT, "packages/system/src/edited-core.ts"),
+  "export const isCoreEdited = () => false;",
+] as const;
+
 /** Runs `pnpm simulate` as if the files of `overlay` were on disk. */
 export function simulateWithOverlay(
+  overlay: SourceOverlay,
+  args: readonly string[],
+  stderr: "pipe" | "inherit" = "pipe",
+): SpawnSyncReturns<string> {
+  return runWithOverlay(overlay, [join(ROOT, "apps/simulate/src/main.ts"), ...args], stderr);
+}
+
+/** Runs Node.js with these arguments as if the files of `overlay` were on disk. */
+export function runWithOverlay(
   overlay: SourceOverlay,
   args: readonly string[],
   stderr: "pipe" | "inherit" = "pipe",
@@ -52,11 +67,13 @@ export function simulateWithOverlay(
   const directory = mkdtempSync(join(tmpdir(), "raftarium-overlay-"));
   try {
     const file = join(directory, "overlay.json");
-    const sources = [...overlay].map(([path, source]) => [pathToFileURL(path).href, source]);
+    const sources = [STRICT_CHECKS, ...overlay].map(([path, source]) => [
+      pathToFileURL(path).href,
+      source,
+    ]);
     writeFileSync(file, JSON.stringify(Object.fromEntries(sources)));
     const preload = new URL("overlay.ts", import.meta.url).href;
-    const program = join(ROOT, "apps/simulate/src/main.ts");
-    return spawnSync(process.execPath, ["--import", preload, program, ...args], {
+    return spawnSync(process.execPath, ["--import", preload, ...args], {
       encoding: "utf8",
       stdio: ["ignore", "pipe", stderr],
       env: { ...process.env, RAFTARIUM_OVERLAY: file },

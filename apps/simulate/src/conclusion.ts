@@ -63,6 +63,24 @@ export function formatConclusion(
   ].join("\n");
 }
 
+export const EXERCISES_ADVICE =
+  "The Raft core is edited. Run pnpm exercises, which shows a small failing case if the mistake is in an exercise.";
+
+/** Returns a note for a learner who has edited the core, or null if there is nothing to say. */
+export function formatEditNote(
+  { isCoreEdited, stateMachine, merge }: SimulateCommandOptions,
+  { failed, faults }: CampaignSummary,
+): string | null {
+  if (failed > 0)
+    return isCoreEdited && stateMachine === null && merge.length === 0 ? EXERCISES_ADVICE : null;
+  const count = faults["needless resend"];
+  if (count === undefined) return null;
+  return (
+    `Note: after ${pluralize(count, "rejection")}, the leader lowered nextIndex further than necessary. ` +
+    "That is safe, but it resends entries that the follower may have."
+  );
+}
+
 function formatWithoutViolation(
   options: SimulateCommandOptions,
   summary: CampaignSummary,

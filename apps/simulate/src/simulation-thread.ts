@@ -89,10 +89,17 @@ export class SimulationThread {
     onProgress?: (progress: string) => void,
   ): Promise<Result | StopReason | null> {
     if (this.#signal.aborted) return null;
-    const { nodeCount, seconds, stateMachine, upgradeFrom, commands } = this.#options;
+    const { nodeCount, seconds, stateMachine, upgradeFrom, commands, isCoreEdited } = this.#options;
     const watchdogSeconds =
       this.#options.watchdog ?? watchdogSecondsOf(seconds, stateMachine !== null);
-    const workerData: SeedSettings = { nodeCount, seconds, stateMachine, upgradeFrom, commands };
+    const workerData: SeedSettings = {
+      nodeCount,
+      seconds,
+      stateMachine,
+      upgradeFrom,
+      commands,
+      isCoreEdited,
+    };
     if (this.#error !== null) throw this.#error;
     const worker = (this.#worker ??= this.#start(workerData));
     let resolve: (result: Result | StopReason | null) => void;

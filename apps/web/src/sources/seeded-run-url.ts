@@ -6,6 +6,8 @@ export interface SeededRun {
   readonly seconds: number;
   /** The hash of the run for which the link was made. Links of 0.3.0 and earlier have none. */
   readonly traceHash: string | null;
+  /** True for an edited core, which `simulate` checks in the same way. A link cannot set this. */
+  readonly allowsResends?: boolean;
 }
 
 /** Parses the run's parameters from the URL, or returns null if the URL specifies no seeded run. */

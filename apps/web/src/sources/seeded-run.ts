@@ -5,7 +5,7 @@
  */
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
-import { withEditedNodes } from "../base/edited-core.ts";
+import { IS_CORE_EDITED, withEditedNodes } from "../base/edited-core.ts";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
 import { showNotice } from "../state/ui.ts";
@@ -36,7 +36,9 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
       }
       const { worker, failed } = startWorker();
       void failed.then(({ message }) => timeline.setConnection({ state: "lost", detail: message }));
-      timeline.begin([], performance.now(), null);
+      // The clock starts with the run, as that of `simulate` does. An origin of 0 would mean "unknown".
+      timeline.begin([], performance.now(), 1);
+      timeline.skipHistory();
       worker.addEventListener("message", ({ data }: MessageEvent<SeededRunMessage>) => {
         if ("observations" in data) {
           timeline.push(withEditedNodes(data.observations), performance.now());
@@ -55,7 +57,7 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
         timeline.seek(data.simulatedUs);
       });
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-      worker.postMessage({ kind: "seeded-run", run });
+      worker.postMessage({ kind: "seeded-run", run: { ...run, allowsResends: IS_CORE_EDITED } });
       return () => worker.terminate();
     },
   };

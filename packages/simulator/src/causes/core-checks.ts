@@ -99,7 +99,7 @@ class CoreChecks {
       step.isFromMember = !isImpostor && !this.#isFromCopy(input);
       if (isImpostor) this.#monitor.reach("a node receives a message from an impostor");
     }
-    this.#elections.onInput();
+    this.#elections.onInput(effects);
     this.#replication.onInput(this.#clusterCommitIndex);
     this.#reads.onInput();
     this.#invariants.check(effects);

@@ -2,7 +2,7 @@
  * Checks why a node grants or refuses a vote (paper, sections 5.2 and 5.4.1), its election
  * timer, and the voter's side of a leader lease (thesis, sections 4.2.3 and 6.4.1).
  */
-import type { Message, NodeId, RaftOptions } from "@raftarium/raft";
+import type { Effect, Message, NodeId, RaftOptions } from "@raftarium/raft";
 import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
 import type { NodeCauseMonitor } from "./monitor.ts";
@@ -46,9 +46,9 @@ export class ElectionChecks {
     return this.#options.checkQuorum && this.#step.ticks < this.#leaseUntilTick;
   }
 
-  onInput(): void {
+  onInput(effects: readonly Effect[]): void {
     const [core, step] = [this.#core, this.#step];
-    if (step.message !== null) this.#onMessage(step.message);
+    if (step.message !== null) this.#onMessage(step.message, effects);
     const isNewTerm = core.term !== step.termBefore;
     const isNewVote =
       core.votedFor !== null && (isNewTerm || core.votedFor !== step.votedForBefore);
@@ -56,14 +56,13 @@ export class ElectionChecks {
     if (core.role === "leader" && step.roleBefore !== "leader") this.#checkVictory();
   }
 
-  #onMessage(message: Message): void {
+  #onMessage(message: Message, effects: readonly Effect[]): void {
     const [core, step] = [this.#core, this.#step];
     switch (message.type) {
       case "request-vote":
         this.#onVoteRequest(message);
         if (core.votedFor === step.from && !message.preVote) return;
-        // A node that has just entered the candidate's term has neither a vote nor a leader in it.
-        if (core.term > step.termBefore && !message.preVote) this.#checkLogOf(message, false);
+        if (!message.preVote) this.#checkRefusal(message, effects);
         break;
       case "request-vote-response":
         this.#onVoteResponse(message);
@@ -99,6 +98,26 @@ export class ElectionChecks {
         ? "a vote is requested from a node that has just restarted"
         : "a vote is requested during a leader lease",
     );
+  }
+
+  /** Checks the reply to a candidate for which the node has recorded no vote. */
+  #checkRefusal(request: VoteRequest, effects: readonly Effect[]): void {
+    const { term, votedFor, withheld } = this.#core;
+    const { from, termBefore } = this.#step;
+    const reply = [...effects.filter((effect) => effect.kind === "send"), ...withheld]
+      .filter(({ to, message }) => to === from && message.term === term)
+      .map(({ message }) => message)
+      .filter((message) => message.type === "request-vote-response")
+      .findLast(({ preVote }) => !preVote);
+    if (reply?.voteGranted === true) {
+      return this.#fail(
+        `grants candidate ${from} its vote in term ${term}, but its votedFor is ${votedFor}`,
+      );
+    }
+    if (term === termBefore) return;
+    // A node that has just entered the candidate's term has neither a vote nor a leader in it.
+    if (reply === undefined) this.#fail(`does not answer candidate ${from} in term ${term}`);
+    else this.#checkLogOf(request, false);
   }
 
   #onVoteResponse({ term, preVote, voteGranted }: VoteResponse): void {

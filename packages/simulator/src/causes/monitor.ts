@@ -48,6 +48,8 @@ export interface CauseMonitorOptions {
    * If true, violations are discarded. Coverage points are still recorded, so the run is unchanged.
    */
   readonly isMuted: boolean;
+  /** If set, this is called for each needless resend, which is then no violation. */
+  readonly onResend: (() => void) | null;
   /** Receives the result of each command that a node applies. */
   readonly onResult: (nodeId: number, index: number, result: KvResult | SessionNotice) => void;
 }
@@ -57,6 +59,7 @@ export class CauseMonitor {
   readonly checker: InvariantChecker;
   readonly timeline: Timeline;
   readonly onResult: CauseMonitorOptions["onResult"];
+  readonly onResend: CauseMonitorOptions["onResend"];
   readonly probes = new Probes();
   readonly proposals: ProposalLedger;
   /** The messages sent by processes that are not the member whose ID they use. */
@@ -69,11 +72,12 @@ export class CauseMonitor {
   confirmedReadUs = 0;
   readonly #isMuted: boolean;
 
-  constructor({ checks, checker, timeline, isMuted, onResult }: CauseMonitorOptions) {
+  constructor({ checks, checker, timeline, isMuted, onResend, onResult }: CauseMonitorOptions) {
     this.checks = checks;
     this.checker = checker;
     this.timeline = timeline;
     this.onResult = onResult;
+    this.onResend = onResend;
     this.#isMuted = isMuted;
     this.proposals = new ProposalLedger(checker);
   }

@@ -273,6 +273,8 @@ export class ReplicationChecks {
     if (skippedIndex === nextIndexBefore - 1) return;
     if (skippedIndex > message.hintIndex || skippedIndex >= message.rejectedIndex) return;
     if (this.#core.log.term(skippedIndex)! > message.hintTerm) return;
+    const { onResend } = this.#monitor.run;
+    if (onResend) return onResend();
     this.#monitor.fail(
       "no time lost",
       `goes back to index ${prevLogIndex} for node ${to}, although its rejection allows a match at index ${skippedIndex}`,

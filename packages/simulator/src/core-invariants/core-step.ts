@@ -27,6 +27,7 @@ export interface CoreView {
   readonly leaderLeaseUntilTick: number;
   readonly exclusion: string | null;
   readonly restoring: object | null;
+  readonly withheld: readonly { readonly to: NodeId; readonly message: Message }[];
   readonly role: Role;
   readonly term: number;
   readonly votedFor: NodeId | null;
