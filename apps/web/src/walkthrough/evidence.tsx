@@ -65,8 +65,17 @@ function Values({ comparisons }: Pick<WalkthroughStep, "comparisons">) {
   );
 }
 
+/** A granted vote has passed two rules, and its step shows the values of both. */
+const GRANTED_VOTE = {
+  label: "Rules",
+  title: "One vote per term, and the up-to-date check",
+  text: "A node votes for at most one candidate in each term, and only for one whose log is at least as up-to-date as its own.",
+  source: "sections 5.2 and 5.4.1",
+};
+
 /** Returns the step's rule, or else the invariant whose check failed. */
-function statementOf({ rule, isBroken, failedInvariant }: WalkthroughStep) {
+function statementOf({ rule, code, isBroken, failedInvariant }: WalkthroughStep) {
+  if (code === "grant-vote" && rule === "one-vote" && !isBroken) return GRANTED_VOTE;
   if (rule !== undefined) return { ...RAFT_RULES[rule], label: isBroken ? "Broken rule" : "Rule" };
   if (failedInvariant === undefined) return null;
   // A recording of another version may name an unknown invariant.

@@ -37,7 +37,8 @@ export class CatchUpLines {
     if (body.kind === "snapshot-transfer" && body.direction === "receiving" && body.done) {
       catchUp.snapshotIndex = body.snapshotIndex;
     }
-    if (appliedIndexIn(body) < catchUp.targetIndex) return null;
+    const appliedIndex = appliedIndexIn(body);
+    if (appliedIndex < catchUp.targetIndex) return null;
     this.#open.delete(nodeId);
     const { targetIndex, fromUs, truncatedIndex, snapshotIndex } = catchUp;
     const means = snapshotIndex === undefined ? "" : " by snapshot";
@@ -45,7 +46,7 @@ export class CatchUpLines {
       id: `catch-up ${nodeId} ${fromUs}`,
       topic: "catch-up",
       atUs: timeUs,
-      title: richText`${strong(`Node ${nodeId} caught up`)} to entry ${targetIndex}${means}`,
+      title: richText`${strong(`Node ${nodeId} caught up`)} to entry ${appliedIndex}${means}`,
       steps: sentences(
         truncatedIndex !== undefined &&
           `It discarded its own entries from index ${truncatedIndex} on`,
