@@ -78,3 +78,12 @@ test("a leader's long mark keeps its dots, and stays off the path of its message
     expect(path.filter((point) => overlapArea(dotBox(point), box) > 0)).toEqual([]);
   }
 });
+
+test.each([PHONE, { width: 640, height: 272 }])("a long status is not clipped at %o", (size) => {
+  const stage = stageOf(clusterOf(5), size);
+  const nodes = stage.nodes.map((node) => ({ ...node, word: "follower, slow disk, fast clock" }));
+  for (const { caption } of withCaptions({ ...stage, nodes }, []).nodes) {
+    expect(caption![0]!.text).toContain("slow disk");
+    expect(isInsideDrawing(stage.layout, lineBox(caption![0]!))).toBe(true);
+  }
+});

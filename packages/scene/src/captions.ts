@@ -103,6 +103,22 @@ function leavesSite(
   return cornersOf(box).some((corner) => areApart(site.corners, [corner], site.radius));
 }
 
+/** Returns a node's status, which is moved or shortened if the drawing's edge would clip it. */
+function statusLineOf(layout: Layout, node: NodeMark): CaptionLine {
+  // The node's shape shows its role, so the faults that follow the role are kept longest.
+  const [, ...details] = node.word.split(", ");
+  const shorter =
+    details.length === 0
+      ? [truncateToRow(node.word, "", 16)]
+      : [details.join(", "), `${details[0]}, …`];
+  const lines = [node.word, ...shorter].flatMap((text) => {
+    const line = lineOf(layout, node, "word", { text });
+    const shifts = node.textAnchor === "middle" ? NEAR_SHIFTS : [0];
+    return shifts.map((shift) => ({ ...line, x: line.x + shift * line.width }));
+  });
+  return lines.find((line) => isInsideDrawing(layout, lineBox(line))) ?? lines[0]!;
+}
+
 /** Returns the stage with a caption for each node that has an outcome. */
 export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): Stage {
   const { layout, walls, links } = stage;
@@ -133,7 +149,7 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
       wordAt: { ...mark.wordAt, y: mark.wordAt.y - rise * (rows.length - 1) * lineHeight },
     };
     const outcome = outcomes.find(({ nodeId }) => nodeId === node.nodeId);
-    return { node, outcome, lines: [lineOf(layout, node, "word", { text: node.word })] };
+    return { node, outcome, lines: [statusLineOf(layout, node)] };
   });
 
   function place(

@@ -3,9 +3,9 @@ import { NO_LINK_FAULT } from "@raftarium/faults";
 import { linkKey, type LinkFault } from "@raftarium/observer";
 import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
-import { reportResult } from "../ui/notices.tsx";
+import { useSettingChange } from "../ui/use-setting-change.ts";
 import { NumberSelect, formatDelay, formatRate } from "../ui/number-select.tsx";
-import { useCommands, useTimeline } from "../state/hooks.ts";
+import { useTimeline } from "../state/hooks.ts";
 import { FloatingBox, type AnchorRect } from "../ui/floating.tsx";
 
 interface LinkPopoverProps {
@@ -22,7 +22,7 @@ interface DirectionProps {
   readonly source: number;
   readonly target: number;
   readonly fault: LinkFault;
-  readonly onChange: (fault: LinkFault) => void;
+  readonly onChange: (update: Partial<LinkFault>) => void;
 }
 
 function Direction({ source, target, fault, onChange }: DirectionProps) {
@@ -38,7 +38,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
           type="checkbox"
           checked={fault.cut}
           aria-label={`Cut ${name}`}
-          onChange={(event) => onChange({ ...fault, cut: event.target.checked })}
+          onChange={(event) => onChange({ cut: event.target.checked })}
         />
         Cut
       </label>
@@ -48,7 +48,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
         values={DELAYS_MS}
         value={fault.delayMs}
         format={formatDelay}
-        onChange={(delayMs) => onChange({ ...fault, delayMs })}
+        onChange={(delayMs) => onChange({ delayMs })}
       />
       <NumberSelect
         label="Loss"
@@ -56,14 +56,14 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
         values={LOSSES}
         value={fault.dropRate}
         format={formatRate}
-        onChange={(dropRate) => onChange({ ...fault, dropRate })}
+        onChange={(dropRate) => onChange({ dropRate })}
       />
     </fieldset>
   );
 }
 
 export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
-  const commands = useCommands();
+  const change = useSettingChange();
   const links = useTimeline((state) => state.view.links);
   const body = useRef<HTMLDivElement>(null);
   useEffect(() => body.current?.querySelector("button")?.focus(), []);
@@ -74,10 +74,16 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
     ...direction,
     fault: links.get(linkKey(direction.source, direction.target)) ?? NO_LINK_FAULT,
   }));
-  const set = (source: number, target: number, fault: LinkFault) =>
-    reportResult(commands.act({ kind: "link", link: { ...fault, source, target } }));
-  const setBoth = (change: (fault: LinkFault) => LinkFault) =>
-    directions.forEach(({ source, target, fault }) => set(source, target, change(fault)));
+  const set = (
+    ends: readonly Pick<DirectionProps, "source" | "target">[],
+    update: Partial<LinkFault>,
+  ) =>
+    change((view) =>
+      ends.map(({ source, target }) => {
+        const fault = view.links.get(linkKey(source, target)) ?? NO_LINK_FAULT;
+        return { kind: "link", link: { ...fault, ...update, source, target } };
+      }),
+    );
   const bothCut = directions.every(({ fault }) => fault.cut);
   return (
     <FloatingBox
@@ -95,10 +101,10 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
           <small className="muted">delays are in cluster time</small>
         </header>
         <div className="actions">
-          <Button onClick={() => setBoth((fault) => ({ ...fault, cut: !bothCut }))}>
+          <Button onClick={() => set(directions, { cut: !bothCut })}>
             {bothCut ? "Reconnect" : "Cut both ways"}
           </Button>
-          <Button onClick={() => setBoth(() => NO_LINK_FAULT)}>Heal</Button>
+          <Button onClick={() => set(directions, NO_LINK_FAULT)}>Heal</Button>
         </div>
         <br />
         {directions.map(({ source, target, fault }) => (
@@ -107,7 +113,7 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
             source={source}
             target={target}
             fault={fault}
-            onChange={(changed) => set(source, target, changed)}
+            onChange={(changed) => set([{ source, target }], changed)}
           />
         ))}
       </div>

@@ -2,7 +2,7 @@
 import { nodeLabel } from "@raftarium/narration";
 import { hasProcess, nodeById } from "@raftarium/observer";
 import { useRef, type CSSProperties } from "react";
-import { isJsonEqual, useCommands, useTimeline } from "../state/hooks.ts";
+import { isJsonEqual, useCommands, useMediaQuery, useTimeline } from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { reportResult } from "../ui/notices.tsx";
@@ -20,10 +20,14 @@ interface NodeControlsProps {
   readonly popup: Popup;
   /** The box of the drawn node. By default, the buttons cover their parent. */
   readonly style?: CSSProperties;
+  /** True if the power button would touch another node. */
+  readonly isCrowded?: boolean;
 }
 
-export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
+export function NodeControls({ nodeId, popup, style, isCrowded = false }: NodeControlsProps) {
   const commands = useCommands();
+  // A touch screen shows all power buttons at once. The menu has the same action.
+  const hidesPower = useMediaQuery("(any-pointer: coarse)") && isCrowded;
   const button = useRef<HTMLButtonElement>(null);
   const state = useTimeline(({ view }) => {
     const node = nodeById(view, nodeId);
@@ -71,7 +75,7 @@ export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
         aria-expanded={popup.open?.owner === nodeId}
         onClick={(event) => press(event.currentTarget)}
       />
-      {commands.unavailable === null ? (
+      {commands.unavailable === null && !hidesPower ? (
         <button
           type="button"
           className="power"

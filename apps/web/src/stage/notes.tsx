@@ -1,10 +1,12 @@
 /** Notices in the cluster drawing about the active tool and about events that were not drawn. */
 import { sharedBugOf } from "@raftarium/narration";
-import { EDITED } from "@raftarium/observer";
-import type { NodeGroup } from "@raftarium/scene";
+import { EDITED, activeHostFaults } from "@raftarium/observer";
+import { commonLinkFault, type NodeGroup } from "@raftarium/scene";
 import { useEffect, useState, type ReactNode } from "react";
+import { useDirectedView } from "../state/direction.ts";
+import { IS_IN_IFRAME, SMALL_FRAME_QUERY } from "../state/framed.ts";
 import { uiStore } from "../state/ui.ts";
-import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { useMediaQuery, useSelector, useServices, useTimeline } from "../state/hooks.ts";
 
 /**
  * How long a notice about a counter stays visible after the counter stops growing, in milliseconds.
@@ -45,6 +47,22 @@ function formatCount(count: number, noun: string): string {
   return count === 1 ? `1 ${noun} was` : `${number} ${noun}s were`;
 }
 
+/** States the faults that a layout without the status bar or the nodes' labels would hide. */
+function FaultNotice() {
+  const directed = useDirectedView();
+  const isSlide = useMediaQuery(SMALL_FRAME_QUERY) && IS_IN_IFRAME;
+  const text = useTimeline(({ view }) => {
+    if (directed === null) return isSlide ? commonLinkFault(view) : "";
+    const isUnlabeled = directed.shows === "both" || directed.shows === "logs";
+    const ofNodes = (isUnlabeled ? view.nodes : []).map((node) => {
+      const labels = activeHostFaults(node).map((fault) => fault.label(fault.fromFields(node)));
+      return labels.length > 0 && `Node ${node.nodeId}: ${labels.join(", ")}`;
+    });
+    return [commonLinkFault(view), ...ofNodes].filter(Boolean).join(" · ");
+  });
+  return text === "" ? null : <p className="fault-notice">{text}</p>;
+}
+
 export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[] }) {
   const hammer = useSelector(uiStore, (state) => state.hammer);
   const omitted = useTimeline((state) => state.view.omittedCount);
@@ -62,6 +80,7 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
   const firstRank = useTimeline(({ view }) => (view.sites === undefined ? 0 : 1));
   return (
     <div className="stage-notes">
+      <FaultNotice />
       {bug === undefined ? null : (
         <p className="missing-rule">
           <b>A rule is missing</b>

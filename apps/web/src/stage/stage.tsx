@@ -5,6 +5,7 @@
 import { cutBetween } from "@raftarium/faults";
 import type { StageSymbol } from "@raftarium/lessons";
 import {
+  isPowerButtonCrowded,
   voterGroupsOf,
   withCaptions,
   type Layout,
@@ -23,20 +24,12 @@ import {
   type MouseEvent,
   type ReactNode,
 } from "react";
-import { reportResult } from "../ui/notices.tsx";
+import { useSettingChange } from "../ui/use-setting-change.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { inspectClient } from "../state/open-panels.ts";
 import { withoutSymbols } from "../state/direction.ts";
 import { uiStore } from "../state/ui.ts";
-import {
-  useCommands,
-  useFrame,
-  useMediaQuery,
-  useSelector,
-  useServices,
-  isJsonEqual,
-  useTimeline,
-} from "../state/hooks.ts";
+import { useFrame, useMediaQuery, useSelector, isJsonEqual, useTimeline } from "../state/hooks.ts";
 import { ClientButtons } from "./clients.tsx";
 import { StageSvgLayer } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
@@ -128,8 +121,7 @@ interface RingDirection {
 }
 
 export function Stage({ directed }: { readonly directed?: RingDirection }) {
-  const commands = useCommands();
-  const { timeline } = useServices();
+  const change = useSettingChange();
   const hammer = useSelector(uiStore, (state) => state.hammer);
   const selected = useSelector(uiStore, (state) => state.selectedNodeId);
   const stale = useTimeline((state) => state.connection.state === "lost");
@@ -153,8 +145,9 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const voters = useTimeline(({ view }) => voterGroupsOf(view), isJsonEqual);
 
   const cutting = useDragToCutLinks(element, marks.links, (crossed) => {
-    const links = crossed.flatMap(({ a, b }) => cutBetween(timeline.getState().view, a, b));
-    reportResult(commands.act({ kind: "links", links }));
+    change((view) => [
+      { kind: "links", links: crossed.flatMap(({ a, b }) => cutBetween(view, a, b)) },
+    ]);
   });
 
   const pressClient = (clientId: string, button: HTMLElement) => {
@@ -198,6 +191,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
             key={nodeId}
             nodeId={nodeId}
             popup={popup}
+            isCrowded={isPowerButtonCrowded(marks.layout, nodeId)}
             style={{ left: x - radius, top: y - radius, width: 2 * radius, height: 2 * radius }}
           />
         ))}

@@ -24,7 +24,9 @@ export function MessageFields({ messages, replyCount }: MessageFieldsProps) {
       <span>
         <Glyph kind={last.kind} reply={last.reply} entries={last.entryCount} />{" "}
         <b translate="no">{name}</b> from {nodes("source")} to {nodes("target")}
-        {replyCount === 0 ? null : `, and the ${replyCount === 1 ? "reply" : "replies"}`}
+        {replyCount === 0 ? null : (
+          <span className="wide-only">, and the {replyCount === 1 ? "reply" : "replies"}</span>
+        )}
       </span>{" "}
       <code translate="no">
         <GlossaryText isTabStop={false}>{fields.join(", ")}</GlossaryText>

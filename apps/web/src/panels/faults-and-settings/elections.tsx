@@ -3,7 +3,8 @@ import { electionRulesOf } from "@raftarium/observer";
 import { timingOf } from "../../commands/reset-faults.ts";
 import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { NumberSelect } from "../../ui/number-select.tsx";
-import { SettingsGroup, useActions } from "./fields.tsx";
+import { useSettingChange } from "../../ui/use-setting-change.ts";
+import { SettingsGroup } from "./fields.tsx";
 
 const CHOICES = [
   { label: "as in the paper", preVote: false, checkQuorum: false },
@@ -14,11 +15,11 @@ const CHOICES = [
 
 export function Elections() {
   const timing = useTimeline(({ view }) => timingOf(view));
-  const act = useActions();
+  const change = useSettingChange();
   const rules = useTimeline(({ view }) => electionRulesOf(view), isJsonEqual);
   const choose = (choice: number): void => {
     const { preVote, checkQuorum } = CHOICES[choice]!;
-    act([{ kind: "timing", timing: { ...timing, preVote, checkQuorum } }]);
+    change((view) => [{ kind: "timing", timing: { ...timingOf(view), preVote, checkQuorum } }]);
   };
   return (
     <SettingsGroup title="Algorithm" categories={[]}>

@@ -4,7 +4,8 @@ import type { ReactNode } from "react";
 import { combineResults } from "../../commands/types.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
-import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
+import { useSettingChange } from "../../ui/use-setting-change.ts";
+import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { resetActions, type FaultCategory } from "../../commands/reset-faults.ts";
 
 /** Returns a function that applies several actions and reports the first rejection. */
@@ -21,8 +22,7 @@ interface GroupProps {
 }
 
 export function SettingsGroup({ title, categories, children }: GroupProps) {
-  const { timeline } = useServices();
-  const act = useActions();
+  const change = useSettingChange();
   const changed = useTimeline(({ view }) =>
     categories.some((category) => resetActions(category, view).length > 0),
   );
@@ -34,10 +34,9 @@ export function SettingsGroup({ title, categories, children }: GroupProps) {
         <TextButton
           className="undo"
           aria-label={`Undo: ${title}`}
-          onClick={() => {
-            const { view } = timeline.getState();
-            act(categories.flatMap((category) => resetActions(category, view)));
-          }}
+          onClick={() =>
+            change((view) => categories.flatMap((category) => resetActions(category, view)))
+          }
         >
           undo
         </TextButton>

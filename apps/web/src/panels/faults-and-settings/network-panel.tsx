@@ -10,7 +10,8 @@ import { useEffect } from "react";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
+import { useSettingChange } from "../../ui/use-setting-change.ts";
+import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { openPanelsStore } from "../../state/open-panels.ts";
 import { AutomationGroup } from "./automation.tsx";
 import { DemoClients } from "./demo-clients.tsx";
@@ -45,13 +46,12 @@ const SHAPE_LABELS: Record<PartitionShape, readonly [string, string]> = {
 };
 
 function Network() {
-  const { timeline } = useServices();
   // Re-render only when the links or the number of nodes change.
   const view = useTimeline(
     (state) => state.view,
     (a, b) => a.links === b.links && a.nodes.length === b.nodes.length,
   );
-  const act = useActions();
+  const change = useSettingChange();
   return (
     <SettingsGroup title="All links" categories={["network"]}>
       <div className="control-row four">
@@ -62,7 +62,7 @@ function Network() {
             values={values}
             value={uniformSetting(view, setting)}
             format={format}
-            onChange={(value) => act([setOnAllLinks(timeline.getState().view, setting, value)])}
+            onChange={(value) => change((now) => [setOnAllLinks(now, setting, value)])}
           />
         ))}
       </div>
@@ -72,7 +72,7 @@ function Network() {
           <TextButton
             key={shape}
             title={SHAPE_LABELS[shape][1]}
-            onClick={() => act([partitionInto(shape, timeline.getState().view)])}
+            onClick={() => change((now) => [partitionInto(shape, now)])}
           >
             {SHAPE_LABELS[shape][0]}
           </TextButton>
@@ -124,10 +124,12 @@ const formatMs = (ms: number) => `${ms} ms`;
 function Timing() {
   const timing = useTimeline((state) => timingOf(state.view));
   const latencyMs = useTimeline((state) => maxLatencyMs(state.view));
-  const act = useActions();
+  const change = useSettingChange();
   const { heartbeatMs, electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
-  const set = (change: Partial<RaftTiming>) =>
-    act([{ kind: "timing", timing: { ...timing, ...change } }]);
+  const set = (update: (now: RaftTiming) => Partial<RaftTiming>) =>
+    change((view) => [
+      { kind: "timing", timing: { ...timingOf(view), ...update(timingOf(view)) } },
+    ]);
   return (
     <SettingsGroup title="Timeouts" categories={["timing"]}>
       <div className="control-row">
@@ -136,7 +138,7 @@ function Timing() {
           values={HEARTBEATS_MS.filter((ms) => ms < shortestMs)}
           value={heartbeatMs}
           format={formatMs}
-          onChange={(ms) => set({ heartbeatMs: ms })}
+          onChange={(ms) => set(() => ({ heartbeatMs: ms }))}
         />
         <NumberSelect
           label="Election timeout"
@@ -144,7 +146,10 @@ function Timing() {
           value={shortestMs}
           format={formatMs}
           onChange={(ms) =>
-            set({ electionTimeoutMinMs: ms, electionTimeoutMaxMs: ms + longestMs - shortestMs })
+            set((now) => ({
+              electionTimeoutMinMs: ms,
+              electionTimeoutMaxMs: ms + now.electionTimeoutMaxMs - now.electionTimeoutMinMs,
+            }))
           }
         />
         <NumberSelect
@@ -152,7 +157,7 @@ function Timing() {
           values={SPREADS_MS}
           value={longestMs - shortestMs}
           format={formatMs}
-          onChange={(ms) => set({ electionTimeoutMaxMs: shortestMs + ms })}
+          onChange={(ms) => set((now) => ({ electionTimeoutMaxMs: now.electionTimeoutMinMs + ms }))}
         />
       </div>
       <p className="control-words" role="status">

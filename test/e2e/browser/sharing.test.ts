@@ -1,0 +1,127 @@
+/** Tests that links, pictures and frames show a simulated run as its sender saw it. */
+import { readFileSync } from "node:fs";
+import { deflateRawSync } from "node:zlib";
+import { NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+
+const openPage = setUpSitePages();
+
+const NODE_IDS = [1, 2, 3, 4, 5];
+const LOSS: ClusterAction = {
+  kind: "links",
+  links: NODE_IDS.flatMap((source) =>
+    NODE_IDS.filter((target) => target !== source).map((target) => ({
+      ...NO_LINK_FAULT,
+      source,
+      target,
+      dropRate: 0.1,
+    })),
+  ),
+};
+
+/** Returns a link to the second after an action. */
+function linkWith(action: ClusterAction): string {
+  const actions = deflateRawSync(JSON.stringify([{ atUs: 1_000_000, action }]));
+  return `?simulate=42&at=2&actions=${actions.toString("base64url")}`;
+}
+
+/** Saves an SVG, and returns the text that an XML parser finds in it. */
+async function savedText(page: Page): Promise<string> {
+  const download = page.waitForEvent("download");
+  await buttonOf(page, "Share").click();
+  await page.getByRole("menuitem", { name: "Save as SVG" }).click();
+  const svg = JSON.stringify(readFileSync(await (await download).path(), "utf8"));
+  return page.evaluate(`[...new DOMParser().parseFromString(${svg}, "image/svg+xml")
+    .querySelectorAll("text")].map((text) => text.textContent).join(" ")`);
+}
+
+test("a link's past has the default speed, and another speed keeps its later actions", async () => {
+  const page = await openPage();
+  await page.goto(linkWith({ kind: "crash", nodeId: 2 }));
+  const crashed = buttonOf(page, /^Node 2,.*crashed/);
+  await page
+    .getByText(/^Frozen/)
+    .first()
+    .waitFor();
+  const history = page.getByRole("slider", { name: "Moment shown" });
+  await history.press("Home");
+  await history.press("PageUp");
+  await crashed.waitFor({ state: "detached" });
+  expect(await page.getByLabel("Speed").inputValue()).toBe("0.05");
+  await page.getByLabel("Speed").selectOption("1");
+  await buttonOf(page, "Play from here").click();
+  await crashed.waitFor();
+  expect(await page.locator(".branches").count()).toBe(0);
+});
+
+test("pictures of free play and of a walkthrough have the headline, shared faults and logs", async () => {
+  const page = await openPage();
+  await page.goto(`${linkWith(LOSS)}&speed=0.2`);
+  await buttonOf(page, "Unfreeze").click();
+  await page.locator("[name=value]").fill("]]><b>&");
+  await buttonOf(page, "Put").click();
+  await page.getByTitle(/^revision/).waitFor();
+  expect(await savedText(page)).toMatch(/^Node \d leads.*All links: 10 % lost.*fruit=]]><b>&/);
+  await buttonOf(page, "Replay").click();
+  await buttonOf(page, /stores? entry 3/).click();
+  expect(await page.locator(".step-ring .reply").count()).toBeGreaterThan(0);
+  expect(await savedText(page)).toMatch(/^Nodes? .* entry 3, because.*10 % lost.*fruit=]]><b>&/);
+  await buttonOf(page, "Share").click();
+  await page.getByRole("menuitem", { name: "Save picture" }).press("Escape");
+  expect(
+    await page.getByRole("region", { name: "Walkthrough" }).locator(":focus").innerText(),
+  ).toBe("Share");
+});
+
+test("a small frame has its link's theme, and shows the fault that all links share", async () => {
+  const page = await openPage({ colorScheme: "dark" });
+  const body = `<iframe src="./${linkWith(LOSS)}&theme=light" width="640" height="360"></iframe>`;
+  await page.route("**/blog", (route) => route.fulfill({ body, contentType: "text/html" }));
+  await page.goto("blog");
+  const frame = page.frameLocator("iframe");
+  await frame.getByRole("main").getByText("All links: 10 % lost").waitFor();
+  expect(await frame.locator("html").getAttribute("data-theme")).toBe("light");
+});
+
+test("on a phone, no power button covers a node of a lesson's small ring", async () => {
+  const page = await openPage({
+    viewport: { width: 390, height: 700 },
+    hasTouch: true,
+    isMobile: true,
+  });
+  await page.goto("?lesson=figure-8");
+  await buttonOf(page, "Do it for me").waitFor();
+  await buttonOf(page, "Crash node 1").waitFor();
+  const covering =
+    await page.evaluate(`[...document.querySelectorAll(".node-controls")].flatMap((node) => {
+    const { x, y, width } = node.getBoundingClientRect();
+    const offsets = [0.2, 0.5, 0.8].map((fraction) => fraction * width);
+    return offsets.flatMap((dx) => offsets.flatMap((dy) => document.elementsFromPoint(x + dx, y + dy)))
+      .filter((hit) => hit.matches(".power") && !node.contains(hit)).map((hit) => hit.ariaLabel);
+  })`);
+  expect(covering).toEqual([]);
+});
+
+test("settings that are chosen before the cluster reports any of them all hold", async () => {
+  const page = await openPage();
+  await page.goto("?simulate=42&at=1");
+  await leaderOf(page).waitFor();
+  await buttonOf(page, "Faults and settings").click();
+  await page.getByLabel("Jitter").waitFor();
+  const choices = Object.entries({
+    Delay: "20",
+    Loss: "0.1",
+    Elections: "0",
+    "Election timeout": "1000",
+    "Random range": "50",
+  });
+  await page.evaluate(`for (const [name, value] of ${JSON.stringify(choices)}) {
+    const select = document.querySelector('[data-control="' + name + '"]');
+    select.value = value;
+    select.dispatchEvent(new Event("change", { bubbles: true }));
+  }`);
+  for (const [name, value] of choices.toReversed())
+    await expect.poll(() => page.locator(`[data-control="${name}"]`).inputValue()).toBe(value);
+});
