@@ -8,7 +8,7 @@ import {
 } from "@raftarium/grpc/flow-control";
 import { Watch } from "@raftarium/protocol/etcd";
 
-const WATCH_PATH = `/${Watch.typeName}/${Watch.method.watch.name}`;
+export const WATCH_PATH = `/${Watch.typeName}/${Watch.method.watch.name}`;
 
 export class ResponseWindows {
   /** The settings with which the session must be created. */

@@ -136,3 +136,26 @@ test.each(["", "rpc error: code = Unauthenticated desc = "])(
     expect(await take(watch(client, { key }), 1)).toEqual([4n]);
   },
 );
+
+test("a rejected fixed token ends a watch", async () => {
+  const { endpoints } = scripted(
+    [{ created: true, canceled: true, cancelReason: "etcdserver: invalid auth token" }],
+    [{ events: [put(4n)] }],
+  );
+  const client = createRaftClient({ endpoints, token: "outdated" });
+  await expect(take(watch(client, { key }), 1)).rejects.toThrow("invalid auth token");
+});
+
+test("a watch reports the endpoint and the cause of each retry", async () => {
+  const { client } = scripted(
+    [],
+    [new ConnectError("reset", Code.Internal)],
+    [{ events: [put(4n)] }],
+  );
+  const onRetry = vi.fn();
+  await take(watch(client, { key, onRetry }), 1);
+  expect(onRetry.mock.calls).toEqual([
+    [{ endpoint: "node 1", code: "unavailable", message: "etcdserver: server stopped" }],
+    [{ endpoint: "node 2", code: "internal", message: "reset" }],
+  ]);
+});

@@ -10,6 +10,7 @@ import { RpcError, Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 import type { Timers } from "../base/event-loop.ts";
 import type { Signal } from "../base/signal.ts";
+import { untilAbandoned, type Channel } from "./channel.ts";
 import { causeOfAttempt, nameOfCode, outcomeOfAttempt } from "./outcome.ts";
 import type { AttemptError, Failure, Outcome } from "./outcome.ts";
 import type { CallKind } from "./call-state.ts";
@@ -24,8 +25,8 @@ export interface AttemptSettings {
 /** A connection to one node. Both methods throw an AttemptError. */
 export interface CallEndpoint {
   readonly name: string;
-  /** Waits until the node is known to respond. */
-  ready(timeoutMs: number, signal: Signal | undefined): Coroutine;
+  /** Waits until the node is known to respond. A client's only endpoint returns its connection. */
+  ready(timeoutMs: number, signal: Signal | undefined): Coroutine<Channel | void>;
   unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
@@ -91,7 +92,11 @@ export interface InternalCallSettings extends CallSettings {
   /** Gives a session's write a new sequence number, and returns the headers that replace `headers`. */
   readonly renumber?: () => HeaderMap;
   /** Called just before each attempt is sent. */
-  readonly onSend?: (endpoint: string) => void;
+  readonly onSend?: (endpoint: string, channel: Channel | undefined) => void;
+  /** Sends the request only over this connection of `endpoint`. */
+  readonly channel?: Channel | undefined;
+  /** True if the call waits for other clients, so that its timeout says nothing about the node. */
+  readonly isWait?: boolean;
   /** The number of endpoints to skip, starting with the preferred one. */
   readonly skipCount?: number;
 }
@@ -109,6 +114,8 @@ export const DEFAULT_READ_ATTEMPT_MS = 2000;
 const RETRY_MS = 50;
 /** How long a unary call waits for an endpoint to become ready before it tries the next one. */
 const READY_TIMEOUT_MS = 1000;
+/** A call that is aborted sooner than this says nothing about its node. */
+const EARLY_ABORT_MS = 200;
 /** The grpc-timeout header has at most eight digits. */
 const ATTEMPT_MS_MAX = 99_999_999;
 
@@ -142,6 +149,7 @@ export function createCaller(options: CallerOptions): UnaryCaller {
     const deadlineMs = startedMs + (settings.timeoutMs ?? timeoutMs);
     const { signal = options.signal, attemptsMax = Infinity, renumber } = settings;
     let { headers } = settings;
+    if (settings.channel !== undefined) headers = { ...headers, ...settings.channel.pinHeaders };
     const closed = options.lifetime?.();
     const isAborted = (): boolean => signal?.aborted === true || closed?.aborted === true;
     const chosen = settings.endpoint === undefined ? null : indexOf(settings.endpoint);
@@ -157,18 +165,18 @@ export function createCaller(options: CallerOptions): UnaryCaller {
         Math.min(Math.max(1, Math.ceil(deadlineMs - timers.nowMs())), ATTEMPT_MS_MAX);
       const hasAlternative = endpointCount > 1 && attempts < attemptsMax;
       let wasSent = false;
+      let { channel } = settings;
       try {
         if (isAborted()) throw ABORTED;
         const readyMs = Math.min(remainingMs(), hasAlternative ? READY_TIMEOUT_MS : Infinity);
-        yield* endpoint.ready(readyMs, signal);
+        channel ??= (yield* endpoint.ready(readyMs, signal)) ?? undefined;
         wasSent = true;
-        settings.onSend?.(endpoint.name);
+        settings.onSend?.(endpoint.name, channel);
         const attemptMs = Math.min(remainingMs(), retries.attemptTimeoutMs);
-        const value = yield* endpoint.unary(method, request, {
-          signal,
-          timeoutMs: attemptMs,
-          headers,
-        });
+        let sent = endpoint.unary(method, request, { signal, timeoutMs: attemptMs, headers });
+        if (channel !== undefined && kind !== "write" && attempts < attemptsMax)
+          sent = untilAbandoned(timers, channel, Math.min(readAttemptMs, attemptMs), sent);
+        const value = yield* sent;
         if (chosen === null) preferred.index = at;
         return { outcome: "ok", value, endpoint: endpoint.name, attempts };
       } catch (reason) {
@@ -181,7 +189,10 @@ export function createCaller(options: CallerOptions): UnaryCaller {
           isRemoved: error.trailers[REASON_HEADER] === "removed",
         };
         // Make the next call start at another endpoint, even if this call cannot be retried.
-        if (attempt.cause === "temporary" && chosen === null) preferred.avoid(at);
+        if (attempt.cause === "temporary") {
+          if (chosen === null) preferred.avoid(at);
+          if (implicatesNode(error, settings, timers.nowMs() - startedMs)) channel?.replace();
+        }
         // Later writes have overtaken this one, and the session has discarded its number. A new
         // number is safe only if no earlier attempt can have been applied.
         const isOvertaken = error.code === Status.ALREADY_EXISTS && retries.outcome === "failed";
@@ -206,19 +217,38 @@ export function createCaller(options: CallerOptions): UnaryCaller {
   };
 }
 
+/** Returns false if a call ended for its caller's own reasons, which justify no new connection. */
+function implicatesNode(
+  { code }: AttemptError,
+  { isWait = false }: InternalCallSettings,
+  elapsedMs: number,
+): boolean {
+  if (code === Status.CANCELLED) return !isWait && elapsedMs >= EARLY_ABORT_MS;
+  return !isWait || code !== Status.DEADLINE_EXCEEDED;
+}
+
+interface HedgeLimits {
+  readonly timeoutMs: number;
+  readonly intervalMs: number;
+  /** The latency of the previous call. A connection is kept for twice as long. */
+  readonly latencyMs?: number;
+}
+
 /**
  * Makes a hedged call, which must be safe to repeat: after each `intervalMs` without a result, the
- * call is also sent to the next endpoint. Returns the first result. Unlike a short timeout, this
- * passes over a paused node without discarding the response of a slow one.
+ * call is also sent to the next endpoint, or over a new connection. Returns the first result. Unlike
+ * a short timeout, this passes over a paused node without discarding the response of a slow one.
  */
 export function hedge<Result>(
   timers: Timers,
-  { timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
+  { timeoutMs, intervalMs, latencyMs = 0 }: HedgeLimits,
   send: (settings: InternalCallSettings) => Coroutine<Result>,
 ): Coroutine<Result> {
   const deadlineMs = timers.nowMs() + timeoutMs;
   return waitFor((resolve, reject) => {
     let cancelNext: (() => void) | undefined;
+    let lastChannel: Channel | undefined;
+    const onSend: InternalCallSettings["onSend"] = (_endpoint, channel) => (lastChannel = channel);
     const finish = (result: Result): void => {
       cancelNext?.();
       resolve(result);
@@ -226,7 +256,8 @@ export function hedge<Result>(
     const start = (skipCount: number): void => {
       const leftMs = deadlineMs - timers.nowMs();
       if (leftMs > intervalMs) cancelNext = timers.after(intervalMs, () => start(skipCount + 1));
-      spawn(send({ timeoutMs: leftMs, skipCount }), finish, reject);
+      if (skipCount * intervalMs > 2 * latencyMs) lastChannel?.replace(true);
+      spawn(send({ timeoutMs: leftMs, skipCount, onSend }), finish, reject);
     };
     start(0);
   });

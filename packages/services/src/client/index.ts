@@ -7,6 +7,7 @@ export type { Timers } from "../base/event-loop.ts";
 export { onAbort, type Controller, type Signal } from "../base/signal.ts";
 export type { CallKind, FailureCause } from "./call-state.ts";
 export * from "./calls.ts";
+export * from "./channel.ts";
 export * from "./lease.ts";
 export * from "./lock.ts";
 export * from "./outcome.ts";

@@ -4,7 +4,8 @@ import { RenewalService } from "@raftarium/protocol/machine";
 import { sleep, spawn, type Coroutine } from "../base/coroutine.ts";
 import type { Timers } from "../base/event-loop.ts";
 import { onAbort, type Controller, type Signal } from "../base/signal.ts";
-import { hedge, type CallSettings, type UnaryCaller } from "./calls.ts";
+import { hedge, type CallSettings, type InternalCallSettings, type UnaryCaller } from "./calls.ts";
+import type { Channel } from "./channel.ts";
 import type { Outcome } from "./outcome.ts";
 
 const TTL_SECONDS = 10;
@@ -74,8 +75,8 @@ export interface RenewedLease {
   /** The time at which the successful grant or renewal was sent. */
   readonly sentMs: number;
   readonly speed?: () => number;
-  /** Called with the endpoint that answered each successful renewal. */
-  readonly onRenewed?: ((endpoint: string) => void) | undefined;
+  /** Called with the endpoint and the connection that answered each successful renewal. */
+  readonly onRenewed?: ((endpoint: string, channel?: Channel) => void) | undefined;
 }
 
 /**
@@ -92,6 +93,7 @@ export function* keepAlive(
   const intervalMs = Math.min(ttlMs / 3, TIMER_MS_MAX);
   let renewedMs = sentMs;
   let dueMs = sentMs + intervalMs;
+  let latencyMs = 0;
   const leftMs = (): number => renewedMs + ttlMs / speed() - timers.nowMs();
   const lapse = (): void => lostController.abort("the lease was not renewed within its TTL");
   // The expiry has a timer of its own, so that no pause or slow call can delay `lost`.
@@ -101,11 +103,16 @@ export function* keepAlive(
     }
     lapse();
   }
-  function* renew(settings: CallSettings) {
+  function* renew(settings: InternalCallSettings) {
     let startedMs = timers.nowMs();
-    const timed = { ...settings, signal, onSend: () => (startedMs = timers.nowMs()) };
+    let channel: Channel | undefined;
+    const onSend: InternalCallSettings["onSend"] = (endpoint, used) => {
+      [startedMs, channel] = [timers.nowMs(), used];
+      settings.onSend?.(endpoint, used);
+    };
+    const timed = { ...settings, signal, onSend };
     const renewed = yield* call(RenewalService.method.renew, { ID: id }, "repeatable", timed);
-    return { renewed, startedMs };
+    return { renewed, startedMs, channel };
   }
   const stopListening = onAbort([closed], () => lostController.abort("the client was closed"));
   spawn(expire());
@@ -113,12 +120,13 @@ export function* keepAlive(
     yield* sleep(timers, Math.max(0, dueMs - timers.nowMs()), signal);
     const timeoutMs = Math.min(leftMs(), TIMER_MS_MAX);
     if (signal.aborted || timeoutMs <= 0) break;
-    const limits = { timeoutMs, intervalMs: ttlMs / speed() / 6 };
-    const { renewed, startedMs } = yield* hedge(timers, limits, renew);
+    const limits = { timeoutMs, intervalMs: ttlMs / speed() / 6, latencyMs };
+    const { renewed, startedMs, channel } = yield* hedge(timers, limits, renew);
     if (renewed.outcome !== "ok") dueMs = timers.nowMs() + RETRY_DELAY_MS;
     else if (renewed.value.TTL > 0n) {
       [renewedMs, dueMs] = [startedMs, startedMs + intervalMs];
-      onRenewed?.(renewed.endpoint);
+      latencyMs = timers.nowMs() - startedMs;
+      onRenewed?.(renewed.endpoint, channel);
     } else lostController.abort("the lease has expired or was revoked");
   }
   lapse();

@@ -6,6 +6,7 @@ import { RenewalService } from "@raftarium/protocol/machine";
 import { sleep, spawn, type Coroutine } from "../base/coroutine.ts";
 import { onAbort, type Controller, type Signal } from "../base/signal.ts";
 import { hedge, type CallSettings } from "./calls.ts";
+import type { Channel } from "./channel.ts";
 import { RETRY_DELAY_MS, grantLease } from "./lease.ts";
 import type { GrantedLease, LeasePorts, LeaseSettings } from "./lease.ts";
 import type { Failure, Outcome } from "./outcome.ts";
@@ -16,6 +17,8 @@ const LOCK_TIMEOUT_MS = 10_000;
 const REVOKE_TIMEOUT_MS = 1000;
 /** The time in which a suspected node must answer, or the waiter leaves it. */
 const PROBE_TIMEOUT_MS = 1000;
+/** The same time, if the response may queue behind the events of watches. */
+const BUSY_PROBE_TIMEOUT_MS = 10_000;
 
 const LEASE_EXPIRED = {
   outcome: "failed",
@@ -32,6 +35,7 @@ export interface AcquiredLock<S extends Signal = Signal> {
 /** A Lock or Campaign request that waits at a node. */
 interface PendingJoin {
   readonly endpoint: string;
+  readonly channel: Channel | undefined;
   readonly leaseId: bigint;
   readonly controller: Controller;
 }
@@ -46,7 +50,8 @@ export function* acquireLock<S extends Signal>(
   options: LeaseSettings,
 ): Coroutine<Outcome<AcquiredLock<S>>> {
   const waiter = new Waiter(ports, options);
-  const onRenewed = (endpoint: string): void => spawn(waiter.leaveIfStuck(endpoint));
+  const onRenewed = (endpoint: string, channel?: Channel): void =>
+    spawn(waiter.leaveIfStuck(endpoint, channel));
   const grant = (settings: CallSettings) =>
     grantLease(ports, { ...options, ...settings }, onRenewed);
   // The first grant is not repeated, so that `connectMs` still reports a wrong address.
@@ -155,8 +160,9 @@ class Waiter<S extends Signal> {
     const controller = this.#ports.createController();
     const { signal } = controller;
     onAbort([settings.signal], () => controller.abort());
-    const onSend = (endpoint: string) => (this.#pending = { endpoint, leaseId, controller });
-    const tracked = { ...settings, signal, onSend };
+    const onSend = (endpoint: string, channel?: Channel) =>
+      (this.#pending = { endpoint, channel, leaseId, controller });
+    const tracked = { ...settings, signal, onSend, isWait: true };
     const joined = yield* join(tracked);
     this.#pending = null;
     if (joined.outcome === "ok" || !signal.aborted || settings.signal?.aborted === true)
@@ -170,12 +176,14 @@ class Waiter<S extends Signal> {
    * Cancels the waiting request if its node cannot renew the lease although another just did. The
    * waiter would otherwise keep its position without learning of its turn, and block the queue.
    */
-  *leaveIfStuck(renewedAt: string): Coroutine {
+  *leaveIfStuck(renewedAt: string, renewedOver?: Channel): Coroutine {
     const pending = this.#pending;
-    if (pending === null || pending.endpoint === renewedAt) return;
-    const { endpoint, leaseId: ID, controller } = pending;
-    const timeoutMs = PROBE_TIMEOUT_MS / (this.#options.speed?.() ?? 1);
-    const settings = { endpoint, timeoutMs, signal: controller.signal };
+    if (pending === null || (pending.endpoint === renewedAt && pending.channel === renewedOver))
+      return;
+    const { endpoint, channel, leaseId: ID, controller } = pending;
+    const probeMs = channel?.isBusy === true ? BUSY_PROBE_TIMEOUT_MS : PROBE_TIMEOUT_MS;
+    const timeoutMs = probeMs / (this.#options.speed?.() ?? 1);
+    const settings = { endpoint, channel, timeoutMs, signal: controller.signal };
     // A healthy node would remove the entry of a canceled request, so the node is probed first.
     const probed = yield* this.#ports.call(
       RenewalService.method.renew,
