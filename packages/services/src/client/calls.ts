@@ -92,7 +92,7 @@ export interface InternalCallSettings extends CallSettings {
   /** Gives a session's write a new sequence number, and returns the headers that replace `headers`. */
   readonly renumber?: () => HeaderMap;
   /** Called just before each attempt is sent. */
-  readonly onSend?: (endpoint: string, channel: Channel | undefined) => void;
+  readonly onSend?: (endpoint: string, channel?: Channel) => void;
   /** Sends the request only over this connection of `endpoint`. */
   readonly channel?: Channel | undefined;
   /** True if the call waits for other clients, so that its timeout says nothing about the node. */

@@ -35,7 +35,11 @@ export function* waiterScript(api: ApiClient): Coroutine {
 /** Queues a client of the library. Returns a function that waits until that client has the lock. */
 function* enqueue(api: ApiClient, nodeId: number): Coroutine<() => Coroutine<AcquiredLock>> {
   const { connection } = api;
-  const call = connection.createCaller({ connectMs: 2000 }, nodeId);
+  const options = { connectMs: 2000 };
+  const isBalanced = nodeId % 2 === 0;
+  const call = isBalanced
+    ? connection.createBalancedCaller(options, nodeId)
+    : connection.createCaller(options, nodeId);
   const ports = { timers: connection.timers, call, createController, closed: api.stopping.signal };
   const results: Outcome<AcquiredLock>[] = [];
   const settings = { ttlSeconds: TTL_MS / 1000, timeoutMs: 60_000 };

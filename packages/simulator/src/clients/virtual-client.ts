@@ -8,6 +8,7 @@ import { createCaller, spawn, waitFor } from "@raftarium/services/client";
 import type {
   AttemptError,
   CallEndpoint,
+  Channel,
   Outcome,
   RetryOptions,
   Signal,
@@ -168,6 +169,36 @@ export class VirtualClient {
     );
     const endpoints = nodes.map(({ nodeId }) => this.#endpoint(String(nodeId), () => nodeId));
     return createCaller({ ...options, endpoints, timers: this.timers, Retries: sabotage.Retries });
+  }
+
+  /** Like `createCaller`, with one address whose load balancer chooses `firstId` only once. */
+  createBalancedCaller(options: RetryOptions, firstId: number): UnaryCaller {
+    const { fleet, sabotage } = this.#ports;
+    const others = fleet.all.filter(({ nodeId }) => nodeId !== firstId);
+    let replacedCount = 0;
+    const connect = (nodeId: number): Channel => ({
+      pinHeaders: { node: String(nodeId) },
+      isBusy: false,
+      replace() {
+        if (this === current) current = connect(others[replacedCount++ % others.length]!.nodeId);
+      },
+      onAbandoned: () => () => {},
+    });
+    let current = connect(firstId);
+    const endpoint: CallEndpoint = {
+      name: "balancer",
+      ready: () => waitFor<Channel>((resolve) => resolve(current)),
+      unary: (method, message, settings) => {
+        const { node } = { ...current.pinHeaders, ...settings.headers };
+        return this.#endpoint("", () => Number(node)).unary(method, message, settings);
+      },
+    };
+    return createCaller({
+      ...options,
+      endpoints: [endpoint],
+      timers: this.timers,
+      Retries: sabotage.Retries,
+    });
   }
 
   #endpoint(
