@@ -255,9 +255,9 @@ class ChangeBuffer {
     }
   }
 
-  async #read({ client }: RemoteStore, fromRevision: bigint): Promise<void> {
+  async #read({ client, onWatchRetry: onRetry }: RemoteStore, fromRevision: bigint): Promise<void> {
     const { signal } = this.#abortController;
-    for await (const change of watch(client, { ...ALL_KEYS, fromRevision, signal })) {
+    for await (const change of watch(client, { ...ALL_KEYS, fromRevision, signal, onRetry })) {
       if (change.revision !== this.#buffered.at(-1)?.revision) await this.#waitForCapacity();
       this.#buffered.push(change);
     }

@@ -3,7 +3,13 @@
  * may be etcd.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { CallOptions, Outcome, RaftClient } from "@raftarium/client";
+import {
+  createRetryReporter,
+  type CallOptions,
+  type Outcome,
+  type RaftClient,
+  type WatchRetry,
+} from "@raftarium/client";
 import { Auth, KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
 import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
@@ -46,6 +52,7 @@ export class RemoteStore {
   addEndpoints: (() => Promise<boolean>) | null = null;
   /** True once the import may have changed a key or a lease in this cluster. */
   wasWritten = false;
+  readonly onWatchRetry: (retry: WatchRetry) => void;
   readonly #log: (text: string) => void;
   readonly #waitMsMax: number | null;
   /**
@@ -65,6 +72,7 @@ export class RemoteStore {
     this.endpoints = [...new Set(endpoints)];
     this.client = client;
     this.#log = log;
+    this.onWatchRetry = createRetryReporter(log);
     this.#waitMsMax = waitMsMax;
   }
 
@@ -213,14 +221,19 @@ export class RemoteStore {
     if (ids.length === 0) return renewed;
     const { leaseKeepAlive } = Lease.method;
     const signal = AbortSignal.timeout(RENEW_TIMEOUT_MS);
+    let replaceConnection: (() => void) | undefined;
+    async function* requests() {
+      for (const ID of ids) yield { ID };
+    }
     try {
       const stream = this.client.streams(this.#endpointIndex);
-      const responses = await stream(leaseKeepAlive, signal, async function* () {
-        for (const ID of ids) yield { ID };
+      const responses = await stream(leaseKeepAlive, signal, requests, {}, (channel) => {
+        replaceConnection = () => channel.replace(true);
       });
       for await (const { ID, TTL } of responses) renewed.set(ID, TTL);
     } catch {
       this.#endpointIndex += 1;
+      replaceConnection?.();
     }
     return renewed;
   }

@@ -3,8 +3,15 @@
  * They cover the web UI's own requests with their latency, and the events of a watch that is opened
  * on each member.
  */
-import { ConnectError, type Interceptor, type Transport } from "@connectrpc/connect";
-import { createRaftClient, outcomeOf, watch, type ClientUser } from "@raftarium/client";
+import { ConnectError, type Interceptor } from "@connectrpc/connect";
+import {
+  createRaftClient,
+  createRetryReporter,
+  outcomeOf,
+  watch,
+  type ClientUser,
+  type Endpoint,
+} from "@raftarium/client";
 import { describeRequest, intentOf, type Operation } from "@raftarium/kv";
 import type { ObservationBody } from "@raftarium/observer";
 import type { DeleteRangeRequest, PutRequest, RangeRequest } from "@raftarium/protocol/etcd";
@@ -72,12 +79,14 @@ function operationOf(method: string, message: unknown): Operation | null {
 
 /** Watches all keys at one member until `signal` aborts. Rejects if the member denies the watch. */
 export async function watchMember(
-  transport: Transport,
+  endpoint: Endpoint,
   emit: Emit,
+  warn: (text: string) => void,
   signal: AbortSignal,
   user?: ClientUser,
 ): Promise<void> {
-  const client = createRaftClient({ endpoints: [{ name: "etcd", transport }], user });
+  const client = createRaftClient({ endpoints: [endpoint], user });
+  const options = { key: ALL_KEYS, rangeEnd: ALL_KEYS, signal, onRetry: createRetryReporter(warn) };
   let count = 0;
   let description = "";
   let timer: NodeJS.Timeout | undefined;
@@ -88,7 +97,7 @@ export async function watchMember(
   };
   const watchers = [{ client: OWN_CLIENT, ranges: ["all keys"], count: 1 }];
   emit({ kind: "watchers-changed", watchers, otherCount: 0 });
-  for await (const { key, kv } of watch(client, { key: ALL_KEYS, rangeEnd: ALL_KEYS, signal })) {
+  for await (const { key, kv } of watch(client, options)) {
     const change = kv === null ? { kind: "delete-range" as const, key } : putOf(key, kv.value);
     description = describeRequest(change);
     count += 1;
