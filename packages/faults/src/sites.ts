@@ -16,11 +16,13 @@ const ROUND_TRIP_MS = { min: 2, max: 10_000 } as const;
 /** Puts all nodes back into one site. */
 export const ONE_SITE: ActionOf<"sites"> = { kind: "sites", groups: [], roundTripMs: 0 };
 
+function split(nodeCount: number, length: number): SiteLayout {
+  return Array.from({ length }, (_, index) => Math.ceil((nodeCount - index) / length));
+}
+
 /** Returns the even splits over two and three sites, and two equal sites with a tiebreaker. */
 export function siteLayoutsOf(nodeCount: number): readonly SiteLayout[] {
   if (nodeCount < 3) return [];
-  const split = (count: number, length: number): SiteLayout =>
-    Array.from({ length }, (_, index) => Math.ceil((count - index) / length));
   // Up to five nodes, the even split over three sites already has a tiebreaker.
   const withTiebreaker =
     nodeCount > 5 && nodeCount % 2 === 1 ? [[...split(nodeCount - 1, 2), 1]] : [];

@@ -55,7 +55,7 @@ describe("lessons", () => {
     expect(LESSONS.map(({ name }) => name).join(" ")).toBe(
       "why-consensus a-leader a-write how-many a-crashed-leader split-vote two-sides two-leaders " +
         "log-repair log-matching figure-8 ask-first a-stale-read a-snapshot new-members " +
-        "no-answer missing-nothing a-lock-that-expired",
+        "two-data-centers no-answer missing-nothing a-lock-that-expired",
     );
   });
 

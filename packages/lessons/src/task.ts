@@ -24,6 +24,7 @@ export type LessonMove =
 /** The control of the web UI with which the user performs a task. Names are the UI's labels. */
 export type UiControl =
   | { readonly kind: "menu"; readonly nodeId: NodeId; readonly item: string }
+  | { readonly kind: "site-menu"; readonly siteName: string; readonly item: string }
   | {
       readonly kind: "button";
       readonly name: "Freeze" | "Step" | "Partition" | "Heal all" | "Add node";

@@ -4,6 +4,7 @@ import {
   formatList,
   nodeById,
   majorityOf,
+  siteOf,
   votersOf,
   type ClusterView,
 } from "@raftarium/observer";
@@ -91,7 +92,8 @@ function propertiesOf(
         .map((voter) => voter.nodeId);
       const votes = { votes: String(voters.length), voters: formatList(voters) };
       const log = { last: String(lastIndex), snapshot: String(snapshotIndex) };
-      return { itself: String(nodeId), term: plainTerm(term), ...log, ...votes };
+      const site = siteOf(view, nodeId)?.name ?? "?";
+      return { itself: String(nodeId), site, term: plainTerm(term), ...log, ...votes };
     }
     case "entry": {
       const { index, term } = binding;

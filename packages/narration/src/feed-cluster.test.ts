@@ -20,6 +20,20 @@ test("the feed reports timing and load when they are set, and not on every load 
   ]);
 });
 
+test("the feed reports a layout and a new node's site, but no removal and no repetition", () => {
+  const { emit, texts } = createFeedFixture();
+  for (const last of [[3], [3], [], [4]]) {
+    const groups = [[1], [2], last].map((nodeIds) => ({ nodeIds }));
+    emit(0, { kind: "sites-changed", sites: { groups, roundTripMs: 80 } });
+  }
+  emit(0, { kind: "sites-changed" });
+  expect(texts()).toEqual([
+    "The nodes are now in one site",
+    "Node 4 is in site C",
+    "The nodes are now in three sites, with a round trip of 80 ms",
+  ]);
+});
+
 describe("links", () => {
   test("the feed describes one-way cuts, two-way cuts, delays, loss and healing", () => {
     const { emit, texts } = createFeedFixture();

@@ -25,6 +25,10 @@ function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
       if (node?.ariaExpanded === "true") return [find(control.item) ?? node];
       return [find(`${control.item} node ${control.nodeId}`) ?? node];
     }
+    case "site-menu": {
+      const label = find(`Site ${control.siteName}`);
+      return [label?.ariaExpanded === "true" ? (find(control.item) ?? label) : label];
+    }
     case "button":
       return [find(control.name) ?? (control.name === "Freeze" ? find("Unfreeze") : null)];
     case "lesson":

@@ -13,11 +13,12 @@ import {
   type Lesson,
 } from "@raftarium/lessons";
 import { Student } from "@raftarium/lessons/testing";
-import { leaderOf, nodeById } from "@raftarium/observer";
+import { leaderOf, nodeById, sitesOf } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { COMMAND_SUCCEEDED, type ClusterCommands } from "../commands/types.ts";
 import { nodeActionsOf } from "../stage/node-actions.ts";
+import { siteActionsOf } from "../stage/site-actions.ts";
 
 const TURNS_MAX = 2000;
 
@@ -77,7 +78,12 @@ class User extends Student {
       if (!this.choose(control.nodeId, control.item)) this.perform({ kind: "time" });
     } else if (control.kind === "request")
       this.send(control.request, `${task?.text} ${this.#lastObstacle}`);
-    else if (control.kind === "setting" || control.kind === "lesson") {
+    else if (control.kind === "site-menu") {
+      const site = sitesOf(this.view).find(({ name }) => name === control.siteName)!;
+      const item = siteActionsOf(this.view, site).find(({ name }) => name === control.item)!;
+      for (const action of item.actions) this.act(action);
+      this.wait(0.02);
+    } else if (control.kind === "setting" || control.kind === "lesson") {
       const { names, attempt } = this.progress;
       const context = { view: this.view, names, deliveries: attempt.deliveries };
       for (const move of task?.moves?.(context) ?? []) this.perform(move);

@@ -1,4 +1,5 @@
 /** Brings the cluster into the state in which a lesson starts. */
+import { ONE_SITE } from "@raftarium/faults";
 import {
   beginPreparedLesson,
   autoplayStep,
@@ -96,7 +97,7 @@ export async function replayLesson(
 }
 
 /**
- * Resets a cluster of real processes: clears faults, revives nodes, and removes the lesson's clients
+ * Resets a cluster of real processes: clears faults and sites, revives nodes, and removes the lesson's clients
  * and keys.
  */
 async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<void> {
@@ -119,6 +120,7 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
   }
   await commands.thaw();
   for (const action of resetAllActions(view)) await commands.act(action);
+  if (view.sites !== undefined) await commands.act(ONE_SITE);
   const { preVote, checkQuorum } = electionRulesOf(view);
   if (!preVote || !checkQuorum) await commands.act({ kind: "timing", timing: DEFAULT_TIMING });
   for (const name of new Set(lesson.setUp?.flatMap(({ clientName }) => clientName ?? []))) {

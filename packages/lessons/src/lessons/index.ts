@@ -13,6 +13,7 @@ import { membershipLesson } from "./membership.ts";
 import { partitionLesson } from "./partition.ts";
 import { preVoteLesson } from "./pre-vote.ts";
 import { quorumLesson } from "./quorum.ts";
+import { sitesLesson } from "./sites.ts";
 import { snapshotsLesson } from "./snapshots.ts";
 import { splitVoteLesson } from "./split-vote.ts";
 import { staleReadsLesson } from "./stale-reads.ts";
@@ -35,6 +36,7 @@ export const LESSONS: readonly Lesson[] = [
   staleReadsLesson,
   snapshotsLesson,
   membershipLesson,
+  sitesLesson,
   unknownOutcomeLesson,
   watchesLesson,
   locksLesson,

@@ -152,7 +152,7 @@ export function addNode(count: number): Task {
 }
 
 /** Builds a task that sets the dropdown `name` to `value`, which the UI displays as `label`. */
-function settingTask(
+export function settingTask(
   [name, value, label]: readonly [name: string, value: number, label: string],
   isDone: Condition,
   actionOf: (context: LessonContext) => ClusterAction,

@@ -3,11 +3,13 @@ import {
   appliedValueOf,
   capitalized,
   electionMarkOf,
+  formatDuration,
   formatNodes,
   formatRow,
   formatVoterCounts,
 } from "@raftarium/narration";
 import {
+  clusterDurationMs,
   entryAt,
   hasProcess,
   highestTerm,
@@ -191,6 +193,9 @@ function outcomeOf(request: RequestView, view: ClusterView): Omit<MarkText, "tex
   if (outcome !== "ok") return { detail: "failed", tone: "no" };
   if (stale !== undefined) return { detail: `${stale.read ?? "nothing"}: stale`, tone: "no" };
   if (write && view.nodes.length === 1) return { detail: "stored", tone: "yes" };
+  const durationMs = view.sites === undefined ? null : clusterDurationMs(request);
+  if (write && durationMs !== null)
+    return { detail: `committed, took ${formatDuration(durationMs)}`, tone: "yes" };
   if (write)
     return {
       detail: `${earlier === undefined ? "" : "retried, "}committed at index ${index}`,

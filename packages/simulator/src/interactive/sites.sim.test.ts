@@ -7,6 +7,7 @@ import {
   sitesAction,
 } from "@raftarium/faults";
 import type { ActionOf, LinkFault, SiteLayout } from "@raftarium/faults";
+import { clusterSummaryOf, spansToText } from "@raftarium/narration";
 import { criticalSitesOf, predictedPutMs, sitesOf, type Site } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { ObservedCluster, PUT_REQUEST } from "../testing/observed-cluster.ts";
@@ -65,7 +66,9 @@ describe.each(LAYOUTS.map((layout) => [layout.join(" + "), layout] as const))("%
         const lost = sitesOf(sim.view)[index]!;
         const others = sitesOf(sim.view).toSpliced(index, 1);
         const left = others.flatMap(({ nodeIds }) => nodeIds);
-        const shouldStop = criticalNames(sim).includes(lost.name);
+        const headline = spansToText(clusterSummaryOf(sim.view));
+        expect(headline).toMatch(/(even if any one site|stop if site .+) fails/u);
+        const shouldStop = new RegExp(`stop if site .*${lost.name}`, "u").test(headline);
         if (how === "crashes")
           for (const nodeId of lost.nodeIds) sim.act({ kind: "crash", nodeId });
         else sim.act({ kind: "partition", groups: [lost.nodeIds, left] });
