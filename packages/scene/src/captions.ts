@@ -6,6 +6,7 @@ import { formatEntryCount, formatRow, type NodeOutcome } from "@raftarium/narrat
 import {
   controlBoxes,
   crossesBox,
+  dotBox,
   isInsideDrawing,
   nodeBox,
   overlapArea,
@@ -100,10 +101,10 @@ function leavesSite(
   if (site === undefined || captionRoom === undefined) return false;
   // Followers in the same state use the same words, even if one of them has more room.
   if (role === "follower" && box.halfWidth > captionRoom.halfWidth * textScale + 6) return true;
-  return cornersOf(box).some((corner) => areApart(site.corners, [corner], site.radius));
+  return cornersOf(box).some((corner) => areApart(site.corners, [corner], site.radius - 1.5));
 }
 
-/** Returns a node's status, which is moved or shortened if the drawing's edge would clip it. */
+/** Returns a node's status, which is moved or shortened to fit the drawing and its site. */
 function statusLineOf(layout: Layout, node: NodeMark): CaptionLine {
   // The node's shape shows its role, so the faults that follow the role are kept longest.
   const [, ...details] = node.word.split(", ");
@@ -116,7 +117,10 @@ function statusLineOf(layout: Layout, node: NodeMark): CaptionLine {
     const shifts = node.textAnchor === "middle" ? NEAR_SHIFTS : [0];
     return shifts.map((shift) => ({ ...line, x: line.x + shift * line.width }));
   });
-  return lines.find((line) => isInsideDrawing(layout, lineBox(line))) ?? lines[0]!;
+  const visible = lines.filter((line) => isInsideDrawing(layout, lineBox(line)));
+  return (
+    visible.find((line) => !leavesSite(layout, node, lineBox(line))) ?? visible[0] ?? lines[0]!
+  );
 }
 
 /** Returns the stage with a caption for each node that has an outcome. */
@@ -131,6 +135,8 @@ export function withCaptions(stage: Stage, outcomes: readonly NodeOutcome[]): St
     ...stage.nodes.map((node) => nodeBox(layout, node)),
     ...controlBoxes(layout),
     ...stage.sites.map(({ label }) => label),
+    // Walls avoid only the reserved room, which is narrow with sites.
+    ...(stage.sites.length === 0 ? [] : walls.flatMap(({ dots }) => dots.map(dotBox))),
     ...walls.flatMap(({ label }) => (label === null ? [] : textBox(label))),
     ...links.flatMap(({ labels }) => labels.map(textBox)),
   ];

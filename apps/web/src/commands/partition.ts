@@ -3,6 +3,7 @@ import {
   isParticipating,
   leaderOf,
   nodeById,
+  siteOf,
   votersOf,
   isMajority,
   type ClusterView,
@@ -26,6 +27,10 @@ export function splitWithLeaderInMinority(view: ClusterView): readonly (readonly
       running.filter((id) => side.includes(id)),
       voters,
     );
+  // Real partitions run between sites, so prefer to cut off the leader's site.
+  const site = siteOf(view, nodeIds[first] ?? 0)?.nodeIds;
+  const elsewhere = nodeIds.filter((id) => site?.includes(id) === false);
+  if (site !== undefined && canElect(elsewhere)) return [site, elsewhere];
   let size = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
   while (size > 1 && !canElect(fromLeader.slice(size))) size -= 1;
   return [fromLeader.slice(0, size), fromLeader.slice(size)];

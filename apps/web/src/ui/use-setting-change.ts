@@ -7,7 +7,7 @@ import { linkKey, type ClusterView } from "@raftarium/observer";
 import { wait } from "../base/wait.ts";
 import { timingOf } from "../commands/reset-faults.ts";
 import { combineResults } from "../commands/types.ts";
-import { useCommands, useServices } from "../state/hooks.ts";
+import { isJsonEqual, useCommands, useServices } from "../state/hooks.ts";
 import { showError, showNotice } from "../state/ui.ts";
 
 type SettingChange = (view: ClusterView) => readonly ClusterAction[];
@@ -27,6 +27,11 @@ function isReported(action: ClusterAction, view: ClusterView): boolean {
     hasValues(view.links.get(linkKey(source, target)) ?? NO_LINK_FAULT, fault);
   if (action.kind === "link") return hasLink(action.link);
   if (action.kind === "links") return action.links.every(hasLink);
+  if (action.kind === "sites") {
+    const { groups = [], roundTripMs = action.roundTripMs } = view.sites ?? {};
+    const placed = groups.map(({ nodeIds }) => nodeIds);
+    return roundTripMs === action.roundTripMs && isJsonEqual(placed, action.groups);
+  }
   return action.kind !== "timing" || hasValues(timingOf(view), action.timing);
 }
 

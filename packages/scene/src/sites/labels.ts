@@ -1,7 +1,7 @@
 /** Places each site's label next to its outline, where it covers nothing. */
 import { least, mean } from "d3-array";
 import { controlBoxes, isInsideDrawing, labelBox, overlapArea, type Box } from "../boxes.ts";
-import { LINE_HEIGHT } from "../layout.ts";
+import { LINE_HEIGHT, WIDE_STAGE_WIDTH } from "../layout.ts";
 import type { Layout, Point, SiteArea, SiteLabel, SiteOutline } from "../types.ts";
 import { areApart, cornersOf, hullOf, pointsAround } from "./polygons.ts";
 
@@ -32,6 +32,7 @@ function candidatesFor(layout: Layout, site: SiteOutline, form: SiteLabel["form"
   const halfWidth = (FORMS[form].width * layout.textScale) / 2;
   const halfHeight = (FORMS[form].lines * LINE_HEIGHT * layout.textScale) / 2;
   const grown = hullOf(site.corners.flatMap((at) => cornersOf({ ...at, halfWidth, halfHeight })));
+  const margin = layout.size.width < WIDE_STAGE_WIDTH ? 1 : 8;
   const middle = centerOf(site).x;
   return pointsAround(grown, site.radius + OWN_GAP, 12)
     .map(({ x, y }): SiteLabel => {
@@ -39,7 +40,7 @@ function candidatesFor(layout: Layout, site: SiteOutline, form: SiteLabel["form"
       const anchor = Math.abs(x - middle) < halfWidth ? "middle" : side;
       return { x, y, halfWidth, halfHeight, form, anchor };
     })
-    .filter((label) => isInsideDrawing(layout, label));
+    .filter((label) => isInsideDrawing(layout, { ...label, halfWidth: halfWidth + margin }));
 }
 
 /**

@@ -8,7 +8,14 @@ import { cross, extent, mean } from "d3-array";
 import { controlBoxes, dotBox, labelBox, nodeBox, overlapArea, type Box } from "../boxes.ts";
 import { vectorBetween } from "../geometry.ts";
 import { WIDE_STAGE_WIDTH, nodeSizesOf } from "../layout.ts";
-import type { CaptionRoom, LabelSide, Layout, NodePosition, SiteOutline } from "../types.ts";
+import type {
+  CaptionRoom,
+  LabelSide,
+  Layout,
+  NodePosition,
+  SiteLabel,
+  SiteOutline,
+} from "../types.ts";
 import { forceSiteLabel, placeSiteLabels } from "./labels.ts";
 import { areApart, cornersOf, hullOf } from "./polygons.ts";
 
@@ -30,7 +37,7 @@ interface Ring {
   readonly pull: number;
   /** True if the outermost nodes have their captions beside them. */
   readonly hasSideCaptions: boolean;
-  readonly hasBriefLabels: boolean;
+  readonly labelForms: readonly SiteLabel["form"][];
 }
 
 const ROOMIEST: Ring = {
@@ -40,7 +47,7 @@ const ROOMIEST: Ring = {
   bands: [0, 0],
   pull: 0,
   hasSideCaptions: false,
-  hasBriefLabels: false,
+  labelForms: ["wide"],
 };
 
 /** The ways to save room, with what each costs the reader. A ring takes at most one of each list. */
@@ -70,7 +77,10 @@ const CONCESSIONS: readonly (readonly (readonly [cost: number, change: Partial<R
     [2, { pull: 0.28 }],
   ],
   [[6, { hasSideCaptions: true }]],
-  [[60, { hasBriefLabels: true }]],
+  [
+    [1.5, { labelForms: ["wide", "wrapped"] }],
+    [60, { labelForms: ["brief"] }],
+  ],
 ];
 
 /** Returns all combinations of concessions, cheapest first. */
@@ -169,8 +179,8 @@ function ringLayoutOf(plain: Layout, sites: readonly Site[], ring: Ring): Layout
   const across = cells.map(({ unit, x, halfWidth: half }): Span => [unit.x, x - half, x + half]);
   const down = cells.map(({ unit, y, halfHeight: half }): Span => [unit.y, y - half, y + half]);
   const left = hasColumn ? clients.x + SITE_GAP : 0;
-  const [top, bottom] = ring.bands;
   const margin = size.width < WIDE_STAGE_WIDTH ? MARGIN : 4 * MARGIN;
+  const [top, bottom] = [ring.bands[0], Math.max(ring.bands[1], margin / 2)];
   const freeX = semiAxisOf(across, size.width - left - 2 * margin);
   const ringY = Math.min(semiAxisOf(down, size.height - top - bottom - 2 * MARGIN), 2 * freeX);
   const ringX = Math.min(freeX, ASPECT_MAX * ringY) * ring.widthShare;
@@ -235,11 +245,7 @@ function search(plain: Layout, sites: readonly Site[]): Layout {
     if (!hasRoomForNodes(layout)) continue;
     const outlines = sites.map((site) => outlineOf(layout, site));
     if (!hasRoomForOutlines(layout, outlines)) continue;
-    const areas = placeSiteLabels(
-      layout,
-      outlines,
-      ring.hasBriefLabels ? ["brief"] : ["wide", "wrapped"],
-    );
+    const areas = placeSiteLabels(layout, outlines, ring.labelForms);
     if (areas !== null) return { ...layout, sites: areas };
   }
   return withTightOutlines(plain, sites);

@@ -4,14 +4,13 @@ import {
   ROUND_TRIPS_MS,
   siteLayoutsOf,
   sitesAction,
-  type ActionOf,
   type SiteLayout,
 } from "@raftarium/faults";
 import { commitsWithinSite, type ClusterView } from "@raftarium/observer";
 import { useState } from "react";
-import { isJsonEqual, useCommands, useTimeline } from "../../state/hooks.ts";
-import { reportResult } from "../../ui/notices.tsx";
+import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { NumberSelect } from "../../ui/number-select.tsx";
+import { useSettingChange } from "../../ui/use-setting-change.ts";
 import { SettingsGroup } from "./fields.tsx";
 
 function formatLayout(layout: SiteLayout): string {
@@ -31,47 +30,33 @@ function describeSites(view: ClusterView): string {
     : "The leader's site has no majority, so every write waits for another site.";
 }
 
-/**
- * Returns the current setting and a function that changes it. A choice counts before the cluster
- * reports it, so that a second choice does not undo the first.
- */
-function useSitesSetting(): readonly [ActionOf<"sites">, (next: ActionOf<"sites">) => void] {
-  const commands = useCommands();
-  const sites = useTimeline(({ view }) => view.sites, isJsonEqual);
-  const [chosen, setChosen] = useState<ActionOf<"sites"> | null>(null);
-  const [lastSites, setLastSites] = useState(sites);
-  if (!isJsonEqual(lastSites, sites)) {
-    setLastSites(sites);
-    setChosen(null);
-  }
-  const current = chosen ?? {
-    kind: "sites",
-    groups: sites?.groups.map(({ nodeIds }) => nodeIds) ?? [],
-    roundTripMs: sites?.roundTripMs ?? DEFAULT_ROUND_TRIP_MS,
-  };
-  const choose = (next: ActionOf<"sites">): void => {
-    setChosen(next);
-    // With one site, the round trip is only kept for the next layout.
-    if (current.groups.length === 0 && next.groups.length === 0) return;
-    const result = commands.act(next);
-    reportResult(result);
-    void result.then(({ ok }) => (ok ? undefined : setChosen(null)));
-  };
-  return [current, choose];
-}
-
 export function Sites() {
-  const nodeIds = useTimeline(({ view }) => view.nodes.map(({ nodeId }) => nodeId), isJsonEqual);
+  const nodeCount = useTimeline(({ view }) => view.nodes.length);
+  const placement = useTimeline(({ view }) => view.sites);
   const isAttached = useTimeline(({ view }) =>
     view.nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined),
   );
   const description = useTimeline(({ view }) => describeSites(view));
-  const [setting, choose] = useSitesSetting();
+  const change = useSettingChange();
+  // A cluster with one site has no round trip, so the panel keeps the choice for the next layout.
+  const [chosenMs, setChosenMs] = useState(DEFAULT_ROUND_TRIP_MS);
+  const chooseLayout = (layout: SiteLayout): void =>
+    change(({ nodes, sites }) => {
+      const nodeIds = nodes.map(({ nodeId }) => nodeId);
+      return [sitesAction(nodeIds, layout, sites?.roundTripMs ?? chosenMs)];
+    });
+  const chooseRoundTrip = (roundTripMs: number): void => {
+    setChosenMs(roundTripMs);
+    change(({ sites }) => {
+      const groups = sites?.groups.map(({ nodeIds }) => nodeIds);
+      return groups === undefined ? [] : [{ kind: "sites", groups, roundTripMs }];
+    });
+  };
   // Attached nodes have a real network between them.
   if (isAttached) return null;
-  const current = setting.groups.map(({ length }) => length);
+  const current = placement?.groups.map(({ nodeIds }) => nodeIds.length) ?? [];
   const isCurrent = (layout: SiteLayout): boolean => isJsonEqual(layout, current);
-  const usual = [[], ...siteLayoutsOf(nodeIds.length)];
+  const usual = [[], ...siteLayoutsOf(nodeCount)];
   // A membership change can lead to a layout that is not offered.
   const layouts = usual.some(isCurrent) ? usual : [...usual, current];
   return (
@@ -82,15 +67,15 @@ export function Sites() {
           values={[...layouts.keys()]}
           value={layouts.findIndex(isCurrent)}
           format={(choice) => formatLayout(layouts[choice]!)}
-          onChange={(choice) => choose(sitesAction(nodeIds, layouts[choice]!, setting.roundTripMs))}
+          onChange={(choice) => chooseLayout(layouts[choice]!)}
         />
         <NumberSelect
           label="Round trip"
           name="Round trip between sites"
           values={ROUND_TRIPS_MS}
-          value={setting.roundTripMs}
+          value={placement?.roundTripMs ?? chosenMs}
           format={(ms) => `${ms} ms`}
-          onChange={(roundTripMs) => choose({ ...setting, roundTripMs })}
+          onChange={chooseRoundTrip}
         />
       </div>
       <p className="control-words">{description}</p>

@@ -1,0 +1,55 @@
+/** Tests the settings, labels and menus of sites on a simulated cluster. */
+import { expect, test } from "vitest";
+import { boxesOf, findOverlaps } from "./bounding-boxes.ts";
+import { clientResult, displayedLeaderId, page, useSimulatedPage } from "./live-page.ts";
+
+useSimulatedPage(5);
+
+const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+const select = (name: string, label: string) =>
+  page.getByRole("combobox", { name }).selectOption({ label });
+const siteButton = (name: string) => page.getByRole("button", { name: `Site ${name}, node` });
+const expectHeadline = (text: string) => page.locator(".sentence", { hasText: text }).waitFor();
+const expectLabel = (name: string, text: string) =>
+  expect.poll(() => siteButton(name).getAttribute("aria-description")).toBe(text);
+
+async function chooseForSite(name: string, item: string): Promise<void> {
+  await siteButton(name).press("Enter");
+  await page.getByRole("menuitem", { name: item }).click();
+}
+
+test("a put confirms a site's prediction, and the site's menu acts on all of its nodes", async () => {
+  expect(["1", "2", "3"]).toContain(await displayedLeaderId());
+  await press("Faults and settings");
+  await select("Round trip between sites", "30 ms");
+  await select("Layout", "3 + 2");
+  await expectHeadline("Writes succeed, but stop if site A fails.");
+  await expectLabel("A", "a put here takes a few ms");
+  await chooseForSite("B", "Move the leader here");
+  await expectLabel("A", "a put here takes 60 ms");
+  await expectLabel("B", "a put here takes 30 ms");
+  await press("Put");
+  await clientResult()
+    .getByText(/took 3\d ms \(\d+ ms at 0\.5×\)/)
+    .waitFor();
+
+  await select("Layout", "2 + 2 + 1");
+  await expectHeadline("Writes succeed, even if any one site fails.");
+  await chooseForSite("A", "Crash site");
+  await expectLabel("A", "crashed");
+  await expectHeadline("Writes succeed, but stop if site B or C fails.");
+  await chooseForSite("A", "Restart site");
+  await chooseForSite("A", "Cut off site");
+  await expectLabel("A", "cut off");
+  await chooseForSite("A", "Reconnect site");
+  await expectHeadline("Writes succeed, even if any one site fails.");
+
+  await press("Partition");
+  await expectLabel("B", "cut off");
+  await page.setViewportSize({ width: 375, height: 667 });
+  await page.locator('.stage > svg[viewBox="0 0 375 420"]').waitFor();
+  const parts = ".site-button, .node-button, .stage-corner, .node :is(.word, .value, .outcome)";
+  expect(findOverlaps(await boxesOf(page, parts))).toEqual([]);
+  await select("Layout", "one site");
+  await siteButton("A").waitFor({ state: "detached" });
+});
