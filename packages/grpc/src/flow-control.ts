@@ -1,7 +1,11 @@
 /**
  * The HTTP/2 flow-control windows of all connections. A stream carries at most one window per round
  * trip, and a receiver that stops reading buffers one window. A window is therefore wide while its
- * data is being read, and narrow where many streams may go unread.
+ * data is being read, and narrow where many streams may go unread:
+ *
+ * - Peer streams and the responses of relayed calls are always read, and have wide windows.
+ * - Requests share one wide window per connection, and admission/request-windows.ts sizes their own.
+ * - A client's responses have the window of `clientWindowBytes`.
  */
 import type { Http2Session } from "node:http2";
 
@@ -10,6 +14,8 @@ import type { Http2Session } from "node:http2";
  * much, because node:http2 renews it only after half of it has been read.
  */
 export const WIDE_WINDOW_BYTES = 8 * 1024 * 1024;
+/** Peers up to 0.9.0 announce this window, and get no wider one because they lack `fullDuplex`. */
+export const OLD_PEER_WINDOW_BYTES = 1024 * 1024;
 /** The default of HTTP/2. */
 export const NARROW_WINDOW_BYTES = 65_535;
 /**
@@ -33,13 +39,25 @@ export function clientWindowBytes(busyWatchCount: number): number {
 /** Resizes the windows of all streams of a connection, because node:http2 cannot resize only one. */
 export class StreamWindows {
   readonly #session: Http2Session;
+  readonly #onChange: (() => void) | undefined;
   #wantedBytes: number;
   #sentBytes: number;
   #unacknowledgedCount = 0;
 
-  constructor(session: Http2Session, initialBytes: number) {
+  /** @param onChange is called when a size has been sent or acknowledged */
+  constructor(session: Http2Session, initialBytes: number, onChange?: () => void) {
+    this.#onChange = onChange;
     this.#session = session;
     this.#wantedBytes = this.#sentBytes = initialBytes;
+  }
+
+  get isAcknowledged(): boolean {
+    return this.#unacknowledgedCount === 0;
+  }
+
+  /** True if no data that a wider window allowed can still arrive. */
+  get isNarrow(): boolean {
+    return this.isAcknowledged && this.#sentBytes === NARROW_WINDOW_BYTES;
   }
 
   resize(bytes: number): void {
@@ -53,6 +71,8 @@ export class StreamWindows {
     this.#session.settings({ initialWindowSize: bytes }, () => {
       this.#unacknowledgedCount -= 1;
       this.resize(this.#wantedBytes);
+      this.#onChange?.();
     });
+    this.#onChange?.();
   }
 }

@@ -6,16 +6,13 @@
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { StatusError } from "../status-error.ts";
+import { PAUSED_BYTES_MAX, RequestWindows } from "./request-windows.ts";
 
 /**
  * The smallest request that counts against the budget. A smaller one takes less memory than its
  * call does, and never waits.
  */
 export const BUDGETED_BYTES_MIN = 1024;
-/**
- * The most bytes that a waiting request buffers: its flow-control window plus its stream's buffer.
- */
-const WAITING_BYTES_MAX = 128 * 1024;
 /** Waiting requests may buffer this multiple of the budget. Further ones are rejected. */
 export const QUEUE_BUDGET_MULTIPLE = 16;
 /** Overdue requests may hold this multiple of the budget. Further ones are ended. */
@@ -61,6 +58,7 @@ interface Account {
 }
 
 export class RequestBudget {
+  readonly windows: RequestWindows;
   readonly #bytesMax: number;
   readonly #accounts = new Map<string, Account>();
   /** The accounts that have waiting requests, from least to most recently served. */
@@ -74,6 +72,7 @@ export class RequestBudget {
   /** @param bytesMax the budget of the node, of which one connection may use half */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+    this.windows = new RequestWindows(bytesMax);
   }
 
   /**
@@ -168,7 +167,7 @@ export class RequestBudget {
   }
 
   #countWaiting({ account, bytes }: BudgetReservation, sign: 1 | -1): void {
-    const buffered = sign * Math.min(bytes, WAITING_BYTES_MAX);
+    const buffered = sign * Math.min(bytes, PAUSED_BYTES_MAX);
     account.waitingBytes += buffered;
     this.#waitingBytes += buffered;
   }
@@ -208,7 +207,7 @@ export class RequestBudget {
 }
 
 /** Returns etcd's error for an overloaded server, which its clients recognize by the text. */
-function tooManyRequests(): StatusError {
+export function tooManyRequests(): StatusError {
   const metadata = new Metadata();
   metadata.set(OUTCOME_HEADER, "failed");
   return new StatusError(Status.RESOURCE_EXHAUSTED, "etcdserver: too many requests", metadata);

@@ -157,6 +157,7 @@ class FastPathCall
   }
 
   handleClose(): void {
+    this.reader.stop();
     this.reader.release();
     this.#writer.discard();
     this.#settle();

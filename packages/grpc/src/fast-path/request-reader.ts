@@ -5,7 +5,7 @@
 import { constants, type ServerHttp2Stream } from "node:http2";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
 import type { Admission } from "../admission/admission.ts";
-import { BUDGETED_BYTES_MIN } from "../admission/request-budget.ts";
+import { BUDGETED_BYTES_MIN, tooManyRequests } from "../admission/request-budget.ts";
 import type { BudgetedRequest, BudgetReservation } from "../admission/request-budget.ts";
 import { decompress, decompressedBytesMaxOf } from "../decoding/compression.ts";
 import { undecodedRequestError } from "../decoding/limits.ts";
@@ -33,6 +33,8 @@ export class RequestReader implements BudgetedRequest {
   /** A complete message that waits for the budget to cover its decompressed size. */
   #compressed: { readonly bytes: Buffer; readonly outputBytesMax: number } | null = null;
   #reservation: BudgetReservation | null = null;
+  /** Non-null while the client is held back. */
+  #endHold: (() => void) | null = null;
   #isPaused = false;
   /** True while `#read` runs or waits in the admission queue. */
   #isReading = false;
@@ -65,7 +67,7 @@ export class RequestReader implements BudgetedRequest {
     if (this.#isStopped) return;
     this.#buffers.push(bytes);
     this.#bufferedBytes += bytes.length;
-    if (this.#isReading) this.#stream.pause();
+    if (this.#isReading) this.#hold();
     else this.read();
   }
 
@@ -85,7 +87,7 @@ export class RequestReader implements BudgetedRequest {
     this.#isStopped = true;
     this.#buffers = [];
     this.#compressed = null;
-    this.#stream.resume();
+    this.#flow();
   }
 
   /** Returns the current message's share of the request budget. */
@@ -111,6 +113,18 @@ export class RequestReader implements BudgetedRequest {
     return this.#isPaused || this.#reservation?.state === "waiting";
   }
 
+  #hold(): void {
+    this.#endHold ??= this.#admission.budget.windows.hold(this.#stream.session, this.#stream, () =>
+      this.reject(tooManyRequests()),
+    );
+  }
+
+  #flow(): void {
+    this.#endHold?.();
+    this.#endHold = null;
+    this.#stream.resume();
+  }
+
   #readLater(): void {
     this.#isReading = true;
     this.#admission.queue.enqueue(this.#sink.peer, () => this.#read(true));
@@ -130,10 +144,12 @@ export class RequestReader implements BudgetedRequest {
     }
     this.#isReading = false;
     if (this.#isStopped || this.#sink.cancelled) return;
-    // Flow control holds back the client while the stream is paused.
-    if (this.#isWaiting) this.#stream.pause();
-    else if (!this.#stream.readableEnded) this.#stream.resume();
-    else if (!this.#sink.hasRequestStream || this.#bufferedBytes > 0)
+    if (this.#isWaiting) this.#hold();
+    else if (!this.#stream.readableEnded) {
+      this.#flow();
+      if (this.#reservation !== null)
+        this.#admission.budget.windows.widen(this.#stream.session, this.#reservation.bytes);
+    } else if (!this.#sink.hasRequestStream || this.#bufferedBytes > 0)
       this.#sink.end(this.#framingError());
     else {
       this.stop();
