@@ -130,6 +130,11 @@ export class LinkGate {
     this.#arm();
   }
 
+  /** Returns true if the gate passes all messages of a node at once. */
+  isTransparent(source: number): boolean {
+    return !this.#clock.frozen && !this.#faults.has(source);
+  }
+
   /** Applies the link's faults to an envelope received from the network. */
   receive(envelope: Envelope): void {
     this.#options.beforeReceive?.();

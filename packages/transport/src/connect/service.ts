@@ -6,10 +6,12 @@ import { RaftService, type Frame as WireFrame } from "@raftarium/protocol/raft";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
 import type { ServerCall, ServerCallEvents } from "../call.ts";
 import { FrameWriter } from "../direct/framing.ts";
-import { FRAME_BYTES_MAX, WINDOW_BYTES } from "../exchange.ts";
+import { FRAME_BYTES_MAX } from "../exchange.ts";
 import { FrameQueue, receiveFrames } from "./frames.ts";
 import { serveStream } from "./http2-adapter.ts";
 
+/** A larger response bypasses Connect. */
+const COPIED_BYTES_MAX = 1024 * 1024;
 const ROUTER_OPTIONS = { connect: false, grpcWeb: false, readMaxBytes: FRAME_BYTES_MAX };
 
 export class ConnectServerCall extends FrameQueue implements ServerCall {
@@ -42,7 +44,7 @@ export class ConnectServerCall extends FrameQueue implements ServerCall {
   protected override bypass(frame: Frame, written?: () => void): boolean {
     const isLarge =
       frame.kind === "answers" &&
-      frame.answers.some(({ message }) => message.length > WINDOW_BYTES);
+      frame.answers.some(({ message }) => message.length > COPIED_BYTES_MAX);
     if (isLarge) this.#writer.write(frame, written);
     return isLarge;
   }

@@ -16,6 +16,8 @@ export interface TcpProxy {
    * accepts them for a paused process.
    */
   pause(): void;
+  /** Stalls only what the target sends, including its window updates. */
+  holdResponses(): void;
   /** Resumes all stalled connections. */
   resume(): void;
   /** Resets all connections, as a host does after it reboots from a power loss. */
@@ -58,6 +60,9 @@ export async function startTcpProxy(to: string): Promise<TcpProxy> {
       return connectionCount;
     },
     silence,
+    holdResponses() {
+      for (const socket of sockets) if (socket.remotePort === toPort) socket.pause();
+    },
     pause() {
       paused = true;
       silence();
