@@ -1,7 +1,7 @@
 /** Gives the services the clocks, cryptography, files and connections of Node.js. */
 import { RETRY_MS } from "@raftarium/node";
 import { SERVICE_COMPONENTS, type HostedStateMachine, type ServiceHost } from "@raftarium/services";
-import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
+import { LogRateLimiter, type ConnectionTimeouts, type PeerTransport } from "@raftarium/transport";
 import { createCryptography } from "../auth/cryptography.ts";
 import { isAddress } from "../base/address.ts";
 import { NODE_LOOP, nowUs } from "../base/clock.ts";
@@ -45,6 +45,7 @@ export interface ServerHost extends Omit<ServiceHost, NodeJsPort | "components">
 
 export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): ServiceHost {
   const { clusterName, dataDir, log, timeouts, secureFor } = host;
+  const logLimiter = new LogRateLimiter<string>();
   return {
     ...host,
     components: SERVICE_COMPONENTS,
@@ -61,6 +62,10 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
         connectMs: timeouts?.connectMs ?? CONNECT_MS_MAX,
         silenceMs: timeouts?.silenceMs,
         secure: secureFor?.(peerId),
+        onConnectFailed(reason) {
+          if (logLimiter.isDue(address, reason))
+            log?.warn({ peerId, address, reason }, "cannot connect to a peer to relay requests");
+        },
       });
     },
   };
