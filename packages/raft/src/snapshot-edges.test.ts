@@ -192,6 +192,16 @@ describe("pipelining", () => {
     expect([8, 12, 16].map(respond)).toEqual([[8, 12], [16], [20]]);
   });
 
+  test("32 snapshot chunks may be in flight, and a round trip of late responses halves that", () => {
+    const { respond, wait } = transferOf(4000, { inflightAppendsMax: 256, electionTicksMin: 10 });
+    const respondAll = (offsets: number[]) => offsets.flatMap((offset) => respond(offset + 4));
+    let inflight = [0];
+    for (let roundTrip = 0; roundTrip < 6; roundTrip += 1) inflight = respondAll(inflight);
+    expect(inflight).toHaveLength(32);
+    const prompt = [...wait(6), ...respondAll(inflight.splice(0, 2)), ...wait(6)];
+    expect([...prompt, ...respondAll(inflight)]).toHaveLength(17);
+  });
+
   test("the snapshot window shrinks when a round trip takes an election timeout", () => {
     const { respond, wait } = transferOf(400, { electionTicksMin: 10 });
     const afterDelay = (offset: number) => [...wait(8), ...respond(offset)];
