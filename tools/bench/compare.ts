@@ -63,9 +63,10 @@ export function benchClusters(
     name: "raftarium",
     members: async () =>
       (await ordered()).map(({ address, process }) => ({ address, pid: process?.pid ?? 0 })),
-    async restartLast() {
+    async restartLast(whileDown) {
       const last = (await ordered()).at(-1)!;
       await ours.kill(last.id);
+      await whileDown?.();
       ours.start(last.id);
       return last.process?.pid ?? 0;
     },

@@ -13,12 +13,13 @@ import {
   NOT_SERVING,
   type RunningProcess,
 } from "../../test/e2e/processes/spawn.ts";
+import { startLinkProxy, type Link } from "../../test/support/link-proxy.ts";
 
 export interface EtcdCluster {
   /** The members, with the leader first. */
   readonly members: readonly { readonly address: string; readonly pid: number }[];
   /** Kills and restarts the last member, and returns its new process id. */
-  restartLast(): Promise<number>;
+  restartLast(whileDown?: () => Promise<void>): Promise<number>;
   close(): Promise<void>;
 }
 
@@ -30,12 +31,19 @@ export function etcdVersion(): string {
   return line.replace(" Version:", "");
 }
 
-/** Starts etcd with its default heartbeat and election timeouts. Requires `etcd` on PATH. */
-export async function startEtcd(directory: string, count: number): Promise<EtcdCluster> {
+/** Starts etcd with an optional slow link between its members. Requires `etcd` on PATH. */
+export async function startEtcd(
+  directory: string,
+  count: number,
+  { link, flags = [] }: { readonly link?: Link; readonly flags?: readonly string[] } = {},
+): Promise<EtcdCluster> {
   mkdirSync(directory, { recursive: true });
   const clientPorts = await freePorts(count);
   const peerPorts = await freePorts(count);
-  const initial = peerPorts.map((port, index) => `m${index}=${url(port)}`).join(",");
+  const proxies =
+    link && (await Promise.all(peerPorts.map((port) => startLinkProxy(`127.0.0.1:${port}`, link))));
+  const advertised = proxies?.map(({ address }) => `http://${address}`) ?? peerPorts.map(url);
+  const initial = advertised.map((peer, index) => `m${index}=${peer}`).join(",");
   const start = (port: number, index: number): RunningProcess => {
     const peer = url(peerPorts[index] as number);
     return startChildProcess("etcd", [
@@ -44,10 +52,11 @@ export async function startEtcd(directory: string, count: number): Promise<EtcdC
       `--listen-client-urls=${url(port)}`,
       `--advertise-client-urls=${url(port)}`,
       `--listen-peer-urls=${peer}`,
-      `--initial-advertise-peer-urls=${peer}`,
+      `--initial-advertise-peer-urls=${advertised[index]}`,
       `--initial-cluster=${initial}`,
       "--initial-cluster-state=new",
       "--log-level=error",
+      ...flags,
     ]);
   };
   const processes = clientPorts.map(start);
@@ -74,15 +83,17 @@ export async function startEtcd(directory: string, count: number): Promise<EtcdC
   const ordered = [...members.filter(isLeader), ...members.filter((member) => !isLeader(member))];
   return {
     members: ordered,
-    async restartLast() {
+    async restartLast(whileDown) {
       const at = members.indexOf(ordered[ordered.length - 1]!);
       processes[at]!.child.kill("SIGKILL");
       await processes[at]!.ended;
+      await whileDown?.();
       processes[at] = start(clientPorts[at]!, at);
       return processes[at].pid;
     },
     async close() {
       await Promise.all(processes.map((each) => stopChildProcess(each)));
+      for (const proxy of proxies ?? []) proxy.close();
     },
   };
 }

@@ -6,8 +6,8 @@ import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 
-/** `cas` is a compare-and-swap, and `lock` takes and releases a lock. Only the Go client sends these. */
-export type Operation = "put" | "get" | "cas" | "lock";
+/** `cas` is a compare-and-swap, and `lock` takes and releases a lock. Only puts and gets work without Go. */
+export type Operation = "put" | "get" | "cas" | "lock" | "get-all" | "backup";
 
 export interface LoadOptions {
   /** Connections are distributed over these addresses round-robin. */

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"io"
 	"log"
 	"os"
 	"slices"
@@ -69,7 +70,7 @@ func lockAndUnlock(mutex *concurrency.Mutex) func(context.Context) error {
 
 func main() {
 	endpoints := flag.String("endpoints", "", "comma-separated server addresses")
-	operation := flag.String("operation", "put", "put, get, cas or lock")
+	operation := flag.String("operation", "put", "put, get, cas, lock, get-all or backup")
 	clients := flag.Int("clients", 1, "number of concurrent workers")
 	workersPerClient := flag.Int("share", 64, "number of workers that share one etcd client")
 	duration := flag.Duration("duration", 4*time.Second, "duration of the load")
@@ -124,12 +125,27 @@ func main() {
 				_, err := etcdClient.Get(ctx, nextKey())
 				return err
 			}
+		case "get-all":
+			workers[i] = func(ctx context.Context) error {
+				_, err := etcdClient.Get(ctx, "key-", clientv3.WithPrefix())
+				return err
+			}
+		case "backup":
+			workers[i] = func(ctx context.Context) error {
+				backup, err := etcdClient.Snapshot(ctx)
+				if err != nil {
+					return err
+				}
+				defer backup.Close()
+				_, err = io.Copy(io.Discard, backup)
+				return err
+			}
 		case "cas":
 			workers[i] = compareAndSwap(etcdClient, ownKey, value)
 		case "lock":
 			workers[i] = lockAndUnlock(concurrency.NewMutex(sessions[i%len(sessions)], ownKey))
 		default:
-			log.Fatalf("expected the operation put, get, cas or lock, got %s", *operation)
+			log.Fatalf("expected the operation put, get, cas, lock, get-all or backup, got %s", *operation)
 		}
 	}
 	send := func(worker int) error {
