@@ -5,8 +5,9 @@
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
 
-/** Returns the stream on which to open an HTTP/2 session, so that the session keeps reading. */
+/** Returns the stream on which to open an HTTP/2 session for a socket that is still connecting. */
 export function fullDuplex(socket: Socket, nodeVersion: string = process.versions.node): Duplex {
   const [major = 0, minor = 0] = nodeVersion.split(".").map(Number);
   if (major > 26 || (major === 24 && minor >= 22)) return socket;
@@ -25,6 +26,8 @@ export function fullDuplex(socket: Socket, nodeVersion: string = process.version
       done(error);
     },
   });
+  // An earlier write would replace the handshake's error with EPROTO.
+  if (socket instanceof TLSSocket) socket.once("secureConnect", () => socket.uncork()).cork();
   socket.setNoDelay();
   socket.on("data", (bytes: Buffer) => stream.push(bytes) || socket.pause());
   socket.on("error", (error) => stream.destroy(error));
