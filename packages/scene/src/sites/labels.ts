@@ -13,8 +13,18 @@ const FORMS: Record<SiteLabel["form"], { readonly width: number; readonly lines:
 };
 /** A label is nearer to its own outline than to any other. */
 const [OWN_GAP, OTHER_GAP] = [7, 16];
-/** The corner in which the web UI sometimes shows notices. */
-const NOTICES: Box = { x: 0, y: 0, halfWidth: 200, halfHeight: 40 };
+
+/** Returns the boxes in the drawing's corners in which the web UI shows controls and notices. */
+export function cornerBoxes(layout: Layout): readonly Box[] {
+  const { width, height, isStatusOnly } = layout.size;
+  // A lesson has these outside its drawing.
+  if (isStatusOnly === true) return [];
+  return [
+    ...controlBoxes(layout).filter(({ y }) => y === 0 || y === height),
+    { x: 0, y: 0, halfWidth: 130, halfHeight: 42 },
+    ...(width < WIDE_STAGE_WIDTH ? [] : [{ x: 0, y: 0, halfWidth: 245, halfHeight: 16 }]),
+  ];
+}
 
 function centerOf({ corners }: SiteOutline): Point {
   return { x: mean(corners, ({ x }) => x)!, y: mean(corners, ({ y }) => y)! };
@@ -53,7 +63,7 @@ export function placeSiteLabels(
   forms: readonly SiteLabel["form"][],
 ): readonly SiteArea[] | null {
   const ring = [...layout.positions.values()];
-  const taken = [...controlBoxes(layout), ...ring.map((node) => labelBox(layout, node))];
+  const taken = [...cornerBoxes(layout), ...ring.map((node) => labelBox(layout, node))];
   const areas: SiteArea[] = [];
   for (const site of outlines) {
     // A label beyond the site's own sector of the ring would seem to name a neighbor.
@@ -70,8 +80,7 @@ export function placeSiteLabels(
     const costOf = (label: SiteLabel): number =>
       angleFrom(layout, site, label) +
       (label.form === "wrapped" ? 0.5 : 0) +
-      (avoidsOthers(label, 2 * OTHER_GAP) ? 0 : 0.4) +
-      (overlapArea(label, NOTICES) === 0 ? 0 : 1);
+      (avoidsOthers(label, 2 * OTHER_GAP) ? 0 : 0.4);
     const label = least(
       forms.flatMap((form) => candidatesFor(layout, site, form)).filter(isFree),
       costOf,

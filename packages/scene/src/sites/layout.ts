@@ -5,7 +5,7 @@
  */
 import type { Site } from "@raftarium/observer";
 import { cross, extent, mean } from "d3-array";
-import { controlBoxes, dotBox, labelBox, nodeBox, overlapArea, type Box } from "../boxes.ts";
+import { dotBox, labelBox, nodeBox, overlapArea, type Box } from "../boxes.ts";
 import { vectorBetween } from "../geometry.ts";
 import { WIDE_STAGE_WIDTH, nodeSizesOf } from "../layout.ts";
 import type {
@@ -16,7 +16,7 @@ import type {
   SiteLabel,
   SiteOutline,
 } from "../types.ts";
-import { forceSiteLabel, placeSiteLabels } from "./labels.ts";
+import { cornerBoxes, forceSiteLabel, placeSiteLabels } from "./labels.ts";
 import { areApart, cornersOf, hullOf } from "./polygons.ts";
 
 /** The minimum distance between two outlines, which leaves room for a partition's wall. */
@@ -54,8 +54,8 @@ const ROOMIEST: Ring = {
 const CONCESSIONS: readonly (readonly (readonly [cost: number, change: Partial<Ring>])[])[] = [
   [
     [3, { nodeScale: 0.85 }],
-    [8, { nodeScale: 0.7 }],
-    [16, { nodeScale: 0.55 }],
+    [11, { nodeScale: 0.7 }],
+    [18, { nodeScale: 0.55 }],
   ],
   [
     [5, { captionRoom: { halfWidth: 66, lines: 3 } }],
@@ -68,6 +68,7 @@ const CONCESSIONS: readonly (readonly (readonly [cost: number, change: Partial<R
     [3, { widthShare: 0.7 }],
   ],
   [
+    [1, { bands: [0.6 * BAND, 0] }],
     [2, { bands: [0, BAND] }],
     [5, { bands: [BAND, BAND] }],
     [7, { bands: [BAND, 1.5 * BAND] }],
@@ -200,7 +201,7 @@ function ringLayoutOf(plain: Layout, sites: readonly Site[], ring: Ring): Layout
 function outlineOf(layout: Layout, site: Site): SiteOutline {
   // A narrow caption needs the corners of its cell.
   const isNarrow = layout.captionRoom!.halfWidth < 60;
-  const radius = isNarrow ? 0.7 * layout.timerRadius : layout.timerRadius + 5;
+  const radius = isNarrow ? 0.6 * layout.timerRadius : layout.timerRadius + 5;
   const corners = site.nodeIds.flatMap((nodeId) => {
     const { x, y, halfWidth, halfHeight } = cellOf(layout, layout.positions.get(nodeId)!);
     return cornersOf({ x, y, halfWidth: halfWidth - radius, halfHeight: halfHeight - radius });
@@ -229,7 +230,7 @@ function hasRoomForNodes(layout: Layout): boolean {
 }
 
 function hasRoomForOutlines(layout: Layout, outlines: readonly SiteOutline[]): boolean {
-  const controls = controlBoxes(layout).filter(({ y }) => y === layout.size.height);
+  const controls = cornerBoxes(layout);
   return outlines.every(
     ({ corners, radius }, at) =>
       outlines

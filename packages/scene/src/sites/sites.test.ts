@@ -100,7 +100,7 @@ describe.each(LAYOUTS)("the layout %s", (name) => {
           captionedScene(viewOf(groups, side), size),
           `width ${size.width}, side ${side.join()}`,
         );
-      const { sites, nodes } = captionedScene(viewOf(groups), size).stage;
+      const { layout, sites, nodes } = captionedScene(viewOf(groups), size).stage;
       for (const site of sites) {
         const others = sites.filter((other) => other !== site).flatMap(outlineOf);
         expect(enclosedBy(site, [...others, ...sites.map(({ label }) => label)])).toEqual([]);
@@ -108,13 +108,13 @@ describe.each(LAYOUTS)("the layout %s", (name) => {
         expect.soft(site.label.form, `width ${size.width}`).not.toBe("brief");
       }
       // As without sites, a phone has no room for the full captions of more than five nodes.
-      if (nodeCount <= 5 || size.width > 390)
-        expect
-          .soft(
-            nodes.filter(({ caption }) => caption?.length !== 3),
-            `width ${size.width}`,
-          )
-          .toEqual([]);
+      const lineCount = nodeCount > 5 && size.width <= 390 ? layout.captionRoom?.lines : 3;
+      expect
+        .soft(
+          nodes.filter(({ caption }) => caption?.length !== lineCount),
+          `width ${size.width}`,
+        )
+        .toEqual([]);
     }
   });
 
