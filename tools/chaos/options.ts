@@ -104,7 +104,7 @@ function readFile(file: string): readonly TimedAction[] {
     const found = (error as Error).message;
     throw new Error(`cannot read --actions: expected a file, got ${found}`, { cause: error });
   }
-  return readActionFile(text);
+  return readActionFile(text).actions;
 }
 
 function readMinutes(text: string): number {

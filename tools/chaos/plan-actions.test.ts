@@ -42,3 +42,10 @@ test("a set of faulty links becomes a partition, a one-way cut or packet loss", 
   const lossy = inbound.map((each) => ({ ...each, cut: false, dropRate: 0.2 }));
   expect(planOf({ kind: "links", links: lossy }).faults).toEqual(["0 to 5: 20 % of packets lost"]);
 });
+
+test("a crash that was aimed at the leader kills the leader of the chaos run", () => {
+  const action = { kind: "crash", nodeId: 2, leaderId: 2 } as const;
+  expect(planActions([{ atUs: 0, action }]).tracks).toMatchObject([
+    [{ fault: { target: "leader" } }],
+  ]);
+});

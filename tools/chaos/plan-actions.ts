@@ -42,7 +42,10 @@ function changeOf(action: ClusterAction): FaultChange | null {
   switch (action.kind) {
     case "crash":
     case "stop":
-      return processChange(action.nodeId, { kind: "kill", target: action.nodeId });
+      return processChange(action.nodeId, {
+        kind: "kill",
+        target: action.leaderId === action.nodeId ? "leader" : action.nodeId,
+      });
     case "pause":
       return processChange(action.nodeId, { kind: "pause", target: action.nodeId });
     case "restart":

@@ -2,14 +2,15 @@
 import { expect, test } from "vitest";
 import type { TimedAction } from "./action.ts";
 import { actionFileText, readActionFile } from "./action-file.ts";
+import { CUT } from "./link.ts";
 
 test("an action file parses to the list of actions that was written", () => {
   const actions: readonly TimedAction[] = [
     { atUs: 0, action: { kind: "crash", nodeId: 1 } },
     { atUs: 5, action: { kind: "step", step: { what: "next" } } },
   ];
-  expect(readActionFile(actionFileText(actions))).toEqual(actions);
-  expect(readActionFile(actionFileText([]))).toEqual([]);
+  expect(readActionFile(actionFileText(actions, 3))).toEqual({ actions, nodeCount: 3 });
+  expect(readActionFile(actionFileText([]))).toEqual({ actions: [] });
 });
 
 test.each([
@@ -41,4 +42,27 @@ test.each([
   ['{"raftariumActions":1,"actions":[{"atUs":0,"action":{"kind":"explode"}}]}', "cannot read"],
 ])("readActionFile rejects %s and explains why", (text, reason) => {
   expect(() => readActionFile(text)).toThrow(reason);
+});
+
+function read(action: object): unknown {
+  const text = JSON.stringify({ raftariumActions: 1, actions: [{ atUs: 0, action }] });
+  return readActionFile(text).actions[0]!.action;
+}
+
+test("a handwritten request or link needs only the fields that matter", () => {
+  const request = { operation: "put", key: "fruit", value: "pear" };
+  expect(read({ kind: "request", request })).toMatchObject({
+    request: { ...request, nodeId: null },
+  });
+  const link = { source: 1, target: 2, cut: true };
+  expect(read({ kind: "link", link })).toMatchObject({ link: CUT });
+  expect(read({ kind: "links", links: [link] })).toMatchObject({ links: [CUT] });
+});
+
+test("a default hides neither a misspelled field nor the missing value of a put", () => {
+  const link = { source: 1, target: 2, delay: 50 };
+  expect(() => read({ kind: "link", link })).toThrow(/delayMs.*got delay$/);
+  expect(read({ kind: "link", link: { ...link, ...CUT } })).toMatchObject({ link: CUT });
+  const request = { operation: "put", key: "fruit" };
+  expect(() => read({ kind: "request", request })).toThrow("request.value to be string");
 });

@@ -87,7 +87,7 @@ describe("invalid actions", () => {
     [{ kind: "request", request: { ...PUT, key: "" } }, "cannot put: expected a key, got none"],
     [
       { kind: "request", request: { ...PUT, requestId: "a b" } },
-      "cannot put fruit: expected request_id of 1 to 100 letters, digits, dots and dashes, got a b",
+      "cannot put fruit: expected requestId of 1 to 100 letters, digits, dots and dashes, got a b",
     ],
     [
       { kind: "step", step: { what: "fire-timer", nodeId: 0 } },

@@ -249,9 +249,9 @@ function validateRequest(request: ClientRequest, nodeIds: readonly NodeId[]): vo
   const what = `${operation} ${key}`;
   if (key === "") throwFaultError(operation, "a key", "none");
   if (nodeId !== null) validateNodeId(what, nodeId, nodeIds);
-  validateNumberInRange(what, "timeout_ms", timeoutMs, Number.MAX_VALUE);
+  validateNumberInRange(what, "timeoutMs", timeoutMs, Number.MAX_VALUE);
   if (!REQUEST_ID.test(requestId)) {
-    throwFaultError(what, "request_id of 1 to 100 letters, digits, dots and dashes", requestId);
+    throwFaultError(what, "requestId of 1 to 100 letters, digits, dots and dashes", requestId);
   }
 }
 

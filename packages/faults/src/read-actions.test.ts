@@ -65,7 +65,7 @@ test.each([
       { atUs: 5, action: { kind: "heal" } },
       { atUs: 4, action: { kind: "heal" } },
     ],
-    "cannot read action 1: expected at_us of 5 or more, got 4",
+    "cannot read action 1: expected atUs of 5 or more, got 4",
   ],
 ])("readActions rejects the invalid list %j and reports where the error is", (input, message) => {
   expect(() => readActions(input)).toThrow(message);

@@ -48,7 +48,7 @@ export function readActions(input: unknown): readonly TimedAction[] {
   for (const [index, { atUs }] of result.data.entries()) {
     const previousUs = result.data[index - 1]?.atUs ?? 0;
     if (atUs < previousUs)
-      throwFaultError(`read action ${index}`, `at_us of ${previousUs} or more`, atUs);
+      throwFaultError(`read action ${index}`, `atUs of ${previousUs} or more`, atUs);
   }
   return result.data;
 }

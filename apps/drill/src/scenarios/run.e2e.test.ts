@@ -285,7 +285,7 @@ test.each([
   ["fails", 120_000, false, "inconclusive", /nor after a restart while etcd was available$/],
   ["is slow", 110_000, true, "inconclusive", /a normal start was slow too/],
 ])(
-  "a --ready command that fails after a start without etcd is judged by a normal start that %s",
+  "a --ready command that fails after a start without etcd is compared with a normal start that %s",
   async (_outcome, normalMs, isReady, status, reason) => {
     const { drill, program, awaitHook, watch } = drillOf();
     watch();

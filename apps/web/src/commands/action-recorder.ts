@@ -10,15 +10,27 @@ const ACTIONS_MAX = 5000;
 
 export function createActionRecorder() {
   const actions = createStore<readonly TimedAction[]>([]);
+  let nodeIds: readonly number[] = [];
+  let hasBegun = false;
   let speed = 0;
   let sinceMs = 0;
   let clusterUs = 0;
   const advanceClock = (nowMs: number) => {
     clusterUs += Math.max(0, nowMs - sinceMs) * 1000 * speed;
-    sinceMs = nowMs;
+    // A slow action is recorded after later ones, and must not set the clock back.
+    sinceMs = Math.max(sinceMs, nowMs);
   };
   return {
     actions,
+    /** Returns the nodes that the cluster had when the first action began. */
+    initialNodeIds: (): readonly number[] => nodeIds,
+    setNodeIds(current: readonly number[]): void {
+      if (!hasBegun) nodeIds = current;
+    },
+    /** Notes that an action begins. It may change the membership before it is recorded. */
+    begin(): void {
+      hasBegun = nodeIds.length > 0;
+    },
     /** Sets the rate of cluster time relative to wall-clock time. Zero means frozen. */
     setSpeed(next: number, nowMs: number): void {
       advanceClock(nowMs);
@@ -43,6 +55,7 @@ export function withRecording(
     ...commands,
     async act(action) {
       const nowMs = performance.now();
+      recorder.begin();
       const result = await commands.act(action);
       if (result.ok) recorder.record(action, nowMs);
       return result;
@@ -56,3 +69,6 @@ export function withRecording(
 
 /** The action recorder for the live cluster. */
 export const actionRecorder = createActionRecorder();
+
+/** Holds the controller of the running replay of an action file, which outlives its panel. */
+export const runningReplay = createStore<AbortController | null>(null);

@@ -1,5 +1,7 @@
 /** The root component: a grid that holds the bars, the cluster diagram and the panels. */
 import { useEffect } from "react";
+import { runningReplay } from "../commands/action-recorder.ts";
+import { Button } from "../ui/button.tsx";
 import { BottomPanels } from "./bottom.tsx";
 import { useBriefFirstScreen } from "../panels/first-screen.ts";
 import { Settings } from "./settings.tsx";
@@ -14,7 +16,7 @@ import { Notices } from "../ui/notices.tsx";
 import { StatusBar } from "../shell/status-bar.tsx";
 import { Toolbar } from "../shell/toolbar.tsx";
 import { TopBar } from "../shell/top-bar.tsx";
-import { useSelector, useTimeline } from "../state/hooks.ts";
+import { useSelector, useStore, useTimeline } from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
 import { walkthroughStore } from "../state/walkthrough.ts";
 import { Stage } from "../stage/stage.tsx";
@@ -29,12 +31,25 @@ const EditNotice = import.meta.hot && lazyComponent(() => import("../shell/edit-
 
 export function App() {
   const line = useSelector(walkthroughStore, (state) => state.line);
+  // Another data source gets a new App, and the replay must not go on in the cluster that is hidden.
+  useEffect(() => () => runningReplay.get()?.abort(), []);
   return (
     <>
       <Playground />
       {EditNotice && <EditNotice />}
       {line === null ? null : <Walkthrough line={line} />}
     </>
+  );
+}
+
+/** Shows on the stage that an action file is being replayed, whichever panels are open. */
+function StopReplay() {
+  const replay = useStore(runningReplay);
+  if (replay === null) return null;
+  return (
+    <Button className="autopilot primary" onClick={() => replay.abort()}>
+      Stop replaying the file
+    </Button>
   );
 }
 
@@ -66,7 +81,7 @@ function Playground() {
       <Settings place="column" />
       <PageArea as="main" className="stage-area" label="The cluster">
         {stage ?? (isLogEnlarged ? <EnlargedLog /> : <Stage />)}
-        {autopilotSeed === null ? null : <RunningAutopilot seed={autopilotSeed} />}
+        {autopilotSeed === null ? <StopReplay /> : <RunningAutopilot seed={autopilotSeed} />}
       </PageArea>
       <PageArea as="aside" className="side" label="Client and details">
         <SidePanels />

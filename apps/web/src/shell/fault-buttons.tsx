@@ -1,4 +1,5 @@
 /** One-click buttons for the most common faults, and for healing them. */
+import { leaderOf } from "@raftarium/observer";
 import { splitWithLeaderInMinority } from "../commands/partition.ts";
 import { combineResults } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
@@ -17,8 +18,13 @@ function Partition() {
       title="Cuts the network in two, with the leader on the smaller side"
       reason={commands.unavailable ?? (isAlone ? "A partition needs at least two nodes." : null)}
       onClick={() => {
-        const groups = splitWithLeaderInMinority(timeline.getState().view);
-        return commands.act({ kind: "partition", groups });
+        const { view } = timeline.getState();
+        const [groups, leader] = [splitWithLeaderInMinority(view), leaderOf(view)];
+        return commands.act({
+          kind: "partition",
+          groups,
+          ...(leader && { leaderId: leader.nodeId }),
+        });
       }}
     />
   );

@@ -12,7 +12,7 @@ export function CrashLeaderButton({ label = "Crash the leader" }: { readonly lab
       title={`Kills the process of node ${leaderId}; the others choose another leader`}
       reason={commands.unavailable ?? (leaderId === null ? "There is no leader." : null)}
       onClick={() =>
-        leaderId === null ? undefined : commands.act({ kind: "crash", nodeId: leaderId })
+        leaderId === null ? undefined : commands.act({ kind: "crash", nodeId: leaderId, leaderId })
       }
     />
   );

@@ -1,5 +1,6 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
 import { demonstrate } from "../questions/demonstrate.ts";
+import { rehearse } from "../rehearse.ts";
 import type { RuleDecision } from "../rules/decision.ts";
 import { RuleTracer } from "../rules/tracer.ts";
 import { challengeSolutionOf, challengeStartOf, type Challenge } from "./challenge.ts";
@@ -41,6 +42,7 @@ export function createReferee() {
       return tracker.isPastLimit;
     },
     demonstrate,
+    rehearse,
     /** Returns the last decision of a run that broke a rule, or null if there is none. */
     lastViolation(end: RunWithEndTime): RuleDecision | null {
       const tracer = new RuleTracer();

@@ -6,7 +6,7 @@ import {
   type ClusterCommands,
 } from "../../commands/types.ts";
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { clusterOf, killed } from "@raftarium/observer/testing";
 import { autopilotPauseMs, nextAutopilotAction } from "./autopilot.ts";
 import { createActionRecorder, withRecording } from "../../commands/action-recorder.ts";
@@ -54,21 +54,58 @@ test("actions are recorded in cluster time relative to the first action, and rej
   ]);
 });
 
+test("the recorder keeps the nodes from before the first action", async () => {
+  const recorder = createActionRecorder();
+  recorder.setNodeIds([1, 2, 3]);
+  const added = withRecording(fakeCommands([]), recorder).act({ kind: "add-node" });
+  recorder.setNodeIds([1, 2, 3, 4]);
+  await added;
+  expect(recorder.initialNodeIds()).toEqual([1, 2, 3]);
+});
+
+/** Replays actions on three nodes, of which node 2 leads. */
+function replay(
+  list: readonly ClusterAction[],
+  commands: ClusterCommands,
+  { nodeCount = 3, signal = new AbortController().signal } = {},
+): Promise<string> {
+  const actions = list.map((action, at) => ({ atUs: at * 1000, action }));
+  const view = { ...clusterOf([{}, { role: "leader" }, {}]), speed: 1 };
+  return replayRecordedActions({ actions, nodeCount }, commands, () => view, signal);
+}
+
 test("replay runs actions in order and freezes the cluster around step actions", async () => {
   const done: string[] = [];
-  const actions = [crash, step, step, { kind: "heal" } as const].map((action, at) => ({
-    atUs: at * 1000,
-    action,
-  }));
-  const pace = () => ({ speed: 1, frozen: false });
-  const rejections = await replayRecordedActions(
-    actions,
-    fakeCommands(done, "heal"),
-    pace,
-    new AbortController().signal,
-  );
+  const summary = await replay([crash, step, step, { kind: "heal" }], fakeCommands(done, "heal"));
   expect(done).toEqual(["crash", "freeze", "step", "step", "thaw"]);
-  expect(rejections).toEqual(["no"]);
+  expect(summary).toBe("3 of 4 actions were replayed. no");
+});
+
+test("only an action that was aimed at the leader changes the nodes of a replay", async () => {
+  const act = vi.fn<ClusterCommands["act"]>(async () => COMMAND_SUCCEEDED);
+  const partition = { kind: "partition", groups: [[1], [2, 3]] } as const;
+  const list = [partition, { kind: "crash", nodeId: 1, leaderId: 1 } as const, partition];
+  expect(await replay(list, { ...recordedCommands, act }, { nodeCount: 5 })).toMatch(
+    /began with 5 nodes, but the replay with 3\. Node 2 was the leader instead of node 1/,
+  );
+  expect(act.mock.calls.flat()).toMatchObject([
+    partition,
+    { nodeId: 2 },
+    { groups: [[2], [1, 3]] },
+  ]);
+});
+
+test("a replay stops during an action that hangs, and counts only what succeeded", async () => {
+  const stop = new AbortController();
+  const act: ClusterCommands["act"] = ({ kind }) =>
+    kind === "add-node"
+      ? new Promise(() => stop.abort())
+      : Promise.resolve({ ok: kind === "crash", message: "no" });
+  const request = { ...REQUEST_DEFAULTS, operation: "get", key: "k", requestId: "r" } as const;
+  const list = [crash, { kind: "request", request }, { kind: "add-node" }, crash] as const;
+  expect(await replay(list, { ...recordedCommands, act }, stop)).toBe(
+    "The replay was stopped. 1 of 4 actions were replayed. no",
+  );
 });
 
 test("the autopilot injects a fault only if a majority would remain, and repairs otherwise", () => {

@@ -1,12 +1,11 @@
 /** Controls for the autopilot and for saving, simulating and replaying recorded actions. */
-import type { TimedAction } from "@raftarium/faults";
-import { useRef, useState } from "react";
+import { useState } from "react";
 import { ActionButton } from "../../ui/action-button.tsx";
 import { TextButton } from "../../ui/button.tsx";
 import { downloadFile } from "../../share/save.ts";
 import { showNotice, showError, uiStore } from "../../state/ui.ts";
 import { useCommands, useServices, useStore } from "../../state/hooks.ts";
-import { actionRecorder } from "../../commands/action-recorder.ts";
+import { actionRecorder, runningReplay } from "../../commands/action-recorder.ts";
 import { SettingsGroup } from "./fields.tsx";
 import { replayRecordedActions } from "./replay.ts";
 
@@ -44,75 +43,58 @@ const loadFileCodecs = async () => ({
   ...(await import("@raftarium/protocol/file-text")),
 });
 
-/** Delay before the first action, so that the simulated cluster can elect a leader. */
-const BEFORE_US = 1_500_000;
-/** Time simulated after the last action, so that its effect is visible. */
-const AFTER_US = 1_000_000;
-
-/** Opens a simulation with the same number of nodes and the same recorded actions. */
-async function simulate(recorded: readonly TimedAction[], nodeCount: number): Promise<void> {
-  // Drop step actions: they refer to message ids, which differ in the simulation.
-  const actions = recorded
-    .filter(({ action }) => action.kind !== "step")
-    .map(({ atUs, action }) => ({ atUs: atUs + BEFORE_US, action }));
-  const last = actions.at(-1);
-  if (last === undefined) return showNotice("No actions have been recorded yet.");
-  const { encodeRunUrl } = await import("../../sources/simulation-url.ts");
-  const run = { seed: 42, nodeCount, actions };
-  const shared = { run, atUs: last.atUs + AFTER_US, traceHash: null };
-  const address = await encodeRunUrl(shared, location.href);
-  if (address === null)
-    showNotice("The actions do not fit into a simulation link. Save them to a file instead.");
-  else location.assign(address);
-}
-
 function RecordedActions() {
   const commands = useCommands();
-  const { timeline, simulation } = useServices();
+  const { timeline, simulation, source } = useServices();
   const recorded = useStore(actionRecorder.actions);
-  const replayController = useRef<AbortController | null>(null);
-  const [isReplaying, setReplaying] = useState(false);
+  const replay = useStore(runningReplay);
 
   const saveAll = async () => {
     // A simulation records its actions with exact times, so prefer its record to the UI's.
-    const actions = simulation === null ? recorded : (await simulation.moment(null)).run.actions;
+    const { actions, nodeCount } =
+      simulation === null
+        ? { actions: recorded, nodeCount: actionRecorder.initialNodeIds().length }
+        : (await simulation.moment(null)).run;
     if (actions.length === 0) showNotice("No actions have been recorded yet.");
     else {
       const { actionFileText } = await loadFileCodecs();
-      downloadFile([actionFileText(actions)], "application/json", "raftarium-actions.json");
+      downloadFile(
+        [actionFileText(actions, nodeCount)],
+        "application/json",
+        "raftarium-actions.json",
+      );
     }
   };
+  const simulate = async () => {
+    const { simulateActions } = await import("./simulate-actions.ts");
+    await simulateActions(recorded, actionRecorder.initialNodeIds());
+  };
   const run = async (file: File) => {
+    if (commands.unavailable !== null) return showNotice(commands.unavailable);
+    const stop = new AbortController();
+    runningReplay.set(stop);
     try {
       const { readActionFile, textOfFile } = await loadFileCodecs();
-      const actions = readActionFile(textOfFile(new Uint8Array(await file.arrayBuffer())));
-      const stop = new AbortController();
-      replayController.current = stop;
-      setReplaying(true);
-      const rejections = await replayRecordedActions(
-        actions,
-        commands,
-        () => timeline.getState().view,
-        stop.signal,
-      );
-      const done = `${actions.length - rejections.length} of ${actions.length} actions were replayed.`;
-      showNotice(rejections.length === 0 ? done : `${done} ${rejections[0]}`);
+      const list = readActionFile(textOfFile(new Uint8Array(await file.arrayBuffer())));
+      // In the past, each of `commands` would start a branch of its own.
+      const { seekUs } = timeline.getState();
+      if (seekUs !== null) await simulation?.rewind(seekUs, false);
+      const latestView = () => timeline.recording().view();
+      showNotice(await replayRecordedActions(list, source.commands, latestView, stop.signal));
     } catch (error) {
       showError(error);
     } finally {
-      setReplaying(false);
+      runningReplay.set(null);
     }
   };
   return (
     <p className="control-line">
       Your actions: <TextButton onClick={() => void saveAll()}>save to a file</TextButton>
       {simulation === null ? (
-        <TextButton onClick={() => void simulate(recorded, timeline.getState().view.nodes.length)}>
-          simulate them
-        </TextButton>
+        <TextButton onClick={() => void simulate().catch(showError)}>simulate them</TextButton>
       ) : null}
-      {isReplaying ? (
-        <TextButton onClick={() => replayController.current?.abort()}>stop the replay</TextButton>
+      {replay !== null ? (
+        <TextButton onClick={() => replay.abort()}>stop the replay</TextButton>
       ) : (
         <label className="text-button">
           replay a file

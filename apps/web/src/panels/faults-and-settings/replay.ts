@@ -1,50 +1,74 @@
 /** Replays recorded actions at their original cluster times. */
-import type { TimedAction } from "@raftarium/faults";
+import type { ActionFile } from "@raftarium/faults/action-file";
+import { LEADER_WAIT_US, NodeMapping, needsLeader } from "@raftarium/faults/node-mapping";
+import { leaderOf, type ClusterView } from "@raftarium/observer";
 import type { ClusterCommands } from "../../commands/types.ts";
 import { wait } from "../../base/wait.ts";
-
-/** The cluster's current speed and whether it is frozen. */
-export interface ClusterSpeed {
-  readonly speed: number;
-  readonly frozen: boolean;
-}
 
 const POLL_MS = 20;
 
 /**
- * Replays actions until the list ends or `signal` aborts, and returns the messages of those that
- * were rejected. Step actions run with the cluster frozen, as when they were recorded.
+ * Replays actions until all have ended or `signal` aborts, and returns a summary for the user. Step
+ * actions run with the cluster frozen, as when they were recorded.
  */
 export async function replayRecordedActions(
-  actions: readonly TimedAction[],
+  { actions, nodeCount }: ActionFile,
   commands: ClusterCommands,
-  getSpeed: () => ClusterSpeed,
+  getView: () => ClusterView,
   signal: AbortSignal,
-): Promise<readonly string[]> {
-  const rejections: string[] = [];
+): Promise<string> {
+  const leaderId = (): number | null => leaderOf(getView())?.nodeId ?? null;
+  const stopped = new Promise((resolve) => signal.addEventListener("abort", resolve));
+  /** Lets `durationUs` of cluster time pass, or less if `isOver`. Returns the time that has passed. */
+  async function pass(durationUs: number, isOver = (): boolean => false): Promise<number> {
+    let passedUs = 0;
+    while (passedUs < durationUs && !signal.aborted && !isOver()) {
+      const sinceMs = performance.now();
+      await wait(POLL_MS);
+      const { speed, frozen } = getView();
+      if (!frozen) passedUs += (performance.now() - sinceMs) * 1000 * speed;
+    }
+    return passedUs;
+  }
+  const foundCount = getView().nodes.length;
+  const mapping = new NodeMapping();
+  const requests: Promise<void>[] = [];
+  let firstFailure: string | undefined;
+  let succeededCount = 0;
   let clusterUs = actions[0]?.atUs ?? 0;
   let isStepping = false;
-  for (const { atUs, action } of actions) {
-    if (isStepping && action.kind !== "step") {
+  for (const { atUs, action: recorded } of actions) {
+    if (isStepping && recorded.kind !== "step") {
       await commands.thaw();
       isStepping = false;
     }
-    while (clusterUs < atUs && !signal.aborted) {
-      const sinceMs = performance.now();
-      await wait(POLL_MS);
-      const { speed, frozen } = getSpeed();
-      if (!frozen) clusterUs += (performance.now() - sinceMs) * 1000 * speed;
-    }
+    // No time passes between steps, except through the steps themselves.
+    clusterUs += isStepping ? atUs - clusterUs : await pass(atUs - clusterUs);
+    if (needsLeader(recorded)) await pass(LEADER_WAIT_US, () => leaderId() !== null);
     if (signal.aborted) break;
+    const action = mapping.adapt(recorded, leaderId());
+    if (action === null) continue;
     if (action.kind === "step" && !isStepping) {
       await commands.freeze();
       isStepping = true;
     }
+    const done = commands.act(action).then(({ ok, message }) => {
+      if (ok) succeededCount += 1;
+      else firstFailure ??= message;
+    });
     // Do not wait for a client request to finish before replaying the next action.
-    const done = commands.act(action);
-    if (action.kind === "request") continue;
-    const { ok, message } = await done;
-    if (!ok) rejections.push(message);
+    if (action.kind === "request") requests.push(done);
+    else await Promise.race([done, stopped]);
   }
-  return rejections;
+  if (!signal.aborted) await Promise.race([Promise.all(requests), stopped]);
+  return [
+    signal.aborted && "The replay was stopped.",
+    `${succeededCount} of ${actions.length} actions were replayed.`,
+    (nodeCount ?? foundCount) !== foundCount &&
+      `The recording began with ${nodeCount} nodes, but the replay with ${foundCount}.`,
+    mapping.differences[0],
+    firstFailure,
+  ]
+    .filter(Boolean)
+    .join(" ");
 }

@@ -1,7 +1,7 @@
 /** Loads and shows the 'Pending events' panel while the cluster is frozen. */
 import { useEffect } from "react";
 import { actionRecorder } from "../../commands/action-recorder.ts";
-import { useTimeline } from "../../state/hooks.ts";
+import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 
 const PendingEvents = lazyComponent(() => import("./pending-events.tsx"));
@@ -11,5 +11,7 @@ export function LazyPendingEventsPanel() {
   const speed = useTimeline((state) => state.view.speed);
   // Tell the action recorder how fast cluster time now passes.
   useEffect(() => actionRecorder.setSpeed(frozen ? 0 : speed, performance.now()), [frozen, speed]);
+  const nodeIds = useTimeline(({ view }) => view.nodes.map(({ nodeId }) => nodeId), isJsonEqual);
+  useEffect(() => actionRecorder.setNodeIds(nodeIds), [nodeIds]);
   return frozen ? <PendingEvents /> : null;
 }
