@@ -134,6 +134,11 @@ test.for([1, 2, 3])(
           .match(/\/\?life=\S+/g)!
           .at(-1)!,
     );
+    const [, seconds] = [...simulation.output().matchAll(/ at (\d+\.\d)\d+ s:/g)].at(-1)!;
+    await page
+      .locator(".tape-clock", { hasText: `00:${seconds!.padStart(4, "0")}` })
+      .first()
+      .waitFor();
     await button("Why?").click();
     await region("Walkthrough")
       .locator("[aria-current=step]")

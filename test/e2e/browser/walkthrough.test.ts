@@ -98,8 +98,13 @@ test("a step shows its rule, values and challenge, and its code loads on demand 
   await button("Play").click();
   await expect.poll(currentStep).toContain("learn that entry 3 is committed");
   expect(await page.locator("pre mark").first().innerText()).toContain("leaderCommit");
+  await walkthrough()
+    .getByRole("listitem")
+    .filter({ hasText: /stores? entry 3/ })
+    .first()
+    .click();
   await button("Whole function").click();
-  expect(await page.locator("pre").innerText()).toContain("isWellFormed");
+  expect(await page.locator("pre").first().innerText()).toContain("isWellFormed");
   await button("Back to live").click();
 });
 
@@ -193,4 +198,19 @@ test("Why? shows the moment of a violation that no step explains", async () => {
   await page.getByText("No recorded step that broke a rule").waitFor();
   await page.locator(".past-mark").waitFor();
   expect(consoleErrors).toEqual([]);
+});
+
+test("a granted vote names both of its rules", async () => {
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await page.goto(`${site.url}?simulate=42`);
+  await button(/^Node \d, leader/).waitFor();
+  await button("Crash the leader").click();
+  await button(/^Node \d, leader, term [2-9]/).waitFor();
+  await button("Replay").first().click();
+  await button(/votes? for node \d in term/)
+    .first()
+    .click();
+  await walkthrough().getByText("One vote per term, and the up-to-date check").waitFor();
+  await button("Code").click();
+  await expectMarksInView();
 });

@@ -70,7 +70,7 @@ const GRANTED_VOTE = {
   label: "Rules",
   title: "One vote per term, and the up-to-date check",
   text: "A node votes for at most one candidate in each term, and only for one whose log is at least as up-to-date as its own.",
-  source: "sections 5.2 and 5.4.1",
+  source: "section 5.2 and section 5.4.1",
 };
 
 /** Returns the step's rule, or else the invariant whose check failed. */
