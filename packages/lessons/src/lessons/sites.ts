@@ -34,12 +34,6 @@ const THREE_SITES: SiteLayout = [2, 2, 1];
 const ONE_TRIP = `${DEFAULT_ROUND_TRIP_MS} ms`;
 const TWO_TRIPS = `${2 * DEFAULT_ROUND_TRIP_MS} ms`;
 
-/** The usual headline names the sites whose loss stops writes, which would reveal the answers. */
-const VIEW = {
-  shows: "ring",
-  headline: "A write needs a quorum: three of the five nodes.",
-} as const;
-
 const FIRST_NODE = { but: [] };
 
 /** A layout fills its sites in the order of the ids, so `leader`, `a` and `b` will be in site A. */
@@ -90,7 +84,7 @@ export const sitesLesson: Lesson = {
           "The leader commits as soon as a quorum has the entry. The followers learn that later.",
         ),
       ),
-      view: VIEW,
+      view: { shows: "ring" },
       tasks: [setLayout(TWO_SITES), put("fruit", "pear", { to: "leader", as: "pear" })],
       until: requestSucceeded("pear"),
       requires: [stillLeads("leader"), keepsRoundTrip],
@@ -113,7 +107,7 @@ export const sitesLesson: Lesson = {
         ),
         rightOption("It commits, because three voters are left."),
       ),
-      view: VIEW,
+      view: { shows: "ring" },
       tasks: [crashSiteOf("c"), put("fruit", "plum", { to: "leader", as: "plum" })],
       until: requestSucceeded("plum"),
       requires: [stillLeads("leader"), ...keepsSites(TWO_SITES)],
@@ -134,7 +128,7 @@ export const sitesLesson: Lesson = {
           "A membership change is a log entry, so it needs a quorum too.",
         ),
       ),
-      view: VIEW,
+      view: { shows: "ring" },
       tasks: [restartSiteOf("c"), crashSiteOf("leader"), waitUntil("a node of site B times out")],
       until: all(noLeader, candidatesAtLeast(1)),
       requires: keepsSites(TWO_SITES),
@@ -157,7 +151,7 @@ export const sitesLesson: Lesson = {
           "The leader sends to all followers in parallel, so their round trips overlap.",
         ),
       ),
-      view: VIEW,
+      view: { shows: "ring" },
       tasks: [
         restartSiteOf("leader"),
         setLayout(THREE_SITES),
@@ -192,7 +186,7 @@ export const sitesLesson: Lesson = {
         ),
         rightOption("Yes, because together they are a quorum."),
       ),
-      view: VIEW,
+      view: { shows: "ring" },
       tasks: [
         crashSiteOf("second"),
         waitUntil("another node leads", converged),
