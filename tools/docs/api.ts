@@ -124,7 +124,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   [
     "open requests and streams of a connection",
     formatCount(REQUESTS_PER_CONNECTION_MAX),
-    "the client queues further ones",
+    "the client queues further ones; ours opens another connection",
   ],
   [
     "unanswered renewals on a keep-alive stream",

@@ -3,6 +3,7 @@ import * as http2 from "node:http2";
 import { connect as connectTcp, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { Code, ConnectError } from "@connectrpc/connect";
+import { fullDuplex } from "@raftarium/grpc/full-duplex";
 import { createIdentityCheck, parseHost, type CertificateFiles } from "@raftarium/grpc/tls";
 import type { Channel } from "@raftarium/services/client";
 import { ResponseWindows, WATCH_PATH } from "./response-windows.ts";
@@ -85,7 +86,7 @@ export class Http2Channel implements Channel {
     this.#owner = owner;
     this.#socket = openSocket(url, options.certificates ?? null);
     this.#session = http2.connect(url, {
-      createConnection: () => this.#socket,
+      createConnection: () => fullDuplex(this.#socket),
       settings: ResponseWindows.SETTINGS,
       // Unsent requests count against this limit, and beyond the default of 10 MB, responses are reset.
       maxSessionMemory: 2 ** 31 - 1,
@@ -280,8 +281,8 @@ export class Http2Channel implements Channel {
 
   #updateRef(): void {
     if (this.#hasEnded) return;
-    if (this.#streamCount > 0 || (this.#probe !== null && !this.isRetired)) this.#session.ref();
-    else this.#session.unref();
+    if (this.#streamCount > 0 || (this.#probe !== null && !this.isRetired)) this.#socket.ref();
+    else this.#socket.unref();
   }
 
   #end(error: Error): void {

@@ -175,7 +175,7 @@ test("SIGSTOP for the tool's process group also suspends the command", async () 
   await expect.poll(() => readProcStat(worker)?.state).toMatch(/[TD]/);
 });
 
-test("SIGTERM for the whole job is passed on only to a child outside the process group", async () => {
+test("SIGTERM for the whole job is forwarded only to a child outside the process group", async () => {
   const job = `env -i sh -c 'sh worker.sh; true' & setsid sh -c 'echo "daemon $$"; exec sleep 60'`;
   const tool = start("lock job --ttl 600 -- sh");
   tool.child.stdin!.end(`${job}\n`);
