@@ -85,14 +85,22 @@ test("a small frame has its link's theme, and shows the fault that all links sha
   expect(await frame.locator("html").getAttribute("data-theme")).toBe("light");
 });
 
-test("on a phone, no power button covers a node of a lesson's small ring", async () => {
+test("on a phone, an exercise shows its faults, and no power button covers a node", async () => {
   const page = await openPage({
-    viewport: { width: 390, height: 700 },
+    viewport: { width: 390, height: 844 },
     hasTouch: true,
     isMobile: true,
   });
-  await page.goto("?lesson=figure-8");
-  await buttonOf(page, "Do it for me").waitFor();
+  await page.goto(`${linkWith(LOSS)}&editor`);
+  await leaderOf(page).waitFor();
+  await buttonOf(page, "Faults and settings").click();
+  await page.getByLabel("Disk of node 2").selectOption({ index: 1 });
+  await page.getByLabel("Title").fill("A lossy network");
+  await page.getByLabel("Text").fill("Elect node 1.");
+  await page.getByLabel("Start from").selectOption("moment");
+  await buttonOf(page, "Create the link").click();
+  await page.goto((await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!);
+  await page.getByText("All links: 10 % lost · Node 2: slow disk").waitFor();
   await buttonOf(page, "Crash node 1").waitFor();
   const covering =
     await page.evaluate(`[...document.querySelectorAll(".node-controls")].flatMap((node) => {

@@ -7,6 +7,7 @@ import { showNotice } from "../state/ui.ts";
 import { fontStyle } from "./fonts.ts";
 import { imageOf } from "./picture.ts";
 import { SLIDE_SIZE, STAGE_TOP, slideToSvg, type Slide } from "./slide.ts";
+import { withWebmDuration } from "./webm-duration.ts";
 
 export interface Clip {
   readonly lengthMs: number;
@@ -73,7 +74,8 @@ export async function saveVideo(clip: Clip): Promise<void> {
     await renderer.paint(clip.slideAt(Math.min(elapsedMs(), lengthMs)));
     if (elapsedMs() >= endMs) recorder.stop();
   }
-  const video = await recorded;
+  const durationMs = elapsedMs();
+  const video = await withWebmDuration(await recorded, durationMs);
   if (video.size === 0) throw new Error("This browser recorded no frames: save a picture instead.");
   downloadFile([video], mimeType, mimeType.includes("webm") ? "raftarium.webm" : "raftarium.mp4");
 }
