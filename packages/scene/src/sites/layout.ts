@@ -25,6 +25,8 @@ const MARGIN = 5;
 /** The height of a band above or below the ring that is left to the labels. */
 const BAND = 42;
 const NODE_RADIUS_MIN = 18;
+/** A narrower drawing has two sites one above the other. */
+const SIDE_BY_SIDE_WIDTH_MIN = 480;
 const ASPECT_MAX = 2.6;
 
 interface Ring {
@@ -103,8 +105,9 @@ function ringsByCost(): readonly Ring[] {
 function turnOf({ size, positions }: Layout, sites: readonly Site[]): number {
   const [first = 0, second = 0, third = 0] = sites.map(({ nodeIds }) => nodeIds.length);
   const firstOnTop = (1 - first) / 2;
-  // Two sites stand side by side in a wide drawing.
-  if (third === 0) return firstOnTop - (size.width > 1.2 * size.height ? positions.size / 4 : 0);
+  // Only the width decides, because the height changes between the steps of a lesson.
+  if (third === 0)
+    return firstOnTop - (size.width >= SIDE_BY_SIDE_WIDTH_MIN ? positions.size / 4 : 0);
   if (first !== second || second === third) return firstOnTop;
   // Five nodes keep their usual places. With more, the odd site goes to the top.
   return positions.size === 5 ? 0 : (1 + third) / 2;
@@ -200,7 +203,7 @@ function ringLayoutOf(plain: Layout, sites: readonly Site[], ring: Ring): Layout
 
 function outlineOf(layout: Layout, site: Site): SiteOutline {
   // A narrow caption needs the corners of its cell.
-  const isNarrow = layout.captionRoom!.halfWidth < 60;
+  const isNarrow = layout.captionRoom!.halfWidth <= 60;
   const radius = isNarrow ? 0.6 * layout.timerRadius : layout.timerRadius + 5;
   const corners = site.nodeIds.flatMap((nodeId) => {
     const { x, y, halfWidth, halfHeight } = cellOf(layout, layout.positions.get(nodeId)!);

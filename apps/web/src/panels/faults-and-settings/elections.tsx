@@ -14,7 +14,6 @@ const CHOICES = [
 ] as const;
 
 export function Elections() {
-  const timing = useTimeline(({ view }) => timingOf(view));
   const change = useSettingChange();
   const rules = useTimeline(({ view }) => electionRulesOf(view), isJsonEqual);
   const choose = (choice: number): void => {
