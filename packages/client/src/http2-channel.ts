@@ -1,6 +1,7 @@
 /** One HTTP/2 connection to a node: its handshake, its keepalive pings and its load. */
 import * as http2 from "node:http2";
 import { connect as connectTcp, isIP, type Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { fullDuplex } from "@raftarium/grpc/full-duplex";
@@ -61,6 +62,8 @@ export class Http2Channel implements Channel {
   /** True once the node has sent its SETTINGS frame. */
   wasEstablished = false;
   readonly #socket: Socket;
+  /** The stream under the session, which is the socket itself on current versions of Node.js. */
+  readonly #duplex: Duplex;
   readonly #session: http2.ClientHttp2Session;
   readonly #windows: ResponseWindows;
   readonly #silenceMs: number | undefined;
@@ -85,8 +88,9 @@ export class Http2Channel implements Channel {
     this.#silenceMs = options.silenceMs;
     this.#owner = owner;
     this.#socket = openSocket(url, options.certificates ?? null);
+    this.#duplex = fullDuplex(this.#socket);
     this.#session = http2.connect(url, {
-      createConnection: () => fullDuplex(this.#socket),
+      createConnection: () => this.#duplex,
       settings: ResponseWindows.SETTINGS,
       // Unsent requests count against this limit, and beyond the default of 10 MB, responses are reset.
       maxSessionMemory: 2 ** 31 - 1,
@@ -221,6 +225,7 @@ export class Http2Channel implements Channel {
     );
     if (isWatch) stream.on("readable", () => (this.#watchBytes += stream.readableLength));
     this.#windows.track(stream);
+    if (this.#duplex !== this.#socket) startIterating(stream);
     this.#streamCount += 1;
     this.#updateRef();
     stream.once("response", () => this.onResponse());
@@ -292,6 +297,23 @@ export class Http2Channel implements Channel {
     this.#probe?.resolve(error);
     this.#owner.onChange();
   }
+}
+
+/**
+ * Starts the iterator from which Connect will read. Over a JavaScript stream, a response can close
+ * before its `response` event, and an iterator that starts then fails with "Premature close".
+ */
+function startIterating(stream: http2.ClientHttp2Stream): void {
+  const chunks = stream[Symbol.asyncIterator]();
+  const first = chunks.next();
+  // Connect never reads the response of a request that has failed.
+  first.catch(() => {});
+  stream[Symbol.asyncIterator] = async function* () {
+    const result = await first;
+    if (result.done !== true) yield result.value;
+    yield* chunks;
+    return undefined;
+  };
 }
 
 function openSocket(url: string, certificates: CertificateFiles | null): Socket {

@@ -1,7 +1,7 @@
 /** Tests `connectNodes` against nodes that are paused or that close their connections. */
 import { once } from "node:events";
 import { createServer as createHttp2Server, type ServerHttp2Session } from "node:http2";
-import { createServer, type Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { listenOnLoopback, servePuts } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectNodes, type ConnectOptions } from "./connect.ts";
@@ -85,4 +85,25 @@ test("a request right after a ping timeout does not cause an unhandled error", a
   aborting.abort();
   expect(await second).toMatchObject({ outcome: "unknown", code: "canceled" });
   expect(sessions).toHaveLength(2);
+});
+
+test("on older versions of Node.js, a response that arrives in one read succeeds", async () => {
+  const versions = vi
+    .spyOn(process, "versions", "get")
+    .mockReturnValue({ node: "22.0.0" } as never);
+  onTestFinished(() => versions.mockRestore());
+  const { address } = await servePuts((_call, done) => done(null, {}));
+  // The proxy delivers what the node sends in batches.
+  const proxy = createServer((near) => {
+    const far = connect(Number(address.split(":")[1]), "127.0.0.1").on("error", () => {});
+    const timer = setInterval(() => near.write((far.read() as Buffer | null) ?? ""), 20);
+    near
+      .on("error", () => {})
+      .on("close", () => clearInterval(timer))
+      .pipe(far);
+  });
+  onTestFinished(() => void proxy.close());
+  const client = clientOf([`127.0.0.1:${await listenOnLoopback(proxy)}`]);
+  for (let count = 0; count < 10; count += 1)
+    expect(await client.put({ key })).toMatchObject({ outcome: "ok" });
 });
