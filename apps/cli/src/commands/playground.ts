@@ -76,7 +76,7 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
     command(name, description).argument("<node>", "node ID", parseInteger(1));
 
   program.commandsGroup("Playground nodes:");
-  command("cluster", "print the processes, the speed and the cut links").action(() =>
+  command("cluster", "print the processes, the speed and the link faults").action(() =>
     run(({ callPlayground }) =>
       callPlayground(method.getCluster, {}, clusterText, clusterJson, "read"),
     ),

@@ -3,7 +3,7 @@
  * uses the node ids again, so its observations must not be merged with the earlier ones.
  */
 
-/** What a node reports about itself. An id is 0 if the node does not know it. */
+/** The ids that a node reports about itself. An id is 0 if the node does not know it. */
 export interface NodeIdentity {
   readonly nodeId: bigint;
   readonly clusterId: bigint;

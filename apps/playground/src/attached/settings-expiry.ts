@@ -1,6 +1,6 @@
 /**
  * Detects that the nodes have dropped their faults, because `attach` was suspended or disconnected.
- * Sending the settings again would then inject faults that nobody has requested.
+ * Sending the settings again would then inject faults without a request.
  */
 
 /**
