@@ -50,9 +50,7 @@ export function formatState(terms: Terms, state: LogState): string {
 
 /** Quotes a string, so that it does not pass for a number or a boolean. */
 export function formatValue(value: unknown): string {
-  return typeof value === "string" || typeof value === "object"
-    ? JSON.stringify(value)
-    : String(value);
+  return typeof value === "number" ? String(value) : (JSON.stringify(value) ?? "undefined");
 }
 
 /** Describes the commitIndex of an observed node, which started with the commitIndex `before`. */
