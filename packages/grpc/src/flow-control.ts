@@ -4,10 +4,12 @@
  * data is being read, and narrow where many streams may go unread:
  *
  * - Peer streams and the responses of relayed calls are always read, and have wide windows.
- * - Requests share one wide window per connection, and admission/request-windows.ts sizes their own.
+ * - Requests share the window of `growRequestWindow`, and admission/request-windows.ts decides which
+ *   connections get more than narrow shares.
  * - A client's responses have the window of `clientWindowBytes`.
  */
 import type { Http2Session } from "node:http2";
+import type { Readable } from "node:stream";
 
 /**
  * A link of 100 Mbit/s with a round trip of 200 ms holds 2.5 MB. A window needs more than twice as
@@ -34,6 +36,50 @@ export const RESPONSE_CONNECTION_WINDOW_BYTES = 2 ** 31 - 1;
 export function clientWindowBytes(busyWatchCount: number): number {
   const shares = 2 ** Math.ceil(Math.log2(Math.max(2, busyWatchCount)));
   return Math.max(NARROW_WINDOW_BYTES, (2 * WIDE_WINDOW_BYTES) / shares);
+}
+
+/**
+ * The part of the window for requests that wide uploads leave free. A Node.js client spends a scarce
+ * connection window on its oldest streams, so a new call would wait for all of them.
+ */
+const SPARE_WINDOW_BYTES = 1024 * 1024;
+/** The rest holds what the link carries in this time, which is three long round trips. */
+const REQUEST_WINDOW_MS = 600;
+/** A shorter burst may have come from a buffer, and says little about the link. */
+const SAMPLE_MS_MIN = 150;
+
+/**
+ * Grows the connection window for a client's requests with the highest rate that its link has shown.
+ * A wide one would queue the client's pings and lease renewals behind its uploads on a slow link.
+ */
+export function growRequestWindow(session: Http2Session, connection: Readable): void {
+  let windowBytes = SPARE_WINDOW_BYTES;
+  let sampleStartMs = -Infinity;
+  let sampleBytes = 0;
+  session.setLocalWindowSize(windowBytes);
+  // This listener comes first, because the session sends the update when it parses the bytes.
+  connection.prependListener("data", ({ length }: Buffer) => {
+    const nowMs = performance.now();
+    if (nowMs - sampleStartMs > REQUEST_WINDOW_MS) [sampleStartMs, sampleBytes] = [nowMs, 0];
+    sampleBytes += length;
+    const bytesPerMs = sampleBytes / Math.max(SAMPLE_MS_MIN, nowMs - sampleStartMs);
+    const bytes = Math.min(
+      WIDE_WINDOW_BYTES,
+      SPARE_WINDOW_BYTES + Math.floor(bytesPerMs * REQUEST_WINDOW_MS),
+    );
+    if (bytes <= windowBytes || session.destroyed) return;
+    // The stream of a peer behind a proxy has widened the window already.
+    windowBytes = Math.max(bytes, session.state.effectiveLocalWindowSize ?? 0);
+    session.setLocalWindowSize(windowBytes);
+  });
+}
+
+/** Returns each request's share of its connection's window, in few steps because each takes a frame. */
+export function requestWindowBytes(session: Http2Session, requestCount: number): number {
+  const sharedBytes = (session.state.effectiveLocalWindowSize ?? 0) - SPARE_WINDOW_BYTES;
+  let bytes = WIDE_WINDOW_BYTES - SPARE_WINDOW_BYTES;
+  while (bytes > NARROW_WINDOW_BYTES && bytes * Math.max(1, requestCount) > sharedBytes) bytes /= 2;
+  return Math.max(NARROW_WINDOW_BYTES, bytes);
 }
 
 /** Resizes the windows of all streams of a connection, because node:http2 cannot resize only one. */
@@ -64,8 +110,8 @@ export class StreamWindows {
     this.#wantedBytes = bytes;
     if (bytes === this.#sentBytes || this.#session.destroyed) return;
     // Node.js ends a session that has more than ten unacknowledged SETTINGS frames. Only narrowing
-    // is urgent.
-    if (bytes > this.#sentBytes && this.#unacknowledgedCount > 0) return;
+    // is urgent, and it has at most seven steps.
+    if (bytes > this.#sentBytes && this.#unacknowledgedCount > 1) return;
     this.#sentBytes = bytes;
     this.#unacknowledgedCount += 1;
     this.#session.settings({ initialWindowSize: bytes }, () => {

@@ -1,5 +1,5 @@
 /**
- * Widens the windows of the connections that upload large requests, within a bound on memory.
+ * Widens the stream windows of the connections that upload large requests, within a bound on memory.
  *
  * A wide window also applies to the connection's requests that must wait, and node:http2 does not
  * report what a paused stream buffers. Such a request is therefore read ahead and counted, and is
@@ -7,7 +7,12 @@
  */
 import type { Http2Session } from "node:http2";
 import type { Readable } from "node:stream";
-import { NARROW_WINDOW_BYTES, StreamWindows, WIDE_WINDOW_BYTES } from "../flow-control.ts";
+import {
+  NARROW_WINDOW_BYTES,
+  StreamWindows,
+  WIDE_WINDOW_BYTES,
+  requestWindowBytes,
+} from "../flow-control.ts";
 
 /** The most bytes that a paused request buffers: a narrow window plus its stream's buffer. */
 export const PAUSED_BYTES_MAX = 128 * 1024;
@@ -21,6 +26,8 @@ const OVERFLOW_FACTOR = 16;
 interface Connection {
   readonly windows: StreamWindows;
   readonly held: Set<Readable>;
+  /** The number of unary requests that have not been delivered. */
+  requestCount: number;
 }
 
 export class RequestWindows {
@@ -39,13 +46,20 @@ export class RequestWindows {
     this.#wideCountMax = Math.floor((IN_FLIGHT_FACTOR * budgetBytes) / WIDE_WINDOW_BYTES);
   }
 
+  /** Counts a request from its headers on, because a client may send the bodies one after another. */
+  count(session: Http2Session | undefined, change: 1 | -1): void {
+    if (session !== undefined) this.#connectionOf(session).requestCount += change;
+  }
+
   /** Widens a connection's windows if there is room. Call it while an admitted request arrives. */
   widen(session: Http2Session | undefined, requestBytes: number): void {
     if (requestBytes <= NARROW_WINDOW_BYTES || session === undefined || session.destroyed) return;
     const connection = this.#connectionOf(session);
+    const bytes = requestWindowBytes(session, connection.requestCount);
+    if (bytes === NARROW_WINDOW_BYTES) return this.#narrow(connection);
     if (!this.#wide.delete(connection) && !this.#makeRoom()) return;
     this.#wide.add(connection);
-    connection.windows.resize(WIDE_WINDOW_BYTES);
+    connection.windows.resize(bytes);
   }
 
   /**
@@ -104,7 +118,7 @@ export class RequestWindows {
         else body.resume();
       }
     });
-    const connection = { windows, held };
+    const connection = { windows, held, requestCount: 0 };
     this.#connections.set(session, connection);
     session.once("close", () => this.#wide.delete(connection));
     return connection;

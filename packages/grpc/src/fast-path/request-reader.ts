@@ -2,7 +2,7 @@
  * Reads the request messages of a gRPC call. A message reserves its size in the request budget as
  * soon as its prefix arrives, and is decompressed and delivered when the admission queue allows.
  */
-import { constants, type ServerHttp2Stream } from "node:http2";
+import { constants, type Http2Session, type ServerHttp2Stream } from "node:http2";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
 import type { Admission } from "../admission/admission.ts";
 import { BUDGETED_BYTES_MIN, tooManyRequests } from "../admission/request-budget.ts";
@@ -25,6 +25,8 @@ export interface RequestSink {
 
 export class RequestReader implements BudgetedRequest {
   readonly #stream: ServerHttp2Stream;
+  /** A closed stream no longer refers to its session. */
+  readonly #session: Http2Session | undefined;
   readonly #sink: RequestSink;
   readonly #admission: Admission;
   /** The received bytes that have not been taken as a message yet. */
@@ -44,6 +46,8 @@ export class RequestReader implements BudgetedRequest {
     this.#stream = stream;
     this.#sink = sink;
     this.#admission = admission;
+    this.#session = stream.session;
+    if (!sink.hasRequestStream) admission.budget.windows.count(this.#session, 1);
   }
 
   get receivedBytes(): number {
@@ -85,6 +89,7 @@ export class RequestReader implements BudgetedRequest {
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    if (!this.#sink.hasRequestStream) this.#admission.budget.windows.count(this.#session, -1);
     this.#buffers = [];
     this.#compressed = null;
     this.#flow();
@@ -114,7 +119,7 @@ export class RequestReader implements BudgetedRequest {
   }
 
   #hold(): void {
-    this.#endHold ??= this.#admission.budget.windows.hold(this.#stream.session, this.#stream, () =>
+    this.#endHold ??= this.#admission.budget.windows.hold(this.#session, this.#stream, () =>
       this.reject(tooManyRequests()),
     );
   }
@@ -148,7 +153,7 @@ export class RequestReader implements BudgetedRequest {
     else if (!this.#stream.readableEnded) {
       this.#flow();
       if (this.#reservation !== null)
-        this.#admission.budget.windows.widen(this.#stream.session, this.#reservation.bytes);
+        this.#admission.budget.windows.widen(this.#session, this.#reservation.bytes);
     } else if (!this.#sink.hasRequestStream || this.#bufferedBytes > 0)
       this.#sink.end(this.#framingError());
     else {

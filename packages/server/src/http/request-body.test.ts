@@ -21,6 +21,7 @@ test("a large body widens its connection, and one that was read ahead still wait
     });
     request.on("end", () => server.emit("bodyRead"));
   });
+  server.on("session", (accepted) => accepted.setLocalWindowSize(8 * MIB));
   const session = connect(`http://127.0.0.1:${await listenOnLoopback(server)}`);
   onTestFinished(() => {
     session.destroy();
@@ -29,7 +30,7 @@ test("a large body widens its connection, and one that was read ahead still wait
   const headers = { ":method": "POST", "content-length": MIB };
   const post = () => once(session.request(headers).end(Buffer.alloc(MIB)).resume(), "close");
   await post();
-  expect(session.remoteSettings.initialWindowSize).toBe(8 * MIB);
+  expect(session.remoteSettings.initialWindowSize).toBe(7 * MIB);
 
   const other = { receivedBytes: MIB, resume() {}, reject() {}, abort() {} };
   const held = budget.reserve("another client", MIB, other) as BudgetReservation;
@@ -39,4 +40,6 @@ test("a large body widens its connection, and one that was read ahead still wait
   budget.release(held);
   await posted;
   expect(lengths).toEqual([MIB, MIB]);
+  await post();
+  expect(session.remoteSettings.initialWindowSize).toBe(7 * MIB);
 });
