@@ -14,15 +14,17 @@ const INTERVAL_MS = 50;
 const PROGRESS_BYTES_MIN = 64 * 1024;
 
 export class ImpliedHeartbeats {
-  /** The stream's last message, if a leader sent it. */
+  /** The stream's last message, if a leader sent it to replicate its log. */
   #last: Envelope | null = null;
   #bytes = 0;
   #sinceMs = 0;
 
   /** Records a complete frame, with its message if it has one. */
   onFrame(envelope: Envelope | null): void {
-    const type = envelope?.message.type;
-    this.#last = type === "append-entries" || type === "install-snapshot" ? envelope : null;
+    // During a snapshot, prevLogIndex is 0. A response would make the leader resend a slow chunk.
+    const isAppend =
+      envelope?.message.type === "append-entries" && envelope.message.prevLogIndex > 0;
+    this.#last = isAppend ? envelope : null;
     this.#bytes = 0;
   }
 
