@@ -102,7 +102,7 @@ test("an endpoint that missed the probe takes over if it belongs to the target",
 
 test("a full target, which grants no lease, is told from the source by its cluster id", async () => {
   const [source, target] = [await startStore([]), await startStore(["a"], { cluster: "other" })];
-  const noSpace = { action: 1, alarm: 1, memberID: 1n };
+  const noSpace = { action: 1, alarm: 1, memberID: 1n } as const;
   await valueOf(target.client.call(Maintenance.method.alarm, noSpace, "write"));
   const run = await importOnce(source.address, target.address, "--replace");
   expect(run).toMatchObject({ exitCode: 0, output: expect.stringContaining("deleted 1 key") });
