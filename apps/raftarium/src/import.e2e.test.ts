@@ -4,6 +4,9 @@ import type { Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { Auth, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { startCluster, type ClusterOptions } from "@raftarium/server/embedded";
+import { once } from "node:events";
+import { createServer, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 
 const ALL_KEYS = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
@@ -98,6 +101,21 @@ test("an endpoint that missed the probe takes over if it belongs to the target",
   stop.abort();
   expect(await run).toMatchObject({ exitCode: 0 });
   expect(await stateOf(client)).toMatchObject({ keys: ["a", "b"] });
+});
+
+test("an import logs in at another member if the source's first member has no leader", async () => {
+  const [source, target] = [await startStore(["a"]), await startStore([])];
+  const leaderless = createServer().on("stream", (stream: ServerHttp2Stream) => {
+    const unavailable = { "content-type": "application/grpc", "grpc-status": 14 };
+    stream.on("error", () => {}).resume();
+    // A real member also waits for a leader before it refuses.
+    setTimeout(() => stream.destroyed || stream.respond(unavailable, { endStream: true }), 300);
+  });
+  onTestFinished(() => void leaderless.close());
+  await once(leaderless.listen(0, "127.0.0.1"), "listening");
+  const from = `127.0.0.1:${(leaderless.address() as AddressInfo).port},${source.address}`;
+  const run = await importOnce(from, target.address, "--from-user", "root:r", "--timeout", "20s");
+  expect(run).toMatchObject({ exitCode: 0 });
 });
 
 test("a full target, which grants no lease, is told from the source by its cluster id", async () => {

@@ -141,7 +141,10 @@ export class RemoteStore {
   }
 
   /** Asks every endpoint for a lease. Returns the responses, of which there is at least one. */
-  lookUpLease(ID: bigint): Promise<LeaseLookup[]> {
+  async lookUpLease(ID: bigint): Promise<LeaseLookup[]> {
+    // The lookups share one login, which would fail them all at a member without a leader. This
+    // read logs in with failover.
+    await this.#range({ key: ZERO, countOnly: true });
     return this.#retryImportRequest(async () => {
       const late = new AbortController();
       let timer: NodeJS.Timeout | undefined;
