@@ -71,6 +71,8 @@ export class Http2Channel implements Channel {
   readonly #abandonListeners = new Set<() => void>();
   /** The requests that wait for room in the frame queue, oldest first. */
   readonly #waiting: (() => void)[] = [];
+  /** The watches to which the node has not yet responded. */
+  readonly #newWatches = new Set<http2.ClientHttp2Stream>();
   #streamCount = 0;
   /** An estimate of the bytes that the connection's watches have received. */
   #watchBytes = 0;
@@ -135,6 +137,10 @@ export class Http2Channel implements Channel {
 
   get isBusy(): boolean {
     return this.#watchBytes >= BULK_BYTES;
+  }
+
+  get isCreatingWatch(): boolean {
+    return this.#newWatches.size > 0;
   }
 
   replace(isUrgent = false): void {
@@ -223,7 +229,12 @@ export class Http2Channel implements Channel {
       isWatch ? { ...WATCH_PRIORITY, ...headers } : headers,
       options,
     );
-    if (isWatch) stream.on("readable", () => (this.#watchBytes += stream.readableLength));
+    if (isWatch) {
+      stream.on("readable", () => (this.#watchBytes += stream.readableLength));
+      this.#newWatches.add(stream);
+      for (const event of ["response", "close"])
+        stream.once(event, () => this.#newWatches.delete(stream));
+    }
     this.#windows.track(stream);
     if (this.#duplex !== this.#socket) startIterating(stream);
     this.#streamCount += 1;

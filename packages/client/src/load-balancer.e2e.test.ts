@@ -188,6 +188,15 @@ test.each([
   expect(calls).toEqual(expected);
 });
 
+test("a write follows a watch that is being created on a busy connection, and a read does not", async () => {
+  stopClock();
+  const { client, calls } = await startBalancer(() => (calls.length === 1 ? 200_000 : 0));
+  await watch(client, { key }).next();
+  await client.put({ key });
+  await Promise.all([watch(client, { key }).next(), client.put({ key }), client.range({ key })]);
+  expect(calls.slice(2).toSorted()).toEqual(["put 1", "range 2", "watch 1"]);
+});
+
 test("watches and calls beyond a connection's stream limit use further connections", async () => {
   stopClock();
   const { client, calls } = await startBalancer(() => {}, { maxConcurrentStreams: 5 });
