@@ -5,7 +5,7 @@
 import { hasProc, listProcesses, type ListedProcess } from "./process-table.ts";
 import { KILL_ROUNDS_MAX, readEnvironment, trySendSignal } from "./process-tree.ts";
 
-/** Without /proc, the marker cannot be read, so a child must be seen while its parent runs. */
+/** A child whose marker is unreadable or cleared, as under sudo, must be seen while its parent runs. */
 const SCAN_INTERVAL_MS = 1000;
 
 export class CommandProcesses {
@@ -14,6 +14,8 @@ export class CommandProcesses {
   /** The processes that are older than the command. */
   readonly #older: ReadonlySet<string>;
   readonly #ownGroupPid: number | undefined;
+  /** True if no other program, such as a part of a pipeline, was in this process's group. */
+  readonly #wasAlone: boolean;
   /** The result of the last scan, in which a parent usually precedes its children. */
   #members: readonly ListedProcess[] = [];
 
@@ -27,12 +29,12 @@ export class CommandProcesses {
     this.#marker = marker;
     this.#older = new Set(all.map(identityOf));
     this.#ownGroupPid = all.find(({ pid }) => pid === process.pid)?.groupPid;
+    this.#wasAlone = all.filter(({ groupPid }) => groupPid === this.#ownGroupPid).length === 1;
   }
 
   /** Tracks the command's descendants until `exited` is aborted. */
   track(commandPid: number, exited: AbortSignal): void {
     this.#scan(commandPid);
-    if (this.#hasProc) return;
     const timer = setInterval(() => this.#scan(commandPid), SCAN_INTERVAL_MS);
     exited.addEventListener("abort", () => clearInterval(timer));
   }
@@ -63,7 +65,7 @@ export class CommandProcesses {
     const all = listProcesses() ?? this.#members.filter(({ pid }) => trySendSignal(pid, 0));
     const candidates = all.filter((entry) => !this.#older.has(identityOf(entry)));
     const known = new Set(this.#members.map(identityOf));
-    // If this process leads its group, no caller shares it, so its orphans are the command's.
+    // If this process leads its group and was alone in it, the group's orphans are the command's.
     const led = new Set(
       all.filter((entry) => entry.groupPid === process.pid).map(({ pid }) => pid),
     );
@@ -72,7 +74,7 @@ export class CommandProcesses {
         (entry) =>
           entry.pid === commandPid ||
           known.has(identityOf(entry)) ||
-          (led.has(entry.pid) && !led.has(entry.parentPid)) ||
+          (this.#wasAlone && led.has(entry.pid) && !led.has(entry.parentPid)) ||
           (this.#hasProc && readEnvironment(entry.pid)?.includes(this.#marker) === true),
       ),
     );

@@ -92,11 +92,11 @@ export function listProcesses(): readonly ListedProcess[] | null {
   if (hasProc())
     return readRunningProcStats().map((stat) => ({ ...stat, started: String(stat.startTicks) }));
   const columns = ["pid", "ppid", "pgid", "state", "lstart"].flatMap((name) => ["-o", `${name}=`]);
-  const { status, stdout } = spawnSync("ps", ["-A", ...columns], { encoding: "utf8" });
-  if (status !== 0) return null;
-  return [...stdout.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S+) +(.*\S)/gm)].flatMap(
+  const ps = spawnSync("ps", ["-A", ...columns], { encoding: "utf8" });
+  if (ps.status !== 0) return null;
+  return [...ps.stdout.matchAll(/^ *(\d+) +(\d+) +(\d+) +(\S+) +(.*\S)/gm)].flatMap(
     ([, pid, parentPid, groupPid, state = "", started = ""]) =>
-      hasExited(state)
+      hasExited(state) || Number(pid) === ps.pid
         ? []
         : { pid: Number(pid), parentPid: Number(parentPid), groupPid: Number(groupPid), started },
   );

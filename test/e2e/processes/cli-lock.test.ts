@@ -31,7 +31,7 @@ const holderOf = async (name: string) =>
 const isRunning = (pid: number) => !hasExited(readProcStat(pid)?.state ?? "X");
 
 /** Starts the tool with the arguments of a shell command line. */
-function start(args: string, { terminal = false, hasProc = true } = {}) {
+function start(args: string, { terminal = false, hasProc = true, before = "" } = {}) {
   const directory = mkdtempSync(join(tmpdir(), "lock-"));
   writeFileSync(join(directory, "worker.sh"), WORKER);
   writeFileSync(
@@ -39,7 +39,7 @@ function start(args: string, { terminal = false, hasProc = true } = {}) {
     'Object.defineProperty(process, "platform", { value: "darwin" });',
   );
   const node = `"${process.execPath}" ${hasProc ? "" : "--require ./macos.cjs"}`;
-  const line = `echo "tool $$"; exec ${node} "${PROGRAM}" --endpoints ${endpoint} ${args}`;
+  const line = `echo "tool $$"; ${before} exec ${node} "${PROGRAM}" --endpoints ${endpoint} ${args}`;
   const running = terminal
     ? startChildProcess("script", ["-qefc", line, "/dev/null"], directory)
     : startChildProcess("setsid", ["--wait", "sh", "-c", line], directory);
@@ -184,6 +184,16 @@ test("SIGTERM for the whole job is forwarded only to a child outside the process
   await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
   expect([tool.signals(), isRunning(daemon)]).toEqual([1, false]);
   expect(await holderOf("job")).toBeDefined();
+});
+
+test("an orphan of another program in the tool's process group is left alone", async () => {
+  const before = `(until [ -e go ] || [ -e finish ]; do sleep 0.05; done; (sh worker.sh &); echo "orphaned 1") &`;
+  const tool = start("lock shared --ttl 600 -- sh -c 'touch go; exec sleep 60'", { before });
+  await Promise.all([tool.pidOf("worker"), tool.pidOf("orphaned")]);
+  const pid = await tool.pidOf("tool");
+  process.kill(pid, "SIGTERM");
+  await expect.poll(() => !isRunning(pid) || tool.signals() > 0).toBe(true);
+  expect(tool.signals()).toBe(0);
 });
 
 test("a lost lease signals the command although the witness was killed", async () => {
