@@ -171,9 +171,11 @@ test("the keyboard keeps its place in What happened, and opens a pending message
   await simulate(3);
   for (const name of ["Freeze", "Put", "Put"]) await button(name).click();
   const list = page.getByRole("list", { name: "What happened" });
-  const [request, election] = [list.locator("li").first(), list.locator("li").last()];
-  await request.getByRole("button", { name: "Stop waiting" }).press("Enter");
-  await request.getByText("Unknown", { exact: true }).waitFor();
+  const request = list.locator("li", { has: page.getByText("Unknown", { exact: true }) });
+  const election = list.locator("li").last();
+  // The latest request has this button in the Result, so the list has only the earlier one's.
+  await list.getByRole("button", { name: "Stop waiting" }).press("Enter");
+  await request.waitFor();
   expect(await request.locator(":focus").count()).toBe(1);
   await page.keyboard.press("Tab");
   expect(await list.locator(":focus").count()).toBe(0);

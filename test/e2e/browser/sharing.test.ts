@@ -101,6 +101,9 @@ test("on a phone, an exercise shows its faults, and no power button covers a nod
   await buttonOf(page, "Create the link").click();
   await page.goto((await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!);
   await page.getByText("All links: 10 % lost · Node 2: slow disk").waitFor();
+  // A shorter window gives the ring its smallest size.
+  await page.setViewportSize({ width: 390, height: 700 });
+  await buttonOf(page, "Crash node 3").waitFor({ state: "detached" });
   await buttonOf(page, "Crash node 1").waitFor();
   const covering =
     await page.evaluate(`[...document.querySelectorAll(".node-controls")].flatMap((node) => {
