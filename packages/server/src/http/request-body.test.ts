@@ -1,7 +1,7 @@
 /** Tests the request budget for bodies that arrive over HTTP/2. */
 import { once } from "node:events";
 import { connect, createServer } from "node:http2";
-import { RequestBudget, type BudgetReservation } from "@raftarium/grpc";
+import { RequestBudget } from "@raftarium/grpc";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { readBody } from "./request-body.ts";
@@ -33,7 +33,7 @@ test("a large body widens its connection, and one that was read ahead still wait
   expect(session.remoteSettings.initialWindowSize).toBe(7 * MIB);
 
   const other = { receivedBytes: MIB, resume() {}, reject() {}, abort() {} };
-  const held = budget.reserve("another client", MIB, other) as BudgetReservation;
+  const held = budget.reserve("another client", MIB, other) as never;
   const posted = post();
   await once(server, "bodyRead");
   expect(lengths).toEqual([MIB]);
