@@ -1,6 +1,5 @@
 /** Counts the bytes that a server may send to a client without waiting for it. */
 import { createServer, type ServerHttp2Stream } from "node:http2";
-import { promisify } from "node:util";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { NodeConnection } from "./node-connection.ts";
@@ -41,7 +40,7 @@ test("a response may have 8 MiB in flight beside many quiet watches", async () =
 test("unread watches share 16 MiB, block no call, and return their shares when they end", async () => {
   const { watches, windowOfCall } = await connectWithWatches(32, flood);
   const session = watches[0]!.session!;
-  const ping = promisify(session.ping.bind(session)) as () => Promise<unknown>;
+  const ping = () => new Promise((resolve) => session.ping(resolve));
   const unreadBytes = () => watches.reduce((sum, watch) => sum + watch.readableLength, 0);
   for (let before = -1; before < unreadBytes();) {
     before = unreadBytes();
