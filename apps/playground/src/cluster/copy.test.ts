@@ -26,6 +26,7 @@ function options(dumps: readonly string[], frozen = true): ClusterCopyOptions {
     processes: () => [{ nodeId: 1, incarnation: 2, health: "running" }],
     route: () => ({ nodeId: 1, control: { copy } }),
     links: () => [],
+    sitesField: () => undefined,
     timing: () => null,
   };
   return {
