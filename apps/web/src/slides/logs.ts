@@ -13,11 +13,12 @@ export interface SlideLogs {
   readonly fromIndex: number;
 }
 
-const COLUMNS_MAX = 12;
+const COLUMNS_MAX = 10;
 const CELL_WIDTH_MAX = 210;
 const NAME_WIDTH = 150;
 const REMARK_WIDTH = 250;
-const CHARACTER_WIDTH = 7.5;
+/** A command shrinks to this width per character before it is truncated. */
+const CHARACTER_WIDTH = 6.6;
 const LABEL = { family: "sans", size: 14, weight: 450 } as const;
 
 function drawCell(

@@ -30,7 +30,7 @@ export default function SiteMenu({ name, anchor, onClose }: SiteMenuProps) {
     <Menu
       anchor={anchor}
       label={`What to do to site ${name}`}
-      title={unavailable}
+      title={unavailable ?? `Site ${name}`}
       items={siteActionsOf(view, site).map((item) => ({
         ...item,
         reason: unavailable ?? item.reason,
