@@ -55,7 +55,7 @@ export class CatchUpLines {
         (snapshotIndex ?? 0) < targetIndex &&
           "It received and applied what was committed without it",
       ),
-      replay: { kind: "catch-up", nodeId, index: targetIndex, fromUs, toUs: timeUs },
+      replay: { kind: "catch-up", nodeId, index: appliedIndex, fromUs, toUs: timeUs },
     };
   }
 
