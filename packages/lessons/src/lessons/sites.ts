@@ -27,6 +27,7 @@ import {
   restartSiteOf,
   setLayout,
 } from "../tasks/sites.ts";
+import { sides } from "../view/marks.ts";
 import { waitUntil } from "../tasks/time.ts";
 
 const TWO_SITES: SiteLayout = [3, 2];
@@ -128,7 +129,7 @@ export const sitesLesson: Lesson = {
           "A membership change is a log entry, so it needs a quorum too.",
         ),
       ),
-      view: { shows: "ring" },
+      view: { shows: "ring", evidence: [sides] },
       tasks: [restartSiteOf("c"), crashSiteOf("leader"), waitUntil("a node of site B times out")],
       until: all(noLeader, candidatesAtLeast(1)),
       requires: keepsSites(TWO_SITES),
