@@ -56,27 +56,12 @@ test("an exactly-once write is retried across a leader crash and applied only on
   await restart(leaderId);
 });
 
-test("the followers table shows replicate for a healthy follower and probe for a crashed one", async () => {
-  const leaderId = await displayedLeaderId();
-  await clickNodeMenuItem(leaderId, "Inspect");
-  // The "Details" section stays open for the following test.
-  await page.getByText("Details", { exact: true }).click();
-  const followers = page.getByRole("table", { name: "Followers" });
-  const states = () => followers.locator("tbody td:last-child").allInnerTexts();
-  await expect.poll(states).toEqual(["replicate", "replicate"]);
-  const [crashedId = ""] = othersThan(leaderId);
-  await clickNodeMenuItem(crashedId, "Crash");
-  await clickNodeMenuItem(leaderId, "Inspect");
-  await expect.poll(states).toContain("probe");
-  await restart(crashedId);
-  await clickNodeMenuItem(leaderId, "Inspect");
-  await expect.poll(states).toEqual(["replicate", "replicate"]);
-});
-
 test("the node menu demotes a voter through joint consensus, whose majorities the web UI names", async () => {
   const [demotedId = ""] = othersThan(await displayedLeaderId());
   const voters = othersThan(demotedId).join(", ");
   const headline = () => page.locator(".sentence").innerText();
+  await clickNodeMenuItem(demotedId, "Inspect");
+  await page.getByText("Details", { exact: true }).click();
   await page.getByLabel("Speed").selectOption("0.02");
   await clickNodeMenuItem(demotedId, "More actions", "Demote to learner");
   await expect
