@@ -4,6 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { Driver, messages, observations, only, optionsFor, recovered } from "../test/driver.ts";
 import { voters } from "../test/driver.ts";
+import { ONE_CHUNK_AT_FIRST } from "../test/snapshots.ts";
 import type { Effect, Message, RaftOptions, SnapshotMetadata } from "./index.ts";
 import { appendResponse } from "./testing/messages.ts";
 
@@ -90,7 +91,7 @@ describe("the leader's side", () => {
   });
 
   test("the leader ignores a response about another snapshot or from another node", () => {
-    const node = leader();
+    const node = leader(ONE_CHUNK_AT_FIRST);
     node.receive(3, rejection());
     node.step({ ...chunk, data, done: false });
     expect(reads(node.receive(3, response(4, false, 4)))).toEqual([]);
@@ -145,15 +146,16 @@ describe("pipelining", () => {
    * Starts a snapshot transfer of `size` bytes to node 3. The returned `respond` and `wait` return
    * the offsets of the chunks that the leader sends as a result.
    */
-  function transferOf(size: number, overrides: Partial<RaftOptions> = {}) {
-    const node = leader({ inflightAppendsMax: 4, electionTicksMax: 1000, ...overrides });
+  function transferOf(size: number, overrides: Partial<RaftOptions> = {}, firstOffsets = [0]) {
+    const defaults = { inflightAppendsMax: 4, electionTicksMax: 1000, ...ONE_CHUNK_AT_FIRST };
+    const node = leader({ ...defaults, ...overrides });
     const serveReads = (effects: readonly Effect[]): number[] => [
       ...messages(effects, "install-snapshot").map(({ offset }) => offset),
       ...reads(effects).flatMap(({ offset }) =>
         serveReads(node.step({ ...chunk, offset, data, done: offset + 4 === size })),
       ),
     ];
-    expect(serveReads(node.receive(3, rejection()))).toEqual([0]);
+    expect(serveReads(node.receive(3, rejection()))).toEqual(firstOffsets);
     return {
       respond: (offset: number) => serveReads(node.receive(3, response(offset))),
       wait: (ticks: number) =>
@@ -164,6 +166,21 @@ describe("pipelining", () => {
         }),
     };
   }
+
+  test("a snapshot transfer starts with as many chunks as fit into one append", () => {
+    const { respond } = transferOf(400, { bytesPerAppendMax: 11 }, [0, 4]);
+    expect(respond(4)).toEqual([8, 12]);
+  });
+
+  test("the first snapshot window has at least one chunk, and at most inflightAppendsMax", () => {
+    expect(transferOf(400, { bytesPerAppendMax: 1 }, [0]).respond(4)).toEqual([4, 8]);
+    expect(transferOf(400, { bytesPerAppendMax: 400 }, [0, 4, 8, 12]).respond(4)).toEqual([16]);
+  });
+
+  test("the leader resends only one chunk if the first snapshot window times out", () => {
+    const { wait } = transferOf(400, { bytesPerAppendMax: 12, electionTicksMin: 10 }, [0, 4, 8]);
+    expect(wait(12)).toEqual([0]);
+  });
 
   test("the snapshot window grows by one chunk per acknowledgment, up to inflightAppendsMax", () => {
     const { respond } = transferOf(400);

@@ -13,7 +13,7 @@ import {
 } from "../test/driver.ts";
 import { encodeConfiguration } from "./index.ts";
 import type { Entry, Message, RaftOptions } from "./index.ts";
-import { data, metadata, chunk } from "../test/snapshots.ts";
+import { data, metadata, chunk, ONE_CHUNK_AT_FIRST } from "../test/snapshots.ts";
 import { append, appendResponse } from "./testing/messages.ts";
 
 function installed(snapshotIndex: number, nextOffset: number, done = false, term = 6): Message {
@@ -44,7 +44,7 @@ describe("§7 InstallSnapshot: the leader", () => {
   }
 
   test("a follower that needs compacted entries receives the snapshot in chunks", () => {
-    const node = leader({ observing: true });
+    const node = leader({ observing: true, ...ONE_CHUNK_AT_FIRST });
     const reads = only(node.receive(2, rejection()), "read-snapshot-chunk");
     expect(reads).toEqual([
       { kind: "read-snapshot-chunk", to: 2, snapshotIndex: 10, offset: 0, bytesMax: 4 },
@@ -108,7 +108,7 @@ describe("§7 InstallSnapshot: the leader", () => {
   });
 
   test("the chunk timeout adapts to a slow link so that chunks are not resent repeatedly", () => {
-    const node = leader();
+    const node = leader(ONE_CHUNK_AT_FIRST);
     node.receive(2, rejection());
     const chunkTicks = 60;
     let readCount = 0;

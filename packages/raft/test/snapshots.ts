@@ -23,3 +23,6 @@ export function chunk(
     done: end >= data.length,
   };
 }
+
+/** A transfer starts with as many chunks as fit into one append, and the driver's have 4 bytes. */
+export const ONE_CHUNK_AT_FIRST = { bytesPerAppendMax: 4 };
