@@ -152,11 +152,16 @@ export async function startOneNodePlayground(
 }
 
 /**
- * Runs `simulate`, and returns its standard output. A synchronous call would keep `fetch` from
- * noticing that the playground has closed an idle connection.
+ * Runs a script of package.json, and returns its standard output. A synchronous call would keep
+ * `fetch` from noticing that the playground has closed an idle connection.
  */
-function simulate(checkout: Checkout, flags: readonly string[], exitCode: number): Promise<string> {
-  const args = [...argumentsOfScript(checkout, "simulate"), ...flags];
+function runScript(
+  checkout: Checkout,
+  name: string,
+  flags: readonly string[],
+  exitCode: number,
+): Promise<string> {
+  const args = [...argumentsOfScript(checkout, name), ...flags];
   return new Promise((resolve, reject) => {
     const child = execFile(
       process.execPath,
@@ -166,7 +171,7 @@ function simulate(checkout: Checkout, flags: readonly string[], exitCode: number
         const status = child.exitCode ?? child.signalCode;
         if (status === exitCode) resolve(stdout);
         else
-          reject(new Error(`expected simulate to exit with ${exitCode}, got ${status}: ${stderr}`));
+          reject(new Error(`expected ${name} to exit with ${exitCode}, got ${status}: ${stderr}`));
       },
     );
   });
@@ -211,13 +216,20 @@ export async function listOutputs(
   for (const command of FAULTS) await run(command);
 
   const flags = "--seed 1 --nodes 3 --seconds 1 --json --recording".split(" ");
-  const report = await simulate(checkout, [...flags, join(folder, "simulated.jsonl.gz")], 0);
+  const recording = join(folder, "simulated.jsonl.gz");
+  const report = await runScript(checkout, "simulate", [...flags, recording], 0);
   // The report's inner fields depend on the seed's run, which may change.
   return [
     ...lines,
     ...Object.keys(JSON.parse(report) as object).map((key) => `json simulate => .${key}`),
     ...(checkout.isAfter("0.6.0") ? await listSequenceFields(checkout, folder) : []),
+    ...(checkout.isAfter("0.9.0") ? await listGradeFields(checkout) : []),
   ];
+}
+
+async function listGradeFields(checkout: Checkout): Promise<string[]> {
+  const grades = await runScript(checkout, "exercises", ["--json", "isUpToDate"], 0);
+  return fieldsOfLines("exercises", grades);
 }
 
 /**
@@ -241,7 +253,7 @@ async function listSequenceFields(checkout: Checkout, folder: string): Promise<s
   );
   const flags = "--seeds 1 --nodes 3 --seconds 1 --commands 50 --json --state-machine".split(" ");
   // The command exits with 1, because it finds the violation.
-  const stdout = await simulate(checkout, [...flags, file], 1);
+  const stdout = await runScript(checkout, "simulate", [...flags, file], 1);
   const { smallest, sequences } = JSON.parse(stdout) as { smallest: object; sequences: object };
   return fieldsOf({ smallest, sequences }, "json simulate --state-machine => ");
 }
