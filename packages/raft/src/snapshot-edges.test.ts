@@ -172,14 +172,18 @@ describe("pipelining", () => {
     expect(respond(4)).toEqual([8, 12]);
   });
 
-  test("the first snapshot window has at least one chunk, and at most inflightAppendsMax", () => {
-    expect(transferOf(400, { bytesPerAppendMax: 1 }, [0]).respond(4)).toEqual([4, 8]);
-    expect(transferOf(400, { bytesPerAppendMax: 400 }, [0, 4, 8, 12]).respond(4)).toEqual([16]);
+  test.each([
+    [{ bytesPerAppendMax: 1 }, [0], [4, 8]],
+    [{ bytesPerAppendMax: 400, inflightAppendsMax: 3 }, [0, 4, 8], [12]],
+    [{ bytesPerAppendMax: 400, inflightAppendsMax: 256 }, [0, 4, 8, 12], [16, 20]],
+  ])("the first snapshot window has one to four chunks with %o", (overrides, first, next) => {
+    expect(transferOf(400, overrides, first).respond(4)).toEqual(next);
   });
 
-  test("the leader resends only one chunk if the first snapshot window times out", () => {
+  test("each chunk of the first window extends its timeout, after which one chunk is resent", () => {
     const { wait } = transferOf(400, { bytesPerAppendMax: 12, electionTicksMin: 10 }, [0, 4, 8]);
-    expect(wait(12)).toEqual([0]);
+    expect(wait(29)).toEqual([]);
+    expect(wait(3)).toEqual([0]);
   });
 
   test("the snapshot window grows by one chunk per acknowledgment, up to inflightAppendsMax", () => {

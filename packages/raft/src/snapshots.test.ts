@@ -97,7 +97,7 @@ describe("§7 InstallSnapshot: the leader", () => {
   });
 
   test("the leader resends a lost chunk as long as the follower responds to heartbeats", () => {
-    const node = leader();
+    const node = leader(ONE_CHUNK_AT_FIRST);
     node.receive(2, rejection());
     completeRead(node, 0);
     node.tick(8);

@@ -24,5 +24,5 @@ export function chunk(
   };
 }
 
-/** A transfer starts with as many chunks as fit into one append, and the driver's have 4 bytes. */
+/** The driver's chunks have 4 bytes, and a transfer starts with no more than fit into one append. */
 export const ONE_CHUNK_AT_FIRST = { bytesPerAppendMax: 4 };
