@@ -296,7 +296,8 @@ export class Http2Channel implements Channel {
   }
 
   #updateRef(): void {
-    if (this.#hasEnded) return;
+    // A destroyed socket adds a listener for each `ref`, and warns about a leak after ten.
+    if (this.#hasEnded || this.#socket.destroyed) return;
     if (this.#streamCount > 0 || (this.#probe !== null && !this.isRetired)) this.#socket.ref();
     else this.#socket.unref();
   }

@@ -87,6 +87,27 @@ test("a request right after a ping timeout does not cause an unhandled error", a
   expect(sessions).toHaveLength(2);
 });
 
+test("a connection that closes with many calls in flight prints no warning", async () => {
+  const warn = vi.spyOn(process, "emitWarning");
+  onTestFinished(() => warn.mockRestore());
+  const sockets: Socket[] = [];
+  let streamCount = 0;
+  const server = createHttp2Server().on("connection", (socket: Socket) => sockets.push(socket));
+  server.on("stream", (stream) =>
+    stream
+      .on("error", () => undefined)
+      .resume()
+      .on("end", () => (streamCount += 1)),
+  );
+  onTestFinished(() => void server.close());
+  const client = clientOf([`127.0.0.1:${await listenOnLoopback(server)}`]);
+  const puts = Array.from({ length: 20 }, () => client.put({ key }));
+  await expect.poll(() => streamCount).toBe(20);
+  for (const socket of sockets) socket.destroy();
+  for (const put of puts) expect(await put).toMatchObject({ outcome: "unknown" });
+  expect(warn).not.toHaveBeenCalled();
+});
+
 test("on older versions of Node.js, a response that arrives in one read succeeds", async () => {
   const versions = vi
     .spyOn(process, "versions", "get")
