@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => site?.close());
 
-for (const { name, steps } of LESSONS) {
+for (const { name, steps, question } of LESSONS) {
   test(`every step of the lesson ${name} completes`, async () => {
     const tab = await openWebKit();
     await tab.goto(`${site.url}?lesson=${name}`);
@@ -27,7 +27,12 @@ for (const { name, steps } of LESSONS) {
       await click(tab, "Do it for me");
       await waitForText(tab, "✓ Done");
     }
-    if (name === LESSONS.at(-1)?.name) await waitForText(tab, "Explore on your own");
+    if (name !== LESSONS.at(-1)?.name) return;
+    // The course ends after the closing question of its last lesson.
+    await click(tab, "Next");
+    await waitForText(tab, question.title);
+    await click(tab, "Do it for me");
+    await waitForText(tab, "Explore on your own");
   });
 }
 
