@@ -223,6 +223,7 @@ test("a hash after a restore does not confirm the commands that a diverged state
     verifiedIndex: 10,
     isUnverifiable: true,
     acknowledged: { firstIndex: 3, lastIndex: 3 },
+    acknowledgedSinceRestore: { firstIndex: 12, lastIndex: 12 },
   });
 });
 

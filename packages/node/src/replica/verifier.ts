@@ -111,7 +111,11 @@ export class Verifier {
 
   /** The commands that this node has acknowledged as the leader, and that are not verified yet. */
   get acknowledged(): IndexRange | null {
-    if (this.isUnverifiable) return this.#replaced;
+    return this.isUnverifiable ? this.#replaced : this.acknowledgedSinceRestore;
+  }
+
+  /** The unverified commands of the current state. `acknowledged` omits them while `isUnverifiable`. */
+  get acknowledgedSinceRestore(): IndexRange | null {
     return this.#acknowledged.firstIndex === 0 ? null : { ...this.#acknowledged };
   }
 

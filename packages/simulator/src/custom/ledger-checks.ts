@@ -124,14 +124,14 @@ export class LedgerChecks implements ClientChecks {
     for (const { id, index, amount, leader } of this.#responses) {
       const found = bookings.get(id)?.amount ?? null;
       if (found === amount) continue;
-      const { acknowledged } = leader.replica.verifier;
+      const { acknowledged, acknowledgedSinceRestore } = leader.replica.verifier;
       // The fault model excludes a faulty leader whose state is lost before it has reported its commands.
       const isLost = amount !== null && this.mayDiffer && !running.includes(leader);
       const excused = [
         ...replica.state.disputes,
         ...(amount === null ? [] : this.#uncompared),
-        ...(isLost && acknowledged ? [acknowledged] : []),
-      ];
+        ...(isLost ? [acknowledged, acknowledgedSinceRestore] : []),
+      ].filter((range) => range !== null);
       if (excused.some((range) => range.firstIndex <= index && index <= range.lastIndex)) continue;
       return this.fail(
         `node ${leader.nodeId} reported command ${id} at index ${index} as ${amount ?? "failed"}, ` +
