@@ -1,4 +1,4 @@
-# Runs the nightly tests of `see` and of editing the algorithm when their own code changes.
+# Runs the nightly tests of `see`, of the web UI and of editing the algorithm when their code changes.
 name: Changed code
 
 on:
@@ -10,10 +10,11 @@ on:
       - test/e2e/see/**
       - apps/playground/src/local/**
       - apps/playground/src/web-ui/**
-      - apps/web/**/*edit*
-      - apps/web/bin/rule-code.ts
+      - apps/web/**
+      - packages/lessons/**
+      - packages/scene/**
       - docs/guides/change-the-algorithm.md
-      - test/e2e/browser/*edit*
+      - test/e2e/browser/**
   pull_request:
     paths: *paths
 
@@ -33,4 +34,4 @@ jobs:
           go-version: stable
           cache: false
       # Installing tools requires root.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "test:nightly e2e/see edit checkout-path"
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "test:nightly e2e/see e2e/browser checkout-path"

@@ -7,7 +7,6 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 /** The files that take longest. They start early, so that none of them runs alone at the end. */
 const LONG_FILES: readonly string[] = [
   "test/deterministic/simulation/command.test.ts",
-  "test/deterministic/simulation/sequences.test.ts",
   "test/deterministic/simulation/mutants.test.ts",
   "test/deterministic/simulation/simulation.test.ts",
   "test/deterministic/simulation/stored-state.test.ts",
@@ -22,6 +21,8 @@ const LONG_FILES: readonly string[] = [
   "test/e2e/compatibility/state-machines.test.ts",
   "test/e2e/processes/membership.test.ts",
   "test/e2e/processes/procedures.test.ts",
+  "test/e2e/processes/full-disk.test.ts",
+  "test/e2e/processes/drill.test.ts",
 ];
 
 const isLong = ({ moduleId }: TestSpecification): boolean =>

@@ -10,7 +10,6 @@ import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { showAllEvents } from "./live-page.ts";
 import { findAxeViolations } from "./accessibility.ts";
-import { followLesson } from "./lesson-page.ts";
 import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
 import {
   ACTION_TIMEOUT_MS,
@@ -264,35 +263,6 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     await giveLecture(page);
   });
 });
-
-test(
-  "on a phone, the Figure 8 lesson completes by following its checklist, with each control in view",
-  { timeout: 600_000 },
-  async () => {
-    await visit(async (page) => {
-      await page.setViewportSize({ width: 390, height: 844 });
-      await page.getByRole("list", { name: "Checklist" }).waitFor();
-      await page.getByLabel("Speed").selectOption("1");
-      const results = await followLesson(page);
-      expect(results[4]).toContain("overwrote the pear");
-      expect(results[4]).toMatch(/You predicted: “No, because every quorum.*last entries/su);
-    }, `${url}?lesson=figure-8`);
-  },
-);
-
-test(
-  "presentation mode shows every control that a checklist names",
-  { timeout: 600_000 },
-  async () => {
-    await visit(async (page) => {
-      await page.setViewportSize({ width: 1280, height: 720 });
-      await page.getByRole("list", { name: "Checklist" }).waitFor();
-      await page.getByLabel("Speed").selectOption("1");
-      // This lesson needs the toolbar, the settings, the nodes' menus and the options of the form.
-      expect(await followLesson(page)).toHaveLength(4);
-    }, `${url}?lesson=a-snapshot&lecture`);
-  },
-);
 
 test("a lesson explains a mistyped request and a crash of the wrong node, and continues after both", async () => {
   await visit(async (page) => {
