@@ -7,7 +7,7 @@ import { setUpSitePages } from "./site-pages.ts";
 const openPage = setUpSitePages();
 
 /** Returns the result of each step, and asserts that no console errors were logged. */
-async function follow(query: string, width: number, height: number): Promise<string[]> {
+async function follow(query: string, width: number, height: number): Promise<readonly string[]> {
   const page = await openPage({ viewport: { width, height }, serviceWorkers: "allow" });
   const consoleErrors = collectConsoleErrors(page);
   await page.goto(query);
