@@ -129,6 +129,14 @@ test("a delay outlasts a partition, a pause and membership changes, and a wiped 
   expect(nodeById(stream.view(), 3)?.role).toBe("learner");
 });
 
+test("a Step directly after Freeze finds the timers of all nodes", async () => {
+  const { rpc, stream } = await start({ nodes: 2 });
+  await rpc.freeze({});
+  const { nodes } = stream.view();
+  await rpc.step({ action: StepAction.NEXT });
+  expect(nodes.map(({ timerLeftUs }) => typeof timerLeftUs)).toEqual(["number", "number"]);
+});
+
 test("between sites, a forwarded request and its response each wait for their step", async () => {
   const { rpc, kv, stream, cluster } = await start({ nodes: 3 });
   await rpc.setTiming({
