@@ -323,6 +323,51 @@ describe("proposals", () => {
   });
 });
 
+describe("a stopping leader whose diverged state was replaced", () => {
+  /** Returns a leader with an undisputed command of its replaced state. */
+  function repairedLeader() {
+    const rig = new Rig(LATEST_CLUSTER_VERSION, { ...MACHINE, stateHash: () => 1 });
+    const { verifier } = rig.replica;
+    const acknowledge = (): number => {
+      const { index } = rig.apply(timestampedEntry(5, COMMAND));
+      verifier.recordAcknowledgment(index);
+      return index;
+    };
+    const dispute = (firstIndex: number): void => {
+      const disputed = { firstIndex, lastIndex: firstIndex };
+      rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, disputed }, LATEST_CLUSTER_VERSION));
+    };
+    rig.run();
+    const replacedIndex = acknowledge();
+    verifier.markDiverged(replacedIndex, replacedIndex);
+    const restoring = rig.replica.replaceState(replacedIndex);
+    restoring.write(Buffer.concat([...rig.replica.replicated.snapshot()]));
+    restoring.end();
+    expect(verifier).toMatchObject({ divergedIndex: null, isUnverifiable: true });
+    return { rig, replacedIndex, acknowledge, dispute };
+  }
+
+  test("waits for a comparison of the commands that it acknowledged after the repair", () => {
+    const { rig, replacedIndex, acknowledge, dispute } = repairedLeader();
+    const index = acknowledge();
+    const isSettled = rig.coordinator.settle();
+    dispute(replacedIndex);
+    expect(isSettled()).toBe(false);
+    rig.run();
+    expect(rig.replica.verifier.verifiedIndex).toBeGreaterThanOrEqual(index);
+    expect(isSettled()).toBe(true);
+  });
+
+  test("waits for the dispute of the replaced commands, even if a later range is disputed", () => {
+    const { rig, dispute } = repairedLeader();
+    dispute(rig.apply(timestampedEntry(5, COMMAND)).index);
+    const isSettled = rig.coordinator.settle();
+    expect(isSettled()).toBe(false);
+    rig.run();
+    expect([rig.replica.verifier.isUnverifiable, isSettled()]).toEqual([false, true]);
+  });
+});
+
 test("a tie is reported once, and only if it still holds when the node has caught up", () => {
   const rig = new Rig().becomeFollower();
   const onTied = vi.fn();

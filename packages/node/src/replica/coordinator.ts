@@ -17,6 +17,7 @@ import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
 import type { Replica } from "./replica.ts";
 import { MigrationTrial } from "./switches.ts";
+import { isCovered } from "./verifier.ts";
 
 type Outcome = ProposalOutcome<Uint8Array | SessionNotice>;
 
@@ -177,14 +178,16 @@ export class ReplicaCoordinator implements ReplicaPeer {
   settle(): () => boolean {
     const { verifier, state } = this.#replica;
     const leader = this.#currentLeader();
-    const lastIndex = verifier.acknowledged?.lastIndex;
-    if (leader === null || lastIndex === undefined) return () => true;
+    if (leader === null || verifier.acknowledged === null) return () => true;
+    const lastIndex = verifier.acknowledgedSinceRestore?.lastIndex ?? 0;
     leader.isHurried = true;
     this.#wake();
-    return () =>
-      (verifier.acknowledged?.firstIndex ?? Infinity) > lastIndex ||
-      state.disputes.some((range) => range.lastIndex >= lastIndex) ||
-      this.#currentLeader()?.reachesQuorum !== true;
+    return () => {
+      if (this.#currentLeader()?.reachesQuorum !== true) return true;
+      if (verifier.isUnverifiable) return false;
+      const firstIndex = verifier.acknowledgedSinceRestore?.firstIndex ?? Infinity;
+      return firstIndex > lastIndex || isCovered({ firstIndex, lastIndex }, state.disputes);
+    };
   }
 
   /** Fails everything that waits. The ports must deliver no further callbacks. */
