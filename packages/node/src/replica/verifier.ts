@@ -152,6 +152,13 @@ export class Verifier {
     return rejected.size > 0 && rejected.has(index);
   }
 
+  /** Returns true if `range` overlaps this node's unverified commands, even those of a replaced state. */
+  hasAcknowledged({ firstIndex, lastIndex }: IndexRange): boolean {
+    return [this.#replaced, this.acknowledgedSinceRestore].some(
+      (own) => own !== null && own.firstIndex <= lastIndex && firstIndex <= own.lastIndex,
+    );
+  }
+
   recordChange(index: LogIndex): void {
     this.#changeIndex = Math.max(this.#changeIndex, index);
     this.#unverifiedIndex ||= index;

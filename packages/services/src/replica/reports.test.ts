@@ -1,4 +1,4 @@
-import { Replica, type StateMachine } from "@raftarium/node";
+import { CLUSTER_VERSION, Replica, type StateMachine } from "@raftarium/node";
 import { expect, test, vi } from "vitest";
 import { disputeText, observeDivergence, superviseReplica } from "./reports.ts";
 
@@ -29,6 +29,18 @@ test("a dispute names the node that acknowledged the commands", () => {
   replica.verifier.recordAcknowledgment(1);
   expect(disputeText(1, replica, { firstIndex: 1, lastIndex: 2 })).toMatch(/^node 1 returned/);
   expect(disputeText(1, replica, { firstIndex: 2, lastIndex: 2 })).not.toContain("node 1");
+});
+
+test("a dispute names the node that acknowledged the commands before its state was replaced", () => {
+  const replica = replicaOf({ stateHash: () => 1 });
+  const { verifier } = replica;
+  replica.state.clusterVersion = CLUSTER_VERSION.stateHashes;
+  const range = { firstIndex: 1, lastIndex: 1 };
+  verifier.recordAcknowledgment(1);
+  verifier.markDiverged(1, 1);
+  verifier.abandonAcknowledged();
+  verifier.recordDispute(range);
+  expect(disputeText(1, replica, range)).toMatch(/^node 1 returned/);
 });
 
 test("observers learn of a tie once, and then of its end", () => {
