@@ -64,8 +64,9 @@ export class LedgerChecks implements ClientChecks {
     const { verifier } = replica;
     const abandon = verifier.abandonAcknowledged.bind(verifier);
     verifier.abandonAcknowledged = () => {
-      if (this.mayDiffer && verifier.divergedIndex === null && verifier.acknowledged !== null)
-        this.#uncompared.push(verifier.acknowledged);
+      const range = verifier.acknowledgedSinceRestore;
+      if (this.mayDiffer && verifier.divergedIndex === null && range !== null)
+        this.#uncompared.push(range);
       abandon();
     };
     const propose = node.propose.bind(node);
