@@ -8,6 +8,7 @@ import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect } from "vitest";
+import { eventually } from "../processes/spawn.ts";
 import { callNormalized, type Protocol } from "./requests.ts";
 import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
@@ -119,6 +120,9 @@ function comparable(response: unknown): unknown {
   };
 }
 
+const MEMBER_NOT_FOUND = "etcdserver: member not found";
+const errorOf = (response: unknown) => (response as { error?: string[] }).error?.[1];
+
 const PROTOCOL_PAIRS: readonly (readonly [Protocol, Protocol])[] = [
   ["grpc", "grpc"],
   ["grpc", "json"],
@@ -142,19 +146,21 @@ etcdTest(
           ? {}
           : comparable(await callNormalized(client, request[0], request[1] as never, protocol));
       };
-      const [expected, found] = [
-        await send(theirs, etcdProtocol),
-        await send(ours, raftariumProtocol),
-      ];
+      // etcd derives a member's id from its URLs and the current second, and refuses a removed id.
+      const expected = await eventually("etcd chooses an unused id", async () => {
+        const response = await send(theirs, etcdProtocol);
+        return !(step.do === "add" && errorOf(response) === MEMBER_NOT_FOUND) && response;
+      });
+      const found = await send(ours, raftariumProtocol);
       expect({ position, step, response: found }).toEqual({ position, step, response: expected });
-      outcomes.add((expected as { error?: string[] }).error?.[1] ?? "ok");
+      outcomes.add(errorOf(expected) ?? "ok");
     }
     expect([...outcomes].toSorted()).toEqual([
       "etcdserver: Peer URLs already exists",
       "etcdserver: bad leader transferee",
       "etcdserver: can only promote a learner member which is in sync with leader",
       "etcdserver: given member URLs are invalid",
-      "etcdserver: member not found",
+      MEMBER_NOT_FOUND,
       "ok",
     ]);
   },
