@@ -16,6 +16,8 @@ import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
+/** The manual asks for deletes of at least one and a half WAL segments. */
+const DELETED_KEYS_MIN = (6 * MIB) / VALUE_BYTES;
 
 let directory = "";
 let cluster: StableCluster | undefined;
@@ -133,7 +135,8 @@ mountTest(
       // The node must store a reasonable amount of data before it reports a full disk.
       if (written === 0) expect(count * VALUE_BYTES).toBeGreaterThan(8 * MIB);
       written += count * VALUE_BYTES;
-      await freeSpace(only, 0, Math.floor(count / 2));
+      const deletedCount = Math.max(Math.floor(count / 2), DELETED_KEYS_MIN);
+      await freeSpace(only, 0, Math.min(deletedCount, count - 1));
       await expect.poll(() => alarms(only)).toEqual([]);
       // Keys that were not deleted are intact.
       const { kvs } = await callUnary(only.client, KV.method.range, { key: keyOf(count - 1) });

@@ -1,4 +1,4 @@
-/** Monitors free disk space so that the next snapshot always fits. */
+/** Monitors free disk space so that the next snapshot fits. */
 import { knob } from "@raftarium/bytes";
 import type { SnapshotChunk } from "@raftarium/node";
 
@@ -20,7 +20,8 @@ const SNAPSHOT_TO_LOG_RATIO_MAX = 8;
 
 /**
  * Keeps enough disk space free for the next snapshot. A log that filled the disk could never be
- * compacted again, so the disk is reported as full before that happens.
+ * compacted again, so the disk is reported as full before that happens. The WAL grows by whole
+ * segments, so by then the snapshot can lack a little more than one segment, which deletes must free.
  *
  * The next snapshot's size is estimated as the smaller of two values: the size that the state
  * machine reports, and the size of the current snapshot plus the entries written since.
