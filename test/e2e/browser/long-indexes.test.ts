@@ -15,7 +15,8 @@ test("indexes of 14 digits fit the headings and the snapshot labels", async () =
   const { page } = await openRecording(browser, built, observations, "&at=end", {
     viewport: { width: 1280, height: 720 },
   });
-  await page.getByRole("button", { name: "Enlarge" }).click();
+  await page.getByRole("button", { name: "More", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Enlarge the logs" }).click();
   await page
     .getByRole("table", { name: "Large logs" })
     .getByTitle(`Index ${OFFSET + 8}`)

@@ -1,5 +1,6 @@
 /** The items of the More menu, which load when it is first opened. */
 import { showAllControls } from "../panels/first-screen.ts";
+import { directionStore } from "../state/direction.ts";
 import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
@@ -14,6 +15,12 @@ interface Item extends MenuItem {
 }
 
 const showPopover = (id: string) => () => document.getElementById(id)?.showPopover();
+
+const ENLARGE_LOGS: Item = {
+  name: "Enlarge the logs",
+  hint: "in place of the ring",
+  run: () => openPanelsStore.change({ isLogEnlarged: true, logOpen: false }),
+};
 
 function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[] {
   const simulate: Item = isSimulated
@@ -49,6 +56,7 @@ export default function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const { live, connection, view } = timeline.getState();
   const startOverItems = useStartOverItems();
   const clientId = view.clients?.at(-1)?.id;
+  const showsRing = directionStore.get().stage === null && !openPanelsStore.get().isLogEnlarged;
   const other = theme === "dark" ? "light" : "dark";
   const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
   const items: readonly Item[] = [
@@ -64,6 +72,7 @@ export default function MoreItems({ anchor, onClose }: OpenMenuProps) {
     ...(clientId === undefined
       ? []
       : [{ name: "Inspect a client", hint: "", run: () => inspectClient(clientId) }]),
+    ...(showsRing ? [ENLARGE_LOGS] : []),
     { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
     ...(live ? [{ name: "Pause playback", hint: "the cluster keeps running", run: hold }] : []),
     // In a high-contrast theme, the system controls the colors.

@@ -23,8 +23,6 @@ interface ControlsProps {
   readonly onNext: () => void;
   /** The search progress in percent, or null if no search is running. */
   readonly searchPercent: number | null;
-  readonly tall: boolean;
-  readonly onTall: (tall: boolean) => void;
 }
 
 const ZOOM = 2;
@@ -39,7 +37,7 @@ function toggled(
 }
 
 export function TimeDiagramControls(props: ControlsProps) {
-  const { filter, onFilter, view, onNext, searchPercent, tall, onTall } = props;
+  const { filter, onFilter, view, onNext, searchPercent } = props;
   return (
     <div className="time-controls">
       <div role="group" aria-label="Messages drawn as arrows">
@@ -85,14 +83,6 @@ export function TimeDiagramControls(props: ControlsProps) {
           +
         </TextButton>
       </div>
-      <TextButton
-        className="taller"
-        aria-pressed={tall}
-        title={tall ? "Give the stage its room again" : "More room for the diagram"}
-        onClick={() => onTall(!tall)}
-      >
-        taller
-      </TextButton>
     </div>
   );
 }

@@ -80,7 +80,6 @@ export default function TimePanel() {
     hasLabels && chosen.families === DEFAULT_FAMILIES
       ? { ...chosen, families: NO_FAMILIES }
       : chosen;
-  const [tall, setTall] = useState(false);
   const field = useRef<HTMLDivElement>(null);
   const { view, nodeIds } = useTimeView(field, filter);
   const selection = useMessageSelection(view, filter.query);
@@ -90,15 +89,13 @@ export default function TimePanel() {
     setFilter(next);
   };
   return (
-    <div className="time-diagram" data-tall={tall ? "" : undefined}>
+    <div className="time-diagram">
       <TimeDiagramControls
         filter={filter}
         onFilter={changeFilter}
         view={view}
         onNext={goToNext}
         searchPercent={searchPercent}
-        tall={tall}
-        onTall={setTall}
       />
       <LaneLabels nodeIds={nodeIds} filter={filter} onFilter={setFilter} />
       <div
