@@ -145,6 +145,10 @@ function describeDefeat(change: Change, lost: string, term: Term): FeedEvent {
       isBarrier: false,
     });
   }
+  if (body.why?.kind === "withdrew") {
+    const withdrew = richText`withdrew from the PreVote for ${strongTerm(term)} in favor of node ${body.why.rivalId}`;
+    return feedEvent(nodeId, withdrew, { isBarrier: false });
+  }
   const words = richText`${strong("abandoned its election")}${formatReasonSuffix(change)}`;
   return feedEvent(nodeId, words, { isBarrier: false });
 }

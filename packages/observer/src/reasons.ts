@@ -50,6 +50,8 @@ export function reasonText(
       return `heard of term ${term} from ${reason.from}`;
     case "refused":
       return "a majority refused its vote";
+    case "withdrew":
+      return `withdrew in favor of ${reason.rivalId}`;
     case "became-voter":
       return "became a voter";
     case "lost-vote":

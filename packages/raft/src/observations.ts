@@ -41,6 +41,8 @@ export type RoleReason = Readonly<
   | { kind: "heard-term"; from: NodeId }
   /** A majority rejected the node's vote request. */
   | { kind: "refused" }
+  /** The node ended its pre-vote in favor of another pre-candidate, to avoid a split vote. */
+  | { kind: "withdrew"; rivalId: NodeId }
   | { kind: "heard-no-majority"; ticks: number }
   | { kind: "became-voter" }
   | { kind: "lost-vote" }

@@ -32,6 +32,13 @@ test("only a new run has longer hops, and its link keeps them", async () => {
   }
 });
 
+test("the PreVote tie-break is on only in a new run and in a link that names it", async () => {
+  const url = await encodeRunUrl(await read("simulate"), "http://localhost/");
+  expect((await read(new URL(url!).search)).run.preVoteTieBreak).toBe(true);
+  expect((await read("simulate=42&delay=20&apply=whole")).run.preVoteTieBreak).toBeUndefined();
+  await expect(read("simulate=42&tiebreak=1")).rejects.toThrow("'tiebreak' to be on, got 1");
+});
+
 test("a simulation URL that would take too much time or memory to open is rejected immediately", async () => {
   const late = compress('[{"atUs":1e15,"action":{"kind":"heal"}}]');
   const many = compress(`[${" ".repeat(2 * 1024 * 1024)}]`);

@@ -30,6 +30,7 @@ describe("configuration schema", () => {
     expect(config.timing.heartbeatMs).toBe(50);
     expect(config.features).toEqual({
       preVote: true,
+      preVoteTieBreak: true,
       checkQuorum: true,
       leaseReads: false,
       priority: 0,

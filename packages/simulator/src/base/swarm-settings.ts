@@ -111,6 +111,8 @@ export interface NodeSettings {
   readonly priorities: boolean;
   /** If true, nodes run a pre-vote round before they campaign. */
   readonly preVote: boolean;
+  /** If true, one of two simultaneous pre-candidates withdraws. Defaults to false. */
+  readonly preVoteTieBreak?: boolean;
   /** If true, a leader steps down when it loses contact with a majority. Defaults to true. */
   readonly checkQuorum?: boolean;
   /**

@@ -11,9 +11,10 @@ import {
 import { createFold, isDueForResend } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { GET_REQUEST, ObservedCluster, PUT_REQUEST } from "../testing/observed-cluster.ts";
+import type { ClusterOptions } from "./options.ts";
 
-function start() {
-  const sim = new ObservedCluster().run(1);
+function start(options: Partial<ClusterOptions> = {}) {
+  const sim = new ObservedCluster(1, 5, {}, options).run(1);
   const { leaderId } = sim;
   const followers = sim.cluster.nodeIds.filter((id) => id !== leaderId);
   const put = (value: string): void =>
@@ -96,7 +97,7 @@ test("a paused leader counts only its acknowledgments, and its late response kee
 });
 
 test("a split vote is named although the nodes of the minority have not voted", () => {
-  const { sim, followers, partition } = start();
+  const { sim, followers, partition } = start({ preVoteTieBreak: false });
   partition();
   sim.run(0.25);
   for (const nodeId of followers.slice(1))

@@ -6,6 +6,7 @@ import type { RequestResult } from "../interactive/client.ts";
 import { SimulatedCluster } from "../interactive/index.ts";
 import type { ActionResult } from "../interactive/membership.ts";
 import type { Sabotage } from "../base/environment.ts";
+import type { ClusterOptions } from "../interactive/options.ts";
 
 const SECOND = 1_000_000;
 
@@ -31,12 +32,17 @@ export class ObservedCluster {
   readonly cluster: SimulatedCluster;
   readonly #fold = createFold();
 
-  constructor(seed = 1, nodeCount = 5, sabotage: Sabotage = {}) {
+  constructor(
+    seed = 1,
+    nodeCount = 5,
+    sabotage: Sabotage = {},
+    options: Partial<ClusterOptions> = {},
+  ) {
     const onObservation = (observation: Observation): void => {
       this.observations.push(observation);
       this.#fold.apply(observation);
     };
-    this.cluster = new SimulatedCluster({ seed, nodeCount, onObservation, sabotage });
+    this.cluster = new SimulatedCluster({ seed, nodeCount, onObservation, sabotage, ...options });
   }
 
   get view(): ClusterView {
