@@ -114,6 +114,27 @@ describe("the three ways to move nodes", () => {
     expect(stayer.raft.addressOf(2)).toContain(MOVED[2]);
   });
 
+  test("a voter that has returned to its old address is reported, and is elected after a forced move to an unused one", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const force = (hosts: AddressClusterNode[], peers: Addresses) =>
+      hosts.map((host) =>
+        cluster.start(host.id, peers, { directory: cluster.stop(host), forcesMove: true }),
+      );
+    cluster.stop(two);
+    const first = force([one, three], { ...THREE, 3: "c:2" });
+    expect(cluster.commits(...first)).toBe(true);
+    cluster.stop(first[0]!);
+
+    const stuck = force([two, first[1]!], THREE);
+    expect(cluster.commits(...stuck)).toBe(false);
+    expect(stuck[0]!.raft.status().returnedVoters).toEqual([3]);
+
+    const peers = { ...THREE, 3: "c:3" };
+    const moved = force(stuck, peers);
+    expect(cluster.commits(...moved)).toBe(true);
+    expect(addressesAt(moved[0]!)).toEqual(peers);
+  });
+
   test("a forced move needs only a majority, and the missing voter follows later", () => {
     const [cluster, ...hosts] = found(THREE);
     const directories = hosts.map((host) => cluster.stop(host));

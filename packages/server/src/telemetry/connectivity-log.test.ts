@@ -100,3 +100,9 @@ test("describeQuorum reports the half of a joint configuration that lacks a quor
     /^can reach 2 of 3 .* may follow a leader/,
   );
 });
+
+test("a node without a leader logs why it refuses a voter that has returned to an old address", () => {
+  const configuration = { ...status.configuration, addresses: { 3: "c:1" } };
+  status = { ...status, leaderId: null, configuration, returnedVoters: [3] };
+  expect(pass(30).at(-1)).toMatch(/^refusing to vote for node 3: .* c:1, .* unused .*--force-move/);
+});

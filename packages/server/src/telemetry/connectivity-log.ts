@@ -92,7 +92,17 @@ export function createConnectivityLog(
     log.warn(`no leader for ${Math.round(lastedMs / 1000)} s: ${missing}`);
     const awaited = awaitedVotersText(status);
     if (awaited !== null) log.warn(awaited);
+    for (const peerId of status.returnedVoters ?? [])
+      log.warn(describeReturnedVoter(peerId, status.configuration));
   };
+}
+
+function describeReturnedVoter(peerId: NodeId, { addresses }: Configuration): string {
+  return (
+    `refusing to vote for node ${peerId}: expected its log to have its address ${addresses[peerId]}, ` +
+    "found that it reports a move. If it has returned to an old address, move it to an unused one, " +
+    "correct peers on all nodes, and restart them with --force-move (see raftarium node --help)"
+  );
 }
 
 /**

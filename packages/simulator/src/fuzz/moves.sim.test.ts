@@ -51,3 +51,31 @@ test("the operator forces the move of a leader that alone has logged another mov
     expect(counts).not.toHaveProperty("nobody who was healed can be elected");
   }
 });
+
+test("the operator moves a voter again that a peer refuses at its old address", () => {
+  const links = [1, 3].map((source) => ({ ...CUT, source, target: 2 }));
+  const swap = { kind: "move", nodeIds: [1, 3], isSwap: true } as const;
+  const schedule = [
+    // Node 2 misses the first swap, and the second one returns both nodes to their addresses.
+    during(2, 8, { kind: "links", links }),
+    during(3, 3, { ...swap, corrected: "theirs", isForced: true }),
+    during(7, 7, { ...swap, corrected: "own" }),
+  ];
+  const overrides = {
+    ...DEFAULT_NODE_SETTINGS,
+    network: RELIABLE_NETWORK,
+    checkQuorum: true,
+    lateFounderUs: 0,
+    clientCount: 0,
+  };
+  // Only the runs that leave node 1 or 3 faulty need the vote of node 2.
+  const stalled = [5, 6, 7, 8].flatMap((seed) => {
+    const run = simulate({ seed, nodeCount: 3, seconds: 10, overrides, schedule });
+    expect(run.violation).toBeNull();
+    const counts = Object.fromEntries(run.faults);
+    return "returned voter moved again" in counts ? [counts] : [];
+  });
+  expect(stalled).not.toEqual([]);
+  for (const counts of stalled)
+    expect(counts).not.toHaveProperty("nobody who was healed can be elected");
+});

@@ -171,6 +171,19 @@ export function hasLostDeclaredMove(healed: readonly VirtualProcess[]): boolean 
   });
 }
 
+/**
+ * Moves each healed voter that a peer refuses at its old address to an unused one, as that peer's log
+ * advises. Returns true if there was such a voter. The operator must then force the move.
+ */
+export function moveReturnedVoters(cluster: Cluster, healed: readonly VirtualProcess[]): boolean {
+  const refused = healed.flatMap(({ running }) => running?.node.status().returnedVoters ?? []);
+  const nodeIds = healed.map(({ nodeId }) => nodeId).filter((nodeId) => refused.includes(nodeId));
+  if (nodeIds.length === 0) return false;
+  cluster.counts.add("returned voter moved again");
+  moveNodes(cluster, { kind: "move", nodeIds, corrected: "own" });
+  return true;
+}
+
 /** Runs `member update` for each healed member that has moved but cannot tell the leader so. */
 export function updateUnannouncedMoves(
   leader: VirtualProcess,
