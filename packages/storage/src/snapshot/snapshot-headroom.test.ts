@@ -194,3 +194,65 @@ describe("headroom for the next snapshot", () => {
     }
   });
 });
+
+describe("a disk that another program has filled", () => {
+  /** Opens a storage with 40 KiB of entries, and a snapshot of 100 KiB that covers them. */
+  function setUp() {
+    const rig = new StorageFixture();
+    const storage = rig.open();
+    for (let index = 1; index <= 40; index += 1) {
+      rig.persist(storage, { entries: [entry(index, 1, KIB)] });
+    }
+    rig.snapshot(storage, 39, 1, { data: new Uint8Array(100 * KIB) });
+    const fillUp = (): void => {
+      rig.disk.capacityBytes = usedBytes(rig);
+      storage.measureSpace!();
+      runTicks(rig, storage);
+    };
+    return { rig, storage, fillUp };
+  }
+
+  test("storage releases the log that its snapshot covers, and recovers the rest", () => {
+    const { rig, storage, fillUp } = setUp();
+    fillUp();
+    expect(rig.disk.capacityBytes - usedBytes(rig)).toBeGreaterThan(30 * KIB);
+    rig.close(storage);
+    expect(rig.open().recovered.entries.map(({ index }) => index)).toEqual([40]);
+  });
+
+  test("storage releases the previous snapshot, whose transfer a peer has abandoned", () => {
+    const { rig, storage, fillUp } = setUp();
+    storage.readSnapshotChunk(39, 0, KIB, () => undefined);
+    rig.snapshot(storage, 40, 1, { data: new Uint8Array(100 * KIB) });
+    runTicks(rig, storage);
+    expect(names(rig)).toContain(snapshotName(39));
+    fillUp();
+    expect(names(rig)).not.toContain(snapshotName(39));
+  });
+
+  test("writes resume once exactly the reported shortfall is freed", () => {
+    const { rig, storage, fillUp } = setUp();
+    fillUp();
+    storage.measureShortfall((bytes) => (rig.disk.capacityBytes += bytes - 1));
+    runTicks(rig, storage);
+    expect(storage.stats().writable).toBe(false);
+    rig.disk.capacityBytes += 1;
+    runTicks(rig, storage);
+    expect(storage.stats().writable).toBe(true);
+  });
+
+  test("a received snapshot that did not fit is written again only after space has returned", () => {
+    const rig = new StorageFixture();
+    const storage = rig.open();
+    writeUntilFull(rig, storage, "received");
+    const kept: unknown[] = [];
+    for (const returnedBytes of [0, 400 * KIB]) {
+      rig.disk.capacityBytes += returnedBytes;
+      runTicks(rig, storage);
+      const first = snapshotChunk(3, 1, { origin: "received" });
+      storage.writeSnapshotChunk(first, (isKept) => kept.push(isKept));
+      rig.run();
+    }
+    expect(kept).toEqual([false, true]);
+  });
+});

@@ -1,6 +1,6 @@
 /** Monitors free disk space so that the next snapshot fits. */
 import { knob } from "@raftarium/bytes";
-import type { SnapshotChunk } from "@raftarium/node";
+import type { LogIndex, SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
 import type { StorageIo } from "../storage-io.ts";
@@ -30,12 +30,19 @@ export class SnapshotHeadroom {
   readonly #io: StorageIo;
   readonly #snapshots: SnapshotStore;
   /**
-   * Returns the bytes that count as free because they belong to unfinished snapshots or to files
-   * being deleted.
+   * Returns the bytes that count as free because they belong to unfinished snapshots, to the previous
+   * snapshot or to files being deleted.
    */
   readonly #reclaimableBytes: () => number;
   /** Free space is checked again after this many bytes have been written. */
   readonly #bytesPerCheck: number;
+  readonly #segmentBytes: number;
+  /** The free and the reclaimable space at the last measurement. */
+  #availableBytes = Number.MAX_SAFE_INTEGER;
+  /** The bytes written to the log since the disk became full, or since a later snapshot. */
+  #bytesWhileFull = 0;
+  /** The last snapshot of each origin that ran out of space, and the size that it had reached. */
+  readonly #failures = new Map<SnapshotChunk["origin"], { index: LogIndex; bytes: number }>();
   /** The size of the log entries written since the current snapshot. */
   #bytesSinceSnapshot: number;
   /**
@@ -56,8 +63,8 @@ export class SnapshotHeadroom {
   #settlingTicks = 0;
   #reportedBytes = Number.MAX_SAFE_INTEGER;
   /**
-   * True if free space is less than twice the next snapshot's size and a snapshot is worth taking
-   * now.
+   * True if free space beyond the next snapshot is less than that snapshot or two segments, and a
+   * snapshot is worth taking now.
    */
   isLow = false;
 
@@ -71,6 +78,7 @@ export class SnapshotHeadroom {
     this.#io = io;
     this.#snapshots = snapshots;
     this.#reclaimableBytes = reclaimableBytes;
+    this.#segmentBytes = segmentBytes;
     this.#bytesPerCheck = Math.floor(segmentBytes / 8);
     this.#bytesSinceSnapshot = bytesSinceSnapshot;
     // Require one extra segment of free space before writes resume. Otherwise the disk would be
@@ -86,7 +94,42 @@ export class SnapshotHeadroom {
     return Math.min(this.#reportedBytes, this.#snapshots.currentBytes + this.#bytesSinceSnapshot);
   }
 
+  /** Implements `StorageSpace.roomBytes`. */
+  get roomBytes(): number {
+    // A full follower takes a few more entries, so that it serves reads and learns of deletes.
+    if (!this.#io.writable)
+      return Math.max(0, Math.floor(this.#segmentBytes / 4) - this.#bytesWhileFull);
+    // The log grows by whole segments, and an entry may enlarge the snapshot as much as the log.
+    const spareBytes = this.#availableBytes - this.nextBytes - this.#segmentBytes;
+    return Math.max(0, Math.floor((spareBytes - this.#uncheckedBytes) / 2));
+  }
+
+  /** True if the expected size fits, or if space has returned, because that size may be too high. */
+  get snapshotMayFit(): boolean {
+    const failedBytes = this.#failures.get("local")?.bytes ?? Infinity;
+    return this.#availableBytes >= Math.min(this.nextBytes, failedBytes + this.#segmentBytes);
+  }
+
+  /** Returns true if the next snapshot and two segments would fit with `bytes` less of free space. */
+  canSpare(bytes: number): boolean {
+    return this.#availableBytes - bytes >= this.nextBytes + 2 * this.#segmentBytes;
+  }
+
+  /** Returns true if the chunk begins a received snapshot that is known to exceed the free space. */
+  cannotFit({ origin, snapshot, offset, done }: SnapshotChunk): boolean {
+    if (origin !== "received" || offset > 0 || done) return false;
+    const failure = this.#failures.get(origin);
+    if (failure?.index !== snapshot.index) return false;
+    return this.#availableBytes + this.#io.reserveBytes < failure.bytes;
+  }
+
+  /** Passes `done` the space that is missing for the next snapshot and one more segment. */
+  measureShortfall(done: (bytes: number) => void): void {
+    this.#measure((spareBytes) => done(this.#segmentBytes - spareBytes));
+  }
+
   onWrite(bytes: number): void {
+    if (!this.#io.writable) this.#bytesWhileFull += bytes;
     this.#bytesSinceSnapshot += bytes;
     this.#uncheckedBytes += bytes;
     if (this.#uncheckedBytes >= this.#bytesPerCheck) this.check();
@@ -95,7 +138,10 @@ export class SnapshotHeadroom {
   tick(reportedBytes?: number, count = 1): void {
     this.#reportedBytes = reportedBytes ?? this.#reportedBytes;
     this.#settlingTicks = Math.max(0, this.#settlingTicks - count);
-    if (this.#uncheckedBytes === 0) return;
+    if (this.#io.writable) this.#bytesWhileFull = 0;
+    // A node that waits for space may write nothing, but must notice when the space returns.
+    const isWaiting = !this.#io.writable || this.#failures.size > 0 || this.roomBytes === 0;
+    if (this.#uncheckedBytes === 0 && !isWaiting) return;
     this.#ticks += count;
     if (this.#ticks >= TICKS_PER_CHECK.value) this.check();
   }
@@ -112,13 +158,18 @@ export class SnapshotHeadroom {
     this.#settlingTicks = Number.MAX_SAFE_INTEGER;
   }
 
-  /**
-   * Records the end of a snapshot. `installed` is true if it completed, and false if it was
-   * discarded for lack of space.
-   */
-  onSnapshotFinished(origin: SnapshotChunk["origin"], installed: boolean): void {
-    if (origin === "received") this.#settlingTicks = installed ? TICKS_TO_SETTLE.value : 0;
-    if (!installed) return;
+  /** Records that a snapshot was discarded, because the disk had no space for its first `bytes`. */
+  onSnapshotFailed({ origin, snapshot }: SnapshotChunk, bytes: number): void {
+    if (origin === "received") this.#settlingTicks = 0;
+    this.#failures.set(origin, { index: snapshot.index, bytes });
+  }
+
+  onSnapshotInstalled(origin: SnapshotChunk["origin"]): void {
+    if (origin === "received") this.#settlingTicks = TICKS_TO_SETTLE.value;
+    this.#failures.clear();
+    // The next check is due at once, because the leader may be waiting for room.
+    this.#ticks = TICKS_PER_CHECK.value;
+    this.#bytesWhileFull = 0;
     this.#bytesSinceSnapshot -= this.#coveredBytes;
     this.#coveredBytes = 0;
     this.isLow = false;
@@ -153,9 +204,10 @@ export class SnapshotHeadroom {
         error === null
           ? freeBytes + Math.max(reclaimableBytes, this.#reclaimableBytes())
           : Number.MAX_SAFE_INTEGER;
+      this.#availableBytes = availableBytes;
       const { nextBytes } = this;
       this.isLow =
-        availableBytes < 2 * nextBytes &&
+        (availableBytes < 2 * nextBytes || !this.canSpare(0)) &&
         SNAPSHOT_TO_LOG_RATIO_MAX * this.#bytesSinceSnapshot >= nextBytes;
       done(availableBytes - nextBytes);
     });
