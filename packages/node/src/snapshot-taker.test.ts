@@ -180,3 +180,32 @@ test("a snapshot that did not fit is retried after more entries are applied or s
   completions.shift()!();
   expect(saved).toEqual([7]);
 });
+
+/**
+ * Applies an entry in each of 200 election timeouts, while every snapshot runs out of space. Returns
+ * the timeouts in which a snapshot was retried.
+ */
+function listRetries(estimate: (timeout: number) => [mayFit: boolean, stateBytes?: number]) {
+  const { taker, completions, apply } = setUp([1]);
+  const attempts: number[] = [];
+  for (let timeout = 0; timeout < 200; timeout += 1) {
+    apply(timeout + 1);
+    taker.tick(true, 10, ...estimate(timeout));
+    if (completions.length > 0) attempts.push(timeout);
+    completions.shift()?.(false);
+  }
+  return attempts.slice(1);
+}
+
+test("a snapshot that did not fit is retried only when the state shrinks or space returns", () => {
+  expect(listRetries((timeout) => [false, 1000 + timeout])).toEqual([]);
+  expect(listRetries((timeout) => [false, timeout < 50 ? 1000 : 900])).toEqual([50]);
+  expect(listRetries((timeout) => [timeout === 70, 1000])).toEqual([70]);
+});
+
+test("retries back off if the state's size is unknown or the free space misleads", () => {
+  const doubling = [1, 3, 7, 15, 31, 63, 127, 191];
+  expect(listRetries(() => [false])).toEqual(doubling);
+  expect(listRetries(() => [true, 1000])).toEqual(doubling);
+  expect(listRetries((timeout) => [timeout === 195])).toContain(195);
+});

@@ -155,6 +155,67 @@ describe("full disks", () => {
   });
 });
 
+describe("a follower's room", () => {
+  /** Creates a leader whose follower 2 reports `space`, and proposes five entries of one byte. */
+  function setUp(space: { roomBytes: number; diskFull?: boolean }) {
+    const node = leader([]);
+    const { term, lastIndex } = node.raft.status();
+    const report = (fields: object = space) =>
+      node.receive(2, appendResponse(term, { matchIndex: lastIndex, ...fields }));
+    report();
+    for (let count = 0; count < 5; count++) rejections(node);
+    const sentCount = (): number => node.raft.status().progress[0]!.nextIndex - 1 - lastIndex;
+    return { node, report, sentCount };
+  }
+  const full = { roomBytes: 0, diskFull: true };
+
+  test("the leader sends only what fits, and the rest once there is room", () => {
+    const { report, sentCount } = setUp({ roomBytes: 2 });
+    expect(sentCount()).toBe(2);
+    report({ roomBytes: 4 });
+    expect(sentCount()).toBe(4);
+    report({});
+    expect(sentCount()).toBe(5);
+  });
+
+  test("the leader exceeds the room at once if a majority is full", () => {
+    const { node, sentCount } = setUp(full);
+    expect(sentCount()).toBe(0);
+    respond(node, 3, true);
+    expect(sentCount()).toBe(5);
+  });
+
+  test.each([
+    [false, 5],
+    [true, 0],
+  ])("if it is %s that a silent peer has all entries, a full one gets %i", (hasAll, count) => {
+    const { node, report, sentCount } = setUp(full);
+    if (hasAll) respond(node, 3, false);
+    for (let tick = 0; tick <= 2 * electionTicksMax; tick++) {
+      if (tick === electionTicksMax) expect(sentCount()).toBe(0);
+      node.tick();
+      report();
+    }
+    expect(sentCount()).toBe(count);
+  });
+
+  test("a follower without room is offered the newest snapshot in place of compacted entries", () => {
+    const { node, report } = setUp(full);
+    for (let round = 0; round < 2; round++) {
+      rejections(node);
+      respond(node, 3, false);
+      const index = node.raft.status().appliedIndex;
+      node.step({ kind: "snapshot-saved", index, short: true });
+      for (let tick = 0; tick < 5 * electionTicksMax; tick++) {
+        report();
+        node.tick();
+      }
+      const read = node.effects.findLast(({ kind }) => kind === "read-snapshot-chunk");
+      expect(read).toMatchObject({ to: 2, snapshotIndex: index });
+    }
+  });
+});
+
 describe("incoming snapshots", () => {
   const configuration = voters(1, 2, 3);
   const snapshot = { index: 9, term: 1, configuration, configurationIndex: 0 };

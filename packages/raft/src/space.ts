@@ -2,9 +2,17 @@
  * Handling of full disks. A node with a full disk still stores votes and replicated entries in
  * reserved space, so it keeps voting and following. A leader with a full disk, however, would
  * reject all writes even if a majority has free space.
+ *
+ * Only a snapshot frees the log, so a log that takes the snapshot's space keeps the disk full
+ * forever. A follower therefore advertises its room, like a TCP receive window, and the leader
+ * exceeds it only if the quorum needs that follower.
  */
 import type { Core } from "./core.ts";
+import type { Progress } from "./progress.ts";
 import type { ProposalRefusal } from "./types.ts";
+
+/** The quorum stops relying on a peer that has lagged for this many election timeouts. */
+const laggingTimeouts = 2;
 
 /**
  * Returns the reason why the leader rejects proposals that need disk space, or null if it accepts
@@ -26,4 +34,28 @@ function isAnyFull(core: Core): boolean {
   if (core.diskFull) return true;
   for (const peer of core.peers.values()) if (peer.diskFull) return true;
   return false;
+}
+
+/** Returns true if the peer has room for entries, or needs a snapshot, which replaces its log. */
+export function maySend(core: Core, peer: Progress): boolean {
+  return sendableBytes(core, peer) > 0 || peer.nextIndex <= core.log.baseIndex;
+}
+
+/** Returns the bytes of entries that the peer's disk can take in addition to those in flight. */
+export function sendableBytes(core: Core, peer: Progress): number {
+  if (peer.roomBytes === null || isNeeded(core, peer)) return Infinity;
+  return peer.roomBytes - peer.inflightBytesTotal;
+}
+
+/** Returns true if the nodes that have room and keep up with the log are not a quorum. */
+function isNeeded(core: Core, target: Progress): boolean {
+  const sinceTick = core.now - laggingTimeouts * core.options.electionTicksMax;
+  // A peer that is not full lacks room only until its snapshot is written. Waiting for that is
+  // better than filling the disk of a target that is full or behind.
+  const waitsForSnapshots = target.diskFull || target.matchIndex < core.commitIndex;
+  const keepsUp = (peer: Progress): boolean =>
+    !peer.diskFull &&
+    (peer.roomBytes !== 0 || waitsForSnapshots) &&
+    !peer.hasLaggedSince(sinceTick, core.log.lastIndex);
+  return core.quorum(Number(!core.diskFull), (peer) => Number(keepsUp(peer))) === 0;
 }

@@ -71,7 +71,8 @@ function writeFrame(envelope: Envelope, sharedBytesMin: number): WireWriter | nu
     if (!Array.isArray(message.entries)) return null;
     writer = writeAppend(message, sharedBytesMin);
     writer.message(12, 0);
-  } else if (message.type === "append-entries-response" && message.diskFull === undefined) {
+  } else if (message.type === "append-entries-response") {
+    if (message.diskFull !== undefined || message.roomBytes !== undefined) return null;
     writer = writeResponse(message);
     writer.message(13, 0);
   } else if (message.type === "read-index" || message.type === "read-index-response") {
