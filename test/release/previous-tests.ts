@@ -1,9 +1,11 @@
 /** Runs the previous release's tests against today's code, to find breaks that no recorded name shows. */
 import { spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
-import { install, WORKING_TREE } from "../../tools/release/checkout.ts";
+import { join } from "node:path";
+import { install, WORKING_TREE, type Checkout } from "../../tools/release/checkout.ts";
 import { releaseRecords } from "../../tools/release/records.ts";
 import { print } from "../support/command.ts";
+import { comparePackages } from "./compare-packages.ts";
 
 /** Vitest's filters for the tests of embedded nodes, the client and the commands. */
 const FILTERS = [
@@ -20,6 +22,7 @@ const FILTERS = [
   "test/e2e/package/",
   "test/e2e/processes/attach",
   "test/e2e/processes/cli-clients",
+  "test/e2e/processes/cli-lock",
   "test/e2e/processes/client-library",
   "test/e2e/processes/raft-node",
   "test/e2e/processes/state-machine",
@@ -38,19 +41,34 @@ const RESTORED = [
   "examples",
 ];
 
-/** Runs the tests in a clone of the last commit in `directory`, and returns the exit code. */
-export function runPreviousTests(directory: string, filters: readonly string[]): number {
+/**
+ * Runs the tests in a clone of the last commit in `directory`, and returns the exit code. Without
+ * filters, it also compares the behavior of both packages.
+ */
+export async function runPreviousTests(
+  directory: string,
+  filters: readonly string[],
+): Promise<number> {
   const { version, commit } = releaseRecords()[0]!;
   const head = WORKING_TREE.run("git", "rev-parse", "--short", "HEAD");
   print(`Running the tests of ${version} against commit ${head}, without uncommitted changes.`);
-  const checkout = install(head, directory);
+  const checkout = install(head, join(directory, "head"));
   // The package must have today's examples, so it is packed before the old ones are restored.
-  checkout.run(process.execPath, "apps/raftarium/pack/main.ts", "--out", "packed");
-  const env = { ...process.env, PACKED: checkout.path(checkout.find("packed/*.tgz")[0]!) };
+  const env = { ...process.env, PACKED: pack(checkout) };
   // This also deletes the tests that the release did not have.
   checkout.run("git", "restore", `--source=${commit}`, "--", ...RESTORED);
   if (filters.length === 0) rmSync(checkout.path(EXCLUDED));
   const vitest = checkout.path("node_modules/.bin/vitest");
   const args = ["run", ...(filters.length > 0 ? filters : FILTERS)];
-  return spawnSync(vitest, args, { cwd: checkout.root, stdio: "inherit", env }).status ?? 1;
+  const exitCode =
+    spawnSync(vitest, args, { cwd: checkout.root, stdio: "inherit", env }).status ?? 1;
+  if (filters.length > 0) return exitCode;
+  print(`Comparing the behavior of ${version} and commit ${head}.`);
+  const previous = pack(install(commit, join(directory, "previous")));
+  return Math.max(exitCode, await comparePackages(directory, [previous, env.PACKED]));
+}
+
+function pack(checkout: Checkout): string {
+  checkout.run(process.execPath, "apps/raftarium/pack/main.ts", "--out", "packed");
+  return checkout.path(checkout.find("packed/*.tgz")[0]!);
 }
