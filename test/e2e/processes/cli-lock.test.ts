@@ -1,8 +1,8 @@
-/** Tests that `client lock` ends its command's processes before it releases the lock. */
+/** Tests the rules of `client lock` in the table "Locks and signals" of docs/reference/commands.md. */
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hasExited, readProcStat } from "../../../packages/system/src/proc-stat.ts";
+import { hasExited, readProcStat, type ProcStat } from "../../../packages/system/src/proc-stat.ts";
 import { beforeAll, expect, onTestFinished } from "vitest";
 import { runCli } from "../../../apps/cli/src/testing/run.ts";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
@@ -52,17 +52,23 @@ function start(args: string, { terminal = false, hasProc = true, before = "" } =
     Number(await eventually(name, () => new RegExp(`${name} (\\d+)`).exec(running.output())?.[1]));
   const signaled = join(directory, "signaled");
   const signals = () => (existsSync(signaled) ? readFileSync(signaled).length : 0);
-  /** Returns the pid of the tool's second child, which detects a signal for the whole job. */
-  const witness = async () => {
+  const findChild = async (description: string, matches: (stat: ProcStat) => boolean) => {
     const pid = await pidOf("tool");
     const children = () => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ");
-    return eventually("the witness", () =>
-      children()
-        .map(Number)
-        .find((child) => readProcStat(child)?.name === "cat"),
+    return eventually(
+      description,
+      () =>
+        children()
+          .flatMap((child) => readProcStat(Number(child)) ?? [])
+          .find(matches)?.pid,
     );
   };
-  return { ...running, witness, finish, pidOf, signals };
+  /** Returns the pid of the tool's child that detects a signal for the whole job. */
+  const witness = () => findChild("the witness", ({ name }) => name === "cat");
+  /** Waits until the watchdog has set its traps, and so reads its input. */
+  const watchdog = () =>
+    findChild("the watchdog", ({ pid, sessionId, state }) => pid === sessionId && state === "S");
+  return { ...running, witness, watchdog, finish, pidOf, signals };
 }
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -116,9 +122,11 @@ test("a lost lease signals a child that has left the process group", async () =>
 
 for (const code of [0, 129])
   test(`the exit code ${code} releases the lock and leaves a background child alone`, async () => {
-    const tool = start(`lock normal --ttl 600 -- sh -c 'sh worker.sh & exit ${code}'`);
-    const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
-    await expect.poll(() => isRunning(pid)).toBe(false);
+    const tool = start(`lock normal --ttl 600 -- sh -c 'sh worker.sh & read line; exit ${code}'`);
+    const worker = await tool.pidOf("worker");
+    const pids = [await tool.pidOf("tool"), await tool.watchdog()];
+    tool.child.stdin!.end();
+    await expect.poll(() => pids.some(isRunning)).toBe(false);
     expect([isRunning(worker), tool.signals(), await holderOf("normal")]).toEqual([
       true,
       0,
@@ -126,10 +134,35 @@ for (const code of [0, 129])
     ]);
   });
 
-test("SIGKILL for the tool's process group also ends the command", async () => {
-  const tool = start("lock killed -- sh -c 'sh worker.sh; true'");
+for (const [signal, target, command] of [
+  ["SIGKILL", "tool", "sh -c 'env -i setsid sh worker.sh; true'"],
+  ["SIGQUIT", "tool", "sh worker.sh"],
+  ["SIGKILL", "group", "timeout 1h sh worker.sh"],
+] as const)
+  test(`${signal} for the ${target} kills the processes of ${command}`, async () => {
+    const tool = start(`lock ${signal}-${target} -- ${command}`, { before: "ulimit -c 0;" });
+    const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
+    process.kill(target === "group" ? -pid : pid, signal);
+    await expect.poll(() => isRunning(worker)).toBe(false);
+  });
+
+test("a command that outlasts SIGTERM dies with the tool, although the watchdog was signaled too", async () => {
+  const tool = start("lock escalated --ttl 600 -- env -i sh -c 'sh worker.sh; true'");
   const [pid, worker] = [await tool.pidOf("tool"), await tool.pidOf("worker")];
-  process.kill(-pid, "SIGKILL");
+  for (const target of [await tool.watchdog(), pid])
+    for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.kill(target, signal);
+  await expect.poll(tool.signals).toBe(1);
+  process.kill(pid, "SIGKILL");
+  await expect.poll(() => isRunning(worker)).toBe(false);
+});
+
+test("a child that the tool has never seen dies with the tool", async () => {
+  const tool = start("lock unseen --ttl 600 -- sh -c 'read line; setsid sh worker.sh &'");
+  const [pid] = [await tool.pidOf("tool"), await tool.witness()];
+  process.kill(pid, "SIGSTOP");
+  tool.child.stdin!.end();
+  const worker = await tool.pidOf("worker");
+  process.kill(pid, "SIGKILL");
   await expect.poll(() => isRunning(worker)).toBe(false);
 });
 
