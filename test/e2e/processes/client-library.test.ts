@@ -1,7 +1,8 @@
-/** Tests the client library's watches and locks while nodes are killed. */
+/** Tests the client library's writes, watches and locks while nodes are killed. */
 import { bytesOf, textOf } from "@raftarium/kv";
 import { lock, watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
+import { Auth } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "./spawn.ts";
 import { startStableCluster } from "./stable-cluster.ts";
@@ -47,4 +48,29 @@ test("a watch misses no event and a lock keeps a single holder while each node i
   if (second.outcome !== "ok") throw new Error(second.message);
   expect(second.value.fence).toBeGreaterThan(held.value.fence);
   await second.value.release();
+});
+
+test("a write and its login leave a node that has no leader", async () => {
+  // A node of another cluster, which has lost its majority, stands for one that is cut off.
+  const [minority, majority] = await Promise.all([startStableCluster(2), startStableCluster(1)]);
+  for (const cluster of [minority, majority]) onTestFinished(() => cluster.close());
+  for (const id of [1, 2]) await minority.kill(id);
+  minority.start(1);
+  const addresses = [minority.addresses[0]!, majority.addresses[0]!];
+  const user = { name: "root", password: "secret" };
+  const connect = (options = {}) => {
+    const { client, close } = connectNodes(addresses, { timeoutMs: 30_000, ...options });
+    onTestFinished(close);
+    return client;
+  };
+  const admin = connect();
+  await eventually("both nodes", async () =>
+    (await admin.status()).every(({ outcome }) => outcome.outcome === "ok"),
+  );
+  const moved = { outcome: "ok", endpoint: addresses[1] };
+  expect(await admin.call(Auth.method.userAdd, user, "write")).toMatchObject(moved);
+  await admin.call(Auth.method.roleAdd, { name: "root" }, "write");
+  await admin.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write");
+  expect(await admin.call(Auth.method.authEnable, {}, "write")).toMatchObject(moved);
+  expect(await connect({ user }).put({ key: "k" })).toMatchObject(moved);
 });

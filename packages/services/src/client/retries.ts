@@ -57,14 +57,16 @@ export class Retries {
   /**
    * Records a failed attempt. Returns the pause before the next attempt in milliseconds, or null to
    * give up.
+   *
+   * @param isNextReady true if the next endpoint is known to have a leader, so that no pause is needed
    */
-  next(attempt: FailedRemoteAttempt, nowMs: number): number | null {
+  next(attempt: FailedRemoteAttempt, nowMs: number, isNextReady = false): number | null {
     if (this.#state.record(attempt) !== "retry") return null;
     const { endpointCount, startedMs, deadlineMs, connectMs } = this.#rules;
     this.#isConnected ||= attempt.isConnected;
     this.#removedCount = attempt.isRemoved ? this.#removedCount + 1 : 0;
     // Pause once every endpoint has been tried.
-    const pauseMs = this.attempts % endpointCount === 0 ? this.#rules.retryMs : 0;
+    const pauseMs = this.attempts % endpointCount === 0 && !isNextReady ? this.#rules.retryMs : 0;
     const isExhausted =
       nowMs + pauseMs >= deadlineMs ||
       this.#removedCount >= endpointCount ||
