@@ -148,6 +148,11 @@ const ACTIONS = {
       throwFaultError("set the load", expected, requestsPerSecond);
     },
   },
+  "steady-writes": {
+    call: "setSteadyWrites",
+    describe: ({ running }) => `${running ? "start" : "stop"} steady writes`,
+    check: noValidation,
+  },
   request: {
     describe: ({ request: { operation, key, value } }) =>
       `${operation} ${labelOf(bytesOf(key))}${operation === "put" ? ` = ${labelOf(bytesOf(value))}` : ""}`,

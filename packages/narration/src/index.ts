@@ -25,6 +25,7 @@ export {
 } from "./programs.ts";
 export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
 export * from "./format.ts";
+export * from "./outages.ts";
 export { electionMarkOf } from "./marks/election.ts";
 export { tallyOf, type Mark, type Tally } from "./marks/mark.ts";
 export * from "./marks/outcomes.ts";

@@ -213,6 +213,9 @@ export class Fold {
       else this.#view.sites = body.sites;
     } else if (body.kind === "load-changed") {
       this.#view.load = body.load;
+    } else if (body.kind === "steady-writes-changed") {
+      if (body.running) this.#view.hasSteadyWrites = true;
+      else delete this.#view.hasSteadyWrites;
     } else if (body.kind === "invariant-violated" && body.hasEnded === true) {
       const { violations } = this.#view;
       this.#view.violations = violations.filter((each) => each.explanation !== body.explanation);

@@ -308,6 +308,8 @@ export interface ClusterView {
   readonly sites?: SitePlacement;
   /** The background load. Omitted if no load has been reported. */
   readonly load?: LoadView;
+  /** Present while the steady writer is running. */
+  readonly hasSteadyWrites?: true;
   /** At most `REQUESTS_IN_VIEW_MAX` recent requests, oldest first. */
   readonly requests: ReadonlyMap<string, RequestView>;
   /** The leases. Omitted if no node has reported any. */

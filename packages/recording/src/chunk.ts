@@ -4,9 +4,11 @@
  */
 import { linesOf } from "@raftarium/bytes";
 import {
+  AvailabilityRecorder,
   startTimeOf,
   createFold,
   createTape,
+  type AvailabilityEvent,
   type Chunk,
   type Observation,
   type TapeModel,
@@ -28,6 +30,8 @@ export interface ChunkSummary {
   readonly lines: readonly FeedLine[];
   /** Omitted by versions up to 0.5.0. */
   readonly story?: StoryDigest;
+  /** Omitted by versions up to 0.10.0. */
+  readonly availability?: readonly AvailabilityEvent[];
   /**
    * The number of times that the chunk was downsampled. Omitted if it still has all its
    * observations.
@@ -52,13 +56,16 @@ function* summaryOf(chunk: Chunk): CooperativeTask<ChunkSummary> {
   const feed = createFeed();
   const story = new Story();
   const tape = createTape(keyframe);
-  const before = () => folding.glance();
+  const availability: AvailabilityEvent[] = [];
+  const recorder = new AvailabilityRecorder(keyframe, (event) => availability.push(event));
+  const glance = () => folding.glance();
   for (const [at, observation] of observations.entries()) {
     if (at % OBSERVATIONS_PER_YIELD === 0) yield;
-    feed.take(observation, before);
-    story.take(observation, before);
+    feed.take(observation, glance);
+    story.take(observation, glance);
     tape.take(observation);
     folding.apply(observation);
+    recorder.take(observation, glance);
   }
   return {
     fromCount: keyframe.version,
@@ -68,6 +75,7 @@ function* summaryOf(chunk: Chunk): CooperativeTask<ChunkSummary> {
     tape: tape.model(),
     lines: feed.lines(),
     story: story.digest(),
+    availability,
   };
 }
 

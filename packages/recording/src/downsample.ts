@@ -3,6 +3,7 @@
  * keyframe and only the important observations, such as changes of leader, health and links.
  */
 import {
+  downsampleAvailability,
   joinTapes,
   type Chunk,
   type ClusterView,
@@ -43,6 +44,7 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
   "requests-omitted",
   "watcher-notified",
   "client-event",
+  "steady-put-finished",
 ]);
 
 const LINES_MAX = 100;
@@ -88,6 +90,9 @@ function mergedSummary(first: ChunkSummary, second: ChunkSummary): ChunkSummary 
           requests: [...first.story.requests, ...second.story.requests].slice(-LINES_MAX),
         },
       }),
+    availability: downsampleAvailability(
+      [first, second].flatMap(({ availability = [] }) => availability),
+    ),
     thinnedTimes: Math.max(downsampleCountOf(first), downsampleCountOf(second)) + 1,
   };
 }

@@ -120,6 +120,7 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
   }
   await commands.thaw();
   for (const action of resetAllActions(view)) await commands.act(action);
+  if (view.hasSteadyWrites) await commands.act({ kind: "steady-writes", running: false });
   if (view.sites !== undefined) await commands.act(ONE_SITE);
   const { preVote, checkQuorum } = electionRulesOf(view);
   if (!preVote || !checkQuorum) await commands.act({ kind: "timing", timing: DEFAULT_TIMING });

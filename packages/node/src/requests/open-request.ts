@@ -3,6 +3,7 @@
  * request gets, and observations. packages/services subclasses it to
  * receive requests and send responses.
  */
+import { STEADY_WRITER } from "@raftarium/observer";
 import type { BodyOf, ClientView, ObservationBody } from "@raftarium/observer";
 import type { LogIndex, NodeId, ProposalRefusal, Term } from "@raftarium/raft";
 
@@ -212,7 +213,7 @@ export abstract class OpenRequest<Failure> {
     if (requests.closed) return this.expire("stopped");
     const isNamed = this.#name !== null;
     if (!requests.host.observing() || (this.forwardedBy !== null && !isNamed)) return;
-    if (!requests.host.showsRequest(isNamed)) return;
+    if (this.#name === STEADY_WRITER.requestId || !requests.host.showsRequest(isNamed)) return;
     const requestId = this.#name ?? requests.nextId();
     this.observedId = requestId;
     if (this.forwardedBy !== null) return;

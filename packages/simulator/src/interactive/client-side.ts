@@ -6,11 +6,13 @@ import { InteractiveClient } from "./client.ts";
 import { LongLivedClients } from "./long-lived-clients.ts";
 import { createMaintenance } from "./maintenance.ts";
 import type { ClusterServices } from "./options.ts";
+import { createSimulatedSteadyWriter } from "./steady-writer.ts";
 
 export interface ClientSide {
   readonly startServer: typeof startServer;
   readonly user: InteractiveClient;
   readonly longLived: LongLivedClients;
+  readonly setSteadyWrites: (running: boolean) => void;
   readonly maintain: ReturnType<typeof createMaintenance>;
 }
 
@@ -26,6 +28,7 @@ export function createClientSide(
     startServer,
     user: new InteractiveClient(ports),
     longLived: new LongLivedClients(ports, emit),
+    setSteadyWrites: createSimulatedSteadyWriter(ports, emit),
     maintain: createMaintenance(ports),
   };
 }

@@ -76,9 +76,10 @@ export class TimeScale {
 
   /** Returns the observation with all its timestamps converted to display time. */
   toShown(observation: Observation): Observation {
-    if (this.#segments.length === 1) return observation;
-    const { timeUs, body } = observation;
-    return { ...observation, timeUs: this.shown(timeUs), body: this.#bodyOf(body, timeUs) };
+    const { timeUs: virtualUs } = observation;
+    if (this.#segments.length === 1) return { ...observation, virtualUs };
+    const body = this.#bodyOf(observation.body, virtualUs);
+    return { ...observation, timeUs: this.shown(virtualUs), virtualUs, body };
   }
 
   #bodyOf(body: ObservationBody, nowUs: number): ObservationBody {

@@ -1,0 +1,159 @@
+/** Assembles availability events into outages, faults and puts, which are measured in cluster time. */
+import type { NodeId, Term } from "@raftarium/raft";
+import type { AvailabilityEvent, Incident, SteadyPut, Uncertainty } from "./events.ts";
+
+/** A moment on the observations' clock, for seeking, and in cluster time, for measuring. */
+export interface Instant {
+  readonly atUs: number;
+  readonly clusterMs: number;
+}
+
+/** A period in which no leader could commit a write. */
+export interface Outage {
+  readonly cause: Incident;
+  /** The leader before the outage, and its term. */
+  readonly leaderId: NodeId;
+  readonly term: Term;
+  readonly start: Instant;
+  /** The last return of a majority, if the cluster had none for a while. */
+  readonly majority?: Instant;
+  /** The first campaign after that, by a node that reached a majority. */
+  readonly campaign?: Instant & { readonly isTimeout: boolean };
+  /** The last victory. */
+  readonly victory?: Instant;
+  /** A new leader's first commit, or the moment at which the old one could commit again. */
+  readonly end?: Instant & { readonly term: Term };
+  readonly uncertainty?: Uncertainty;
+  /** The `conditionsKey` of a leader's crash, unless something else interfered with the failover. */
+  readonly conditions?: string;
+}
+
+export type TimedFault = Incident & Instant;
+/** A put of the steady writer, at the moment when it finished. */
+export type TimedPut = SteadyPut & Instant;
+
+type ClockSegment = Instant & { readonly rate: number };
+
+const OUTAGES_MAX = 500;
+/** The limit on puts, faults and clock segments. It holds ten minutes of steady writes. */
+const POINTS_MAX = 6000;
+/** The nodes of a site fail one by one, but within this time. */
+const SITE_FAULT_MS_MAX = 100;
+
+function append<Item>(list: Item[], item: Item, lengthMax = POINTS_MAX): void {
+  if (list.push(item) > lengthMax) list.shift();
+}
+
+/** Returns an outage's duration, or null if it is still open or its duration is uncertain. */
+export function measureOutage({ start, end, uncertainty }: Outage): number | null {
+  if (end === undefined || uncertainty !== undefined) return null;
+  return Math.max(0, end.clusterMs - start.clusterMs);
+}
+
+/** All lists are in chronological order. */
+export class AvailabilityHistory {
+  readonly #outages: Outage[] = [];
+  readonly #faults: TimedFault[] = [];
+  readonly #puts: TimedPut[] = [];
+  readonly #clock: ClockSegment[] = [];
+  /** True if a manual step has made the duration of the writer's current put unknown. */
+  #isPutStepped = false;
+
+  readonly outages: readonly Outage[] = this.#outages;
+  readonly faults: readonly TimedFault[] = this.#faults;
+  readonly puts: readonly TimedPut[] = this.#puts;
+
+  take(event: AvailabilityEvent): void {
+    const now = this.instantAt(event.atUs);
+    switch (event.kind) {
+      case "clock": {
+        const { rate, virtualUs } = event;
+        if (virtualUs === undefined && rate === this.#clock.at(-1)?.rate) return;
+        const clusterMs = virtualUs === undefined ? now.clusterMs : virtualUs / 1000;
+        return append(this.#clock, { ...now, clusterMs, rate });
+      }
+      case "put":
+        if (!this.#isPutStepped) append(this.#puts, { ...event, ...now });
+        this.#isPutStepped = false;
+        return;
+      case "fault":
+        while (isPartOf(this.#faults.at(-1), { ...event.incident, ...now })) this.#faults.pop();
+        append(this.#faults, { ...event.incident, ...now });
+        break;
+      case "uncertain":
+        this.#isPutStepped ||= event.reason === "stepped";
+        break;
+      default:
+    }
+    const last = this.#outages.at(-1);
+    if (last !== undefined && last.end === undefined) {
+      this.#outages[this.#outages.length - 1] = advanceOutage(last, event, now);
+    } else if (event.kind === "stopped") {
+      const { kind: _kind, atUs: _atUs, ...facts } = event;
+      append(this.#outages, { ...facts, start: now }, OUTAGES_MAX);
+    }
+  }
+
+  /** Returns the outages that had begun at a moment. One that had not ended by then has no `end`. */
+  outagesAt(atUs: number): readonly Outage[] {
+    return this.#outages
+      .filter(({ start }) => start.atUs <= atUs)
+      .map((outage) => {
+        const { end, ...open } = outage;
+        return end !== undefined && end.atUs > atUs ? open : outage;
+      });
+  }
+
+  instantAt(atUs: number): Instant {
+    const index = this.#findSegment((segment) => segment.atUs <= atUs);
+    const [segment, next] = [this.#clock[index], this.#clock[index + 1]];
+    if (segment === undefined) return { atUs, clusterMs: 0 };
+    const clusterMs = segment.clusterMs + ((atUs - segment.atUs) * segment.rate) / 1000;
+    return { atUs, clusterMs: Math.min(clusterMs, next?.clusterMs ?? Infinity) };
+  }
+
+  /** Converts a cluster time to a time on the observations' clock. */
+  toObservedUs(clusterMs: number): number {
+    const segment = this.#clock[this.#findSegment((each) => each.clusterMs <= clusterMs)];
+    if (segment === undefined || segment.rate === 0) return segment?.atUs ?? 0;
+    return Math.round(segment.atUs + ((clusterMs - segment.clusterMs) * 1000) / segment.rate);
+  }
+
+  #findSegment(hasBegun: (segment: ClockSegment) => boolean): number {
+    return Math.max(0, this.#clock.findLastIndex(hasBegun));
+  }
+}
+
+/** Returns true if an earlier fault of one node was the beginning of a whole site's fault. */
+function isPartOf(earlier: TimedFault | undefined, fault: TimedFault): boolean {
+  if (earlier?.kind !== fault.kind || !fault.site?.nodeIds.includes(earlier.nodeId)) return false;
+  return fault.clusterMs - earlier.clusterMs <= SITE_FAULT_MS_MAX;
+}
+
+function advanceOutage(outage: Outage, event: AvailabilityEvent, now: Instant): Outage {
+  switch (event.kind) {
+    case "fault":
+      return isPartOf({ ...outage.cause, ...outage.start }, { ...event.incident, ...now })
+        ? { ...outage, cause: event.incident }
+        : outage;
+    case "disturbed": {
+      const { conditions: _conditions, ...rest } = outage;
+      return rest;
+    }
+    case "majority-restored": {
+      const { campaign: _campaign, victory: _victory, ...rest } = outage;
+      return { ...rest, majority: now };
+    }
+    case "campaigned":
+      if (outage.victory !== undefined) return outage;
+      return { campaign: { ...now, isTimeout: event.isTimeout }, ...outage };
+    case "elected":
+      return { ...outage, victory: now };
+    case "resumed":
+      return { ...outage, end: { ...now, term: event.term } };
+    case "uncertain":
+      return { uncertainty: event.reason, ...outage };
+    default:
+      return outage;
+  }
+}
