@@ -12,12 +12,12 @@ const LAPTOP = { width: 947, height: 399 };
 const PROJECTOR = { width: 1420, height: 690 };
 const PHONE = { width: 390, height: 270 };
 
-function captioned(count: number, size: Size, value = "pear"): Stage {
+function captioned(count: number, size: Size, value = "pear", key = "fruit"): Stage {
   const stage = stageOf(clusterOf(count), size);
   const outcomes = stage.nodes.map(({ nodeId }): NodeOutcome => ({
     nodeId,
     behindCount: 12,
-    row: { key: "fruit", value, isStale: true },
+    row: { key, value, isStale: true },
     mark: {
       wordings: ["2 PreVotes, needs 5", "2 PreVotes"],
       tally: { has: 2, of: count, needed: 5, half: "" },
@@ -53,9 +53,25 @@ test("no line is dropped for up to nine nodes on a laptop, or five on a phone", 
           .toSorted((a, b) => a.y - b.y)
           .map((line) => line.text)
           .join();
-        expect(text, `${count} nodes at ${size.width}`).toMatch(/behind,fruit = pear.*2 PreVotes/);
+        expect(text, `${count} nodes at ${size.width}`).toMatch(
+          /behind,(fruit = )?pear \(stale\),2 PreVotes/,
+        );
       }
     }
+  }
+});
+
+test("a caption drops its key before it shortens its value, and always keeps (stale)", () => {
+  const listValues = (size: Size, value: string): string[] =>
+    captioned(5, size, value, "db/primary").nodes.map(
+      ({ caption }) => caption!.find(({ part }) => part === "value")!.text,
+    );
+  expect(listValues(LAPTOP, "10.0.1.5")).toContain("db/primary = 10.0.1.5 (stale)");
+  for (const size of [LAPTOP, PHONE]) {
+    for (const text of listValues(size, "10.0.1.5"))
+      expect(text).toMatch(/^(db\/primary = )?10\.0\.1\.5 \(stale\)$/);
+    for (const text of listValues(size, "長".repeat(40)))
+      expect(text).toMatch(/^長+…長+ \(stale\)$/);
   }
 });
 

@@ -25,6 +25,8 @@ export interface LargeLogProps extends Pick<StageView, "cells" | "fromIndex"> {
   /** These render the inputs of a question: beside a row, and over a cell. */
   readonly renderRemark?: (nodeId: number) => ReactNode;
   readonly renderCell?: (nodeId: number, index: number) => ReactNode;
+  /** Replaces the text of a command, which otherwise wraps. */
+  readonly renderCommand?: (entry: EntryView) => ReactNode;
   /** Shows exactly this many indexes, even if they do not fit. */
   readonly columnCount?: number;
   /** A sentence that continues the key below the logs. */
@@ -58,13 +60,13 @@ function Command({ entry }: { readonly entry: EntryView }) {
   );
 }
 
-interface CellProps extends Pick<LargeLogProps, "renderCell"> {
+interface CellProps extends Pick<LargeLogProps, "renderCell" | "renderCommand"> {
   readonly node: ClusterNode;
   readonly column: LogColumn;
   readonly marks: readonly StageMark[];
 }
 
-function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
+function Cell({ node, column: { from, to }, marks, renderCell, renderCommand }: CellProps) {
   const entry = from === to ? entryAt(node, from) : undefined;
   const isCommitted = from <= node.commitIndex;
   // A question gives only the terms.
@@ -91,7 +93,11 @@ function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
           {...hueOf(entry.term)}
         >
           <b>{entry.term}</b>
-          <Command entry={entry} />
+          {entry.kind === "command" && renderCommand ? (
+            renderCommand(entry)
+          ) : (
+            <Command entry={entry} />
+          )}
         </div>
       )}
       {mark?.formerTerm === undefined ? null : (

@@ -15,6 +15,9 @@ import type { Palette } from "../palette.ts";
 import type { Font, Pen } from "../pen.ts";
 import type { Layout, NodeId, SiteArea, SiteMark } from "../types.ts";
 
+/** Below this distance, the disks and the links within a site decide how long a put takes. */
+const PREDICTED_MS_MIN = 5;
+
 /** Returns the node ids in the order of the ring, on which the nodes of a site are adjacent. */
 export function ringOrderOf(view: ClusterView): readonly NodeId[] {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
@@ -30,6 +33,13 @@ export function isSiteCutOff({ nodes, links }: ClusterView, { nodeIds }: Site): 
   return keys.length > 0 && keys.every((key) => isCut(links.get(key)));
 }
 
+/** Names the distance between the sites. Returns an empty string without sites. */
+export function formatRoundTrip({ sites }: ClusterView): string {
+  return sites === undefined
+    ? ""
+    : `Round trip between sites: ${formatDuration(sites.roundTripMs)}`;
+}
+
 function statusLinesOf(view: ClusterView, site: SiteArea): readonly string[] {
   const nodes = view.nodes.filter(({ nodeId }) => site.nodeIds.includes(nodeId));
   if (!nodes.some(hasProcess))
@@ -37,7 +47,7 @@ function statusLinesOf(view: ClusterView, site: SiteArea): readonly string[] {
   // A site with a quorum of its own accepts puts even while it is cut off.
   const putMs = predictedPutMs(view, site);
   if (putMs === null) return isSiteCutOff(view, site) ? ["cut off"] : [];
-  const duration = putMs === 0 ? "a few ms" : formatDuration(putMs);
+  const duration = putMs < PREDICTED_MS_MIN ? "a few ms" : formatDuration(putMs);
   const lines = {
     wide: [`a put here takes ${duration}`],
     // The space keeps the words apart for screen readers and for searches.

@@ -12,7 +12,7 @@ import { laneOf, pointAt } from "../lanes.ts";
 import { LIGHT } from "../palette.ts";
 import { sceneOf, type Scene } from "../scene.ts";
 import { toSvg } from "../svg.ts";
-import type { Box, Point, SiteMark, Size } from "../types.ts";
+import type { Box, NodeMark, Point, SiteMark, Size } from "../types.ts";
 import { pointsAround } from "./polygons.ts";
 
 const LAYOUTS = "2+1 1+1+1 2+2 2+1+1 3+2 2+2+1 3+3 2+2+2 4+3 3+2+2 3+3+1".split(" ");
@@ -49,14 +49,16 @@ function viewOf(groups: readonly number[][], side: readonly number[] = []): Clus
   return { ...clusterOf(nodeIds.length), sites, links: new Map(links) };
 }
 
-function captionedScene(view: ClusterView, size: Size): Scene {
+function captionedScene(view: ClusterView, size: Size, value = "10.0.1.5"): Scene {
   const outcomes = view.nodes.map(({ nodeId }): NodeOutcome => ({
     nodeId,
-    row: { key: "fruit", value: "pear", isStale: false },
+    row: { key: "db/primary", value, isStale: nodeId === view.nodes.length },
     mark: { wordings: ["pear in log, not applied yet", "pear in log", "in log"], tone: "yes" },
   }));
   return sceneOf(view, 0, size, { expectedFlightUs: 0, marksMax: 0 }, outcomes);
 }
+
+const captionText = ({ caption = [] }: NodeMark): string => caption.map(({ text }) => text).join();
 
 const outlineOf = ({ corners, radius }: SiteMark): readonly Point[] =>
   pointsAround(corners, radius, 4);
@@ -107,6 +109,7 @@ describe.each(LAYOUTS)("the layout %s", (name) => {
         expect(enclosedBy(site, nodes).map(({ nodeId }) => nodeId)).toEqual(site.nodeIds);
         expect.soft(site.label.form, `width ${size.width}`).not.toBe("brief");
       }
+      expect.soft(captionText(nodes.at(-1)!), `width ${size.width}`).toContain("(stale)");
       // As without sites, a phone has no room for the full captions of more than five nodes.
       const lineCount = nodeCount > 5 && size.width <= 390 ? layout.captionRoom?.lines : 3;
       expect
@@ -131,6 +134,15 @@ describe.each(LAYOUTS)("the layout %s", (name) => {
       expect(Math.min(...dots.map((dot) => vectorBetween(stop, dot).length))).toBeLessThan(10);
     }
   });
+});
+
+test.each(["10.0.1.5", "北京"])("five nodes in sites show all of %s on a laptop", (value) => {
+  for (const [groups, width] of cross(["3+2", "2+2+1"].map(groupsOf), [721, 947])) {
+    const view = viewOf(groups, groups.at(-1));
+    const texts = captionedScene(view, { width, height: 409 }, value).stage.nodes.map(captionText);
+    for (const text of texts) expect(text).toContain(value);
+    expect(texts.at(-1)).toContain(`${value} (stale)`);
+  }
 });
 
 test("the nodes of a site are adjacent, whatever their ids", () => {

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { clusterOf, entries, entry, intentTo, killed } from "@raftarium/observer/testing";
 import { cellText, describeEntry, logTableOf } from "./log-model.ts";
+import { charactersPerCell, logColumnsFor } from "./log-sizes.ts";
 
 const progress = (peerId: number, matchIndex: number) => ({
   peerId,
@@ -121,7 +122,7 @@ test("a log entry's table cell shows its key and value, and truncates both if th
   expect(put("fruit", "pineapple")).toBe("fruit=pi…e");
   expect(put("a long key", "v")).toBe("a lo…key=v");
   expect(put("a long key", "a long value")).toBe("a …ey=a …e");
-  expect(put("🍐🍐🍐", "a long value")).toBe("🍐🍐🍐=a l…ue");
+  expect(put("🍐🍐", "a long value")).toBe("🍐🍐=a …e");
   expect(put("schlüssel \u2068שלום\u2069", "1")).toBe("schl…\u2068לום\u2069=1");
   expect(put("color-1", "london-red")).not.toBe(put("color-2", "london-red"));
   expect(put("color-1", "london-red")).not.toBe(put("color-1", "london-blue"));
@@ -178,4 +179,49 @@ test("the tooltip explains why an older term's entry on a majority is not commit
   expect(describeEntry(view, 2, 2).at(-1)).toBe(
     "Index 2, an entry of an older term, waits for one of the leader's own term (5.4.2).",
   );
+});
+
+describe("cells of a full table on a laptop", () => {
+  function layOut(command: string, term = 1): { text: string; cellWidth: number } {
+    const last = entry(31, term, command);
+    const table = logTableOf(clusterOf([{ entries: [...entries(1, 30), last], commitIndex: 31 }]));
+    const { cellWidth } = logColumnsFor(table, 783, false);
+    return { text: cellText(last, charactersPerCell(cellWidth) - `${term}`.length), cellWidth };
+  }
+
+  test.each([
+    "user/1=alice",
+    "db/primary=10.0.1.5",
+    "db/primary=10.20.30.40",
+    "数据库=北京市海淀区",
+  ])("%s is shown whole in any term", (command) => {
+    for (const term of [1, 12, 597]) expect(layOut(command, term).text).toBe(command);
+  });
+
+  test("a short command keeps the narrowest cells, and a long one has a limit", () => {
+    expect(layOut("fruit=pear").cellWidth).toBe(88);
+    expect(layOut("k".repeat(80)).text).toHaveLength(22);
+  });
+});
+
+test.each([
+  ["db/primary", "10.0.1.5", "db/…ary=10.0.1.5"],
+  ["城市", "北京市海淀区中关村", "城市=北京…中关村"],
+])("a cell of 16 columns shortens %s = %s to %s", (key, value, text) => {
+  const put = { ...entry(1, 1, `${key}=${value}`), intent: intentTo(key, value) };
+  expect(cellText(put, 16)).toBe(text);
+});
+
+test("only the first list of members has a remark", () => {
+  const remarkAfter = (count: number): string | undefined => {
+    const log = [
+      ...entries(1, count),
+      { ...entry(count + 1), kind: "no-op" as const },
+      { ...entry(count + 2), kind: "configuration" as const },
+    ];
+    const leader = { role: "leader", leaderId: 1, entries: log, commitIndex: count + 2 } as const;
+    return logTableOf(clusterOf([leader])).rows[0]?.remark;
+  };
+  expect(remarkAfter(0)).toContain("the list of members");
+  expect(remarkAfter(2)).toBe("");
 });

@@ -9,18 +9,22 @@ test("five log rows fit the available height without scrolling", () => {
   }
 });
 
-test("a full table has room for a remark after its last entry at every width", () => {
-  const table = { firstIndex: 1, lastIndex: 50, anchorIndex: 50 };
-  for (let width = 500; width < 1300; width += 1) {
-    const { autoLeft, cellWidth } = logColumnsFor(table, width, false);
-    expect(autoLeft + width - 50 * cellWidth).toBeGreaterThan(150);
-  }
-});
+test.each([11, 23])(
+  "a full table with texts of %i characters shows its last entry and a remark",
+  (textLength) => {
+    const table = { firstIndex: 1, lastIndex: 50, anchorIndex: 50, textLength };
+    for (let width = 280; width < 1300; width += 1) {
+      const { autoLeft, cellWidth } = logColumnsFor(table, width, false);
+      expect(autoLeft + width - 50 * cellWidth).toBeGreaterThan(150);
+      expect(49 * cellWidth).toBeGreaterThanOrEqual(autoLeft);
+    }
+  },
+);
 
 test("the table keeps the commit index in view, however many entries follow it", () => {
   for (let lastIndex = 50; lastIndex < 200; lastIndex += 1) {
     const { autoLeft, cellWidth } = logColumnsFor(
-      { firstIndex: 1, lastIndex, anchorIndex: 50 },
+      { firstIndex: 1, lastIndex, anchorIndex: 50, textLength: 11 },
       780,
       false,
     );
