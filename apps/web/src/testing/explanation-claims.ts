@@ -163,10 +163,6 @@ export function prospectClaims(entries: readonly Entry[]): SentenceChecks {
             ),
         ),
     ],
-    [
-      /has not yet confirmed that it dropped/,
-      (world) => entries.every((entry) => isLost(world, entry)),
-    ],
     [/has not given up on it/, (world) => entries.some((entry) => isLost(world, entry))],
     ofNode(
       /leads now, and does not have this entry at index (\d+)$/,

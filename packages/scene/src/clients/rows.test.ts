@@ -2,7 +2,7 @@
 import type { ClientEvent, ClientSettings } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { clientRowsOf } from "./rows.ts";
+import { clientRowsOf, hasOtherClients } from "./rows.ts";
 
 const AGENT = "grpc-go/1.79.1";
 
@@ -80,4 +80,16 @@ test("the load's requests belong to its row, and other anonymous requests do not
     ).map(({ name }) => name);
   expect(namesAfter("load-3=23")).toEqual(["Load"]);
   expect(namesAfter("fruit=pear")).toEqual(["Other clients", "Load"]);
+});
+
+test.each([
+  ["load-3=23", false],
+  ["fruit=pear", true],
+])("under load, the request %s brings the column of clients: %s", (description, expected) => {
+  const load = { requestsPerSecond: 10, answeredPerSecond: 0, failedPerSecond: 0, latencyMs: 0 };
+  const view = clusterOf(3, [
+    [0, { kind: "load-changed", load }],
+    [1, { kind: "request-started", requestId: "1", description, write: true }],
+  ]);
+  expect(hasOtherClients(view)).toBe(expected);
 });

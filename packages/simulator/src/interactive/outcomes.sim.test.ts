@@ -24,6 +24,7 @@ function start() {
 test("a crashed node shows its stale value and the write that it missed", () => {
   const { sim, leaderId, a, b, put, said } = start();
   sim.act({ kind: "crash", nodeId: b });
+  expect(said(b)).toBe("fruit = pear");
   put("plum");
   expect(said(leaderId)).toBe("fruit = plum; plum committed, acknowledged by 2 nodes");
   expect(said(a)).toBe("fruit = plum; applied plum");
