@@ -9,8 +9,11 @@ import { validateNodeId } from "./link.ts";
 export type SiteLayout = readonly number[];
 
 export const DEFAULT_ROUND_TRIP_MS = 80;
-/** The round trips that the web UI offers. Longer ones need longer election timeouts. */
-export const ROUND_TRIPS_MS: readonly number[] = [30, DEFAULT_ROUND_TRIP_MS, 150];
+/**
+ * The round trips that the web UI offers, from availability zones to continents. Longer ones need
+ * longer election timeouts.
+ */
+export const ROUND_TRIPS_MS: readonly number[] = [2, 30, DEFAULT_ROUND_TRIP_MS, 150];
 const ROUND_TRIP_MS = { min: 2, max: 10_000 } as const;
 
 /** Puts all nodes back into one site. */

@@ -17,3 +17,13 @@ test.each([
   );
   expect(splitWithLeaderInMinority(view).join(" | ")).toBe(each.sides);
 });
+
+test.each([
+  { layout: "123 45", sides: "3,2 | 1,4,5" },
+  { layout: "12 345", sides: "3,4 | 5,1,2" },
+  { layout: "12 34 5", sides: "3,4 | 1,2,5" },
+])("in the sites $layout, the leader is in a minority, and no other site is split", (each) => {
+  const groups = each.layout.split(" ").map((ids) => ({ nodeIds: Array.from(ids, Number) }));
+  const view = { ...clusterOf(FIVE), sites: { groups, roundTripMs: 80 } };
+  expect(splitWithLeaderInMinority(view).join(" | ")).toBe(each.sides);
+});

@@ -2,7 +2,14 @@
 import type { StageMark } from "@raftarium/lessons";
 import { sharedBugOf } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
-import { commonLinkFault, svgOf, type Palette, type Pen, type Size } from "@raftarium/scene";
+import {
+  commonLinkFault,
+  formatRoundTrip,
+  svgOf,
+  type Palette,
+  type Pen,
+  type Size,
+} from "@raftarium/scene";
 import { drawLogs, type SlideLogs } from "./logs.ts";
 import { drawText, formatMark } from "./text.ts";
 
@@ -38,7 +45,12 @@ function notesOf(view: ClusterView, marks: readonly StageMark[]): string {
   const general = marks
     .filter((mark) => !("nodeId" in mark) && mark.text !== "")
     .map((mark) => (mark.kind === "column" ? `Index ${mark.index}: ` : "") + formatMark(mark));
-  const notes = [commonLinkFault(view), bug && `A rule is missing: ${bug}`, ...general];
+  const notes = [
+    formatRoundTrip(view),
+    commonLinkFault(view),
+    bug && `A rule is missing: ${bug}`,
+    ...general,
+  ];
   return notes.filter(Boolean).join(" · ");
 }
 

@@ -1,7 +1,7 @@
 /** Notices in the cluster drawing about the active tool and about events that were not drawn. */
 import { sharedBugOf } from "@raftarium/narration";
 import { EDITED, activeHostFaults } from "@raftarium/observer";
-import { commonLinkFault, type NodeGroup } from "@raftarium/scene";
+import { commonLinkFault, formatRoundTrip, type NodeGroup } from "@raftarium/scene";
 import { useEffect, useState, type ReactNode } from "react";
 import { useDirectedView } from "../state/direction.ts";
 import { IS_IN_IFRAME, SMALL_FRAME_QUERY } from "../state/framed.ts";
@@ -78,8 +78,10 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
   });
   // The solid line is left to the sites, as in `outlinesOf`.
   const firstRank = useTimeline(({ view }) => (view.sites === undefined ? 0 : 1));
+  const roundTrip = useTimeline(({ view }) => formatRoundTrip(view));
   return (
     <div className="stage-notes">
+      {roundTrip === "" ? null : <p>{roundTrip}</p>}
       <FaultNotice />
       {bug === undefined ? null : (
         <p className="missing-rule">

@@ -1,6 +1,6 @@
 /** Inline dropdowns for the client's target node, read consistency and retry mode. */
-import { leaderOf } from "@raftarium/observer";
-import { useTimeline } from "../../state/hooks.ts";
+import { leaderOf, siteOf, type ClusterView } from "@raftarium/observer";
+import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { useDirectedView } from "../../state/direction.ts";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
 import type { RequestSettings } from "./use-requests.ts";
@@ -46,17 +46,25 @@ const WRITES: readonly Option[] = [
   ],
 ];
 
+function listEndpoints(view: ClusterView): readonly Option[] {
+  return view.nodes.map(({ nodeId }) => {
+    const [name, site] = [`node ${nodeId}`, siteOf(view, nodeId)];
+    const parts = [
+      name,
+      site && `site ${site.name}`,
+      nodeId === leaderOf(view)?.nodeId && "leader",
+    ];
+    return [`${nodeId}`, name, parts.filter(Boolean).join(", ")];
+  });
+}
+
 interface RequestOptionsProps {
   readonly choice: RequestSettings;
   readonly onChange: (choice: RequestSettings) => void;
 }
 
 export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
-  const nodeIds = useTimeline((state) => state.view.nodes.map((node) => node.nodeId).join(" "));
-  const leaderId = useTimeline((state) => leaderOf(state.view)?.nodeId ?? null);
-  const nodes = (nodeIds.match(/\d+/g) ?? []).map((id): Option => {
-    return [id, `node ${id}`, Number(id) === leaderId ? `node ${id}, leader` : `node ${id}`];
-  });
+  const nodes = useTimeline(({ view }) => listEndpoints(view), isJsonEqual);
   const isDirected = useDirectedView() !== null;
   // The non-default options stay visible while the section is collapsed.
   const changed = [choice.serializable && "serializable", choice.once && "retry"].filter(Boolean);

@@ -37,6 +37,14 @@ describe("partition shapes", () => {
     expect(connectivity(withLinks(linksOf(partitionInto(shape, five()))))).toEqual(expected);
   });
 
+  test("halves follow a site's border, and the other shapes ignore it", () => {
+    const sites = { groups: [{ nodeIds: [1, 2, 3] }, { nodeIds: [4, 5] }], roundTripMs: 80 };
+    const view = five([0, { kind: "sites-changed", sites }]);
+    const halves = withLinks(linksOf(partitionInto("halves", view)));
+    expect(connectivity(halves)).toEqual(["1: 2 3", "2: 1 3", "3: 1 2", "4: 5", "5: 4"]);
+    expect(partitionInto("bridge", view)).toEqual(partitionInto("bridge", five()));
+  });
+
   test("switching partition shapes reconnects the required links and keeps their other faults", () => {
     const slow = link(1, 3, { cut: true, delayMs: 40 });
     const oneWay = linksOf(partitionInto("one-way", withLinks([slow])));

@@ -21,7 +21,7 @@ function describeSites(view: ClusterView): string {
   if (view.sites === undefined) {
     return siteLayoutsOf(view.nodes.length).length === 0
       ? "A layout needs at least three nodes."
-      : "A layout spreads the nodes over data centers.";
+      : "A layout spreads the nodes over data centers. Availability zones are about 2 ms apart.";
   }
   const isLocal = commitsWithinSite(view);
   if (isLocal === null) return "No leader reaches a majority, so writes wait at every site.";
