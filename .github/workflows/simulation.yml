@@ -1,5 +1,5 @@
-# Runs the simulator, sharded over 20 runners, and the stress test on new seeds every night,
-# together with the nightly tests and the release check.
+# Runs the simulator, sharded over 20 runners, the stress test and the property tests on new seeds
+# every night, together with the nightly tests and the release check.
 # See docs/internals/testing.md.
 name: Simulation
 
@@ -59,9 +59,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: ["test:nightly", "release:check"]
+        script: ["test:unit", "test:slow", "test:nightly", "release:check"]
     env:
       SCRIPT: ${{ matrix.script }}
+      PROPERTY_SEED: ${{ github.run_number }}
       UPGRADE_FROM: all
     steps:
       - uses: actions/checkout@v7.0.0

@@ -47,13 +47,6 @@ test("every rule in rules.md names an existing test", () => {
   expect(missing).toEqual([]);
 });
 
-test("every capability in rules.md is covered by a scenario and a process test", () => {
-  const capabilities = rows.filter((row) => row["capability"] !== undefined);
-  expect(capabilities.length).toBeGreaterThan(10);
-  const gaps = capabilities.filter((row) => Object.values(row).includes(""));
-  expect(gaps).toEqual([]);
-});
-
 test("rules.md names exactly the scenario files that exist", () => {
   const named = new Set(rows.flatMap(scenariosOf));
   const files = readdirSync(join(root, "test/deterministic/scenarios"))

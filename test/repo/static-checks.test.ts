@@ -1,17 +1,10 @@
-/** Runs the type checker, the linters and the formatters. */
-import { expect, test } from "vitest";
-import { runToEnd, scriptOf } from "../support/subprocess.ts";
-
-/**
- * The type checker and the linter are Go programs. They run faster with fewer garbage collections, and
- * miss project references if PWD has a symbolic link.
- */
-const env = { GOGC: "400", GOMEMLIMIT: "2GiB", PWD: process.cwd() };
+/** Runs the linters and the formatters. */
+import { test } from "vitest";
+import { expectCheckToPass } from "../support/static-check.ts";
 
 test.each([
-  // Projects are built in parallel. More checkers in each would only repeat one another's work.
-  ["the code has no type errors", "tsc", ["-b", "--checkers", "1"]],
-  ["the code passes the linter", "oxlint", ["--type-aware"]],
+  // The linter analyzes the types anyway, so it also reports their errors.
+  ["the code passes the linter and has no type errors", "oxlint", ["--type-aware", "--type-check"]],
   ["the code is formatted (if not, run `pnpm format`)", "oxfmt", ["--check", "."]],
   ["the protos pass the linter", "buf", ["lint"]],
   [
@@ -19,9 +12,4 @@ test.each([
     "buf",
     ["format", "--diff", "--exit-code"],
   ],
-] as const)("%s", async (_, program, args) => {
-  const { passed, output } = await runToEnd([process.execPath, scriptOf(program), ...args], {
-    env,
-  });
-  expect(passed, output).toBe(true);
-});
+] as const)("%s", (_, program, args) => expectCheckToPass(program, args));

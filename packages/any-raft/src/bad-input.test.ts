@@ -6,6 +6,9 @@ import { createReader } from "./reader.ts";
 import { PrintedCluster, runsOf } from "./testing/cluster.ts";
 import { verdictOf } from "./verdict.ts";
 
+/** `pnpm test:slow` multiplies the size of these tests by ten. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+
 function cluster(): PrintedCluster {
   const printed = new PrintedCluster();
   printed.elect(0, 1, [1, 2]);
@@ -35,7 +38,7 @@ test("the reader survives truncated, duplicated, lost and reordered lines", asyn
       }
       expect(runsOf(changed.join("\n"))).not.toBeNull();
     }),
-    { numRuns: 500 },
+    { numRuns: 50 * SCALE },
   );
 });
 
@@ -62,7 +65,7 @@ test("the reader accepts or skips any value in any field without throwing", asyn
     fc.property(fc.array(line, { maxLength: 30 }), (lines) => {
       expect(runsOf(lines.join("\n"))).not.toBeNull();
     }),
-    { numRuns: 500 },
+    { numRuns: 50 * SCALE },
   );
 });
 
@@ -116,7 +119,7 @@ test("extreme numbers in otherwise valid events neither throw nor make the reade
       const text = events.map((each) => JSON.stringify(each)).join("\n");
       expect(runsOf(`${cluster().text}${text}`)).toHaveLength(1);
     }),
-    { numRuns: 300 },
+    { numRuns: 30 * SCALE },
   );
 });
 

@@ -5,7 +5,7 @@ import { labelOf, labelStartsWith, parseLabel } from "./label.ts";
 import { hasControlCharacters, sanitizeForDisplay } from "./sanitize.ts";
 import { bytesOf } from "./text.ts";
 
-const SEEDED = { seed: 1, numRuns: 500 };
+const RUNS = { numRuns: 500 };
 const TRICKY = ["\\", "n", "\n", "x41", "u{41}", " ", "…", "#00000000…", "\u2068", "א", "\u0301"];
 const anyBytes = fc
   .array(
@@ -39,7 +39,7 @@ test("a label of unlimited length determines its bytes, also after it is sanitiz
     const label = sanitizeForDisplay(labelOf(bytes, Infinity));
     expect(parseLabel(label)).toEqual({ head: bytes, tail: null });
   });
-  await fc.assert(property, SEEDED);
+  await fc.assert(property, RUNS);
 });
 
 test("a label is short and printable, and changes with any byte", async () => {
@@ -51,7 +51,7 @@ test("a label is short and printable, and changes with any byte", async () => {
     expect(label.trim()).toBe(label);
     expect(labelOf(bytes.with(at, bytes[at]! ^ (1 << bit)))).not.toBe(label);
   });
-  await fc.assert(property, SEEDED);
+  await fc.assert(property, RUNS);
 });
 
 test("labelStartsWith is exact, except where the prefix reaches the omitted bytes", async () => {
@@ -63,5 +63,5 @@ test("labelStartsWith is exact, except where the prefix reaches the omitted byte
       at < parseLabel(label).head.length ? ["yes", "no"] : ["perhaps", "perhaps"],
     );
   });
-  await fc.assert(property, SEEDED);
+  await fc.assert(property, RUNS);
 });

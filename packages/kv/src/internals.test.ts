@@ -4,7 +4,7 @@
  */
 import { randomFillSync } from "node:crypto";
 import * as fc from "fast-check";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { bytesOf, compareBytes, decodedText, nameOf } from "@raftarium/bytes";
 import { decodeCommand, encodeCommand, encodePut } from "./codec/command.ts";
 import { NameRanges, endNameOf } from "./key-range.ts";
@@ -15,8 +15,6 @@ import { commandArbitrary } from "./testing/arbitrary.ts";
 import { normalizeResult } from "./testing/reference-model.ts";
 import { DEFAULT_LIMITS } from "./types.ts";
 import { validate } from "./validate.ts";
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const NO_END = new Uint8Array(1);
 

@@ -3,7 +3,7 @@
  * codecs.
  */
 import * as fc from "fast-check";
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { withKnobs } from "@raftarium/bytes";
 import { decodeResult } from "./codec/result.ts";
 import {
@@ -22,8 +22,10 @@ import type { KeyCommand, KeyValue } from "./types.ts";
 import { validate } from "./validate.ts";
 import { eventsOfKey } from "./watch/events.ts";
 
+/** `pnpm test:slow` multiplies the size of these tests by ten. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+
 // Each test has thousands of runs, which take many seconds on a busy host.
-vi.setConfig({ testTimeout: 60_000 });
 
 const stepsArbitrary = fc.array(
   fc.oneof(
@@ -88,9 +90,9 @@ test("the store matches the reference model, before and after a restore from its
       expect(machine.stats().revision).toBe(model.revision);
       expect(machine.stats().compactedRevision).toBe(model.compacted);
     }),
-    { numRuns: 2000 },
+    { numRuns: 200 * SCALE },
   );
-  expect(compared).toBeGreaterThan(5000);
+  expect(compared).toBeGreaterThan(500 * SCALE);
 });
 
 const historyStepArbitrary = fc.record({
@@ -150,7 +152,7 @@ test.each([1, 2])(
         }
       }),
     );
-    await fc.assert(property);
+    await fc.assert(property, { numRuns: 10 * SCALE });
   },
 );
 
@@ -172,7 +174,7 @@ test("stores that applied the same commands write identical snapshots, even if p
       holding.return?.();
       expect(bytesOfSnapshot(held).equals(expected)).toBe(true);
     }),
-    { numRuns: 300 },
+    { numRuns: 30 * SCALE },
   );
 });
 
@@ -199,7 +201,7 @@ test("a snapshot captures the state at the time of the call, despite later write
         expect(Buffer.concat(consumed).equals(expected)).toBe(true);
       },
     ),
-    { numRuns: 100 },
+    { numRuns: 10 * SCALE },
   );
 });
 
@@ -254,9 +256,9 @@ test("a malformed command returns an error result and leaves the state unchanged
         expect(machine.stats().revision).toBe(1);
       }
     }),
-    { numRuns: 3000 },
+    { numRuns: 300 * SCALE },
   );
-  expect(unreadable).toBeGreaterThan(1000);
+  expect(unreadable).toBeGreaterThan(100 * SCALE);
 });
 
 test("restoring a truncated or overlong snapshot throws and leaves the state unchanged", () => {
@@ -310,7 +312,7 @@ test("a range returns keys in order after thousands of puts and deletes", async 
         );
       },
     ),
-    { numRuns: 8 },
+    { numRuns: SCALE },
   );
 });
 

@@ -9,6 +9,9 @@ import { normalizeResult } from "./testing/reference-model.ts";
 import { DEFAULT_LIMITS, type Command, type KeyValue, type RangeRequest } from "./types.ts";
 import { Watches } from "./watch/watches.ts";
 
+/** `pnpm test:slow` multiplies the size of these tests by ten. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+
 const KEYS = 4000;
 const ALL = { key: bytesOf("k"), rangeEnd: bytesOf("l") };
 const RANGE = { kind: "range", ...ALL } as const;
@@ -152,7 +155,7 @@ test("the incremental sort gives the same order as a stable synchronous sort", a
         expected,
       );
     }),
-    { numRuns: 30 },
+    { numRuns: 3 * SCALE },
   );
 });
 

@@ -252,7 +252,7 @@ test("the checker agrees with brute force on small random histories", async () =
       // The reported counterexample must be non-linearizable on its own.
       expect(isLinearizableByBruteForce(result.window)).toBe(false);
     }),
-    { numRuns: 5000, seed: 7 },
+    { numRuns: 5000 },
   );
   expect(legal).toBeGreaterThan(total / 10);
   expect(legal).toBeLessThan((total * 9) / 10);

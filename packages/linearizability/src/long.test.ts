@@ -5,6 +5,9 @@ import { createRng } from "./testing/rng.ts";
 import { DEFAULT_SHAPE, generateHistory, type HistoryShape } from "./testing/histories.ts";
 import { swapReads } from "./testing/corruptions.ts";
 
+/** `pnpm test:slow` multiplies the size of these tests by ten. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+
 const LONG: HistoryShape = { ...DEFAULT_SHAPE, mix: { put: 30, get: 45, delete: 8, cas: 17 } };
 const CONTENDED: HistoryShape = { ...LONG, operations: 500, clients: 50, keys: 1 };
 
@@ -13,7 +16,7 @@ describe.each([
   ["500 operations of 50 clients on one key", CONTENDED, 500_000],
 ])("%s", (_name, shape, visitedMax) => {
   test("linearizable histories pass within the configuration limit", () => {
-    for (let seed = 1; seed <= 4; seed += 1) {
+    for (let seed = 1; seed <= Math.ceil(0.4 * SCALE); seed += 1) {
       const result = checkLinearizable(generateHistory(shape, createRng(seed)));
       expect(result.explanation).toBe("");
       expect(result.verdict).toBe("ok");
@@ -22,8 +25,9 @@ describe.each([
   });
 
   test("histories with swapped reads are decided within the configuration limit", () => {
+    const seeds = Math.ceil(0.6 * SCALE);
     let illegal = 0;
-    for (let seed = 1; seed <= 6; seed += 1) {
+    for (let seed = 1; seed <= seeds; seed += 1) {
       const rng = createRng(seed);
       const result = checkLinearizable(swapReads(generateHistory(shape, rng), rng));
       expect(result.verdict).not.toBe("unknown");
@@ -32,6 +36,6 @@ describe.each([
       illegal += 1;
       expect(checkLinearizable(result.window).verdict).toBe("illegal");
     }
-    expect(illegal).toBeGreaterThan(3);
+    expect(illegal).toBeGreaterThan(seeds / 2);
   });
 });

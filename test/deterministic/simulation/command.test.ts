@@ -96,7 +96,7 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(seeds.split(", ")).toContain(seed);
   });
 
-  test("--explain prints the shrunk first failure with its faults, events and final node states", () => {
+  test("--explain prints the shrunk first failure with its faults, events and final node states", async () => {
     const [left = "", before] = capture(
       result.output,
       new RegExp(
@@ -119,14 +119,15 @@ describe("a core that grants votes without checking the candidate's log", () => 
       result.output,
       new RegExp(`^(seed ${seed} violates .+)\\n.+\\n( {2}web UI: .+)$`, "m"),
     );
-    expect(result.output.slice(result.output.lastIndexOf("Injected faults:"))).toBe(
-      `Injected faults:\n${list}\n\n` +
-        `The shrunk run violates ${invariant} at ${atSeconds} s: ${explanation}\n` +
-        `  replay: pnpm simulate ${replay}\n` +
-        `  record: pnpm simulate ${replay.replace("--explain", `--recording seed-${seed}.jsonl.gz`)}\n` +
-        `  To watch this run, open seed-${seed}.jsonl.gz with Share in the web UI.\n\n` +
-        `Before shrinking, ${original}\n${link}\n`,
-    );
+    // The placeholders keep the golden file independent of the seed's run.
+    const ending = result.output
+      .slice(result.output.lastIndexOf("Injected faults:"))
+      .replace(list, "FAULTS")
+      .replace(`${original}\n${link}`, "ORIGINAL VIOLATION AND LINK")
+      .replace(`${invariant} at ${atSeconds} s: ${explanation}`, "VIOLATION")
+      .replaceAll(replay.replace(" --explain", ""), "OPTIONS")
+      .replaceAll(`seed-${seed}`, "seed-N");
+    await expect(ending).toMatchFileSnapshot("shrunk-report.txt");
     const [begins = ""] = capture(story, /^ +(\d+\.\d{6}) {2}(?:SIM|node \d) /m);
     const later = faults.filter(([moment]) => Number(moment) >= Number(begins));
     expect(later.length).toBeGreaterThan(0);

@@ -39,7 +39,7 @@ test("settings changes made while a send is in flight are coalesced into one sen
   expect(sent).toEqual([1]);
   responses[0]?.resolve();
   await first;
-  await vi.waitFor(() => expect(sent).toEqual([1, 3]));
+  await expect.poll(() => sent).toEqual([1, 3]);
   responses[1]?.resolve();
   await Promise.all([second, third]);
   expect(sent).toEqual([1, 3]);
@@ -69,7 +69,7 @@ test("a sync that waits behind a failed send is resolved by the next send", asyn
   const second = requestSync();
   responses[0]?.reject(new Error("busy"));
   await expect(first).rejects.toThrow("busy");
-  await vi.waitFor(() => expect(sent).toHaveLength(2));
+  await expect.poll(() => sent).toHaveLength(2);
   responses[1]?.resolve();
   await second;
 });

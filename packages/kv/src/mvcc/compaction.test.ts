@@ -10,6 +10,9 @@ import type { KvMachine } from "../state-machine.ts";
 import type { Operation } from "../types.ts";
 import { NO_END, put, del, range, txn, apply, all, revisionsOf } from "../testing/requests.ts";
 
+/** `pnpm test:slow` multiplies the size of these tests by ten. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+
 describe("compaction", () => {
   function filled(options: object = {}): KvMachine {
     const kv = createKv(options);
@@ -90,20 +93,20 @@ describe("compaction", () => {
     expect(kv.range(range("a", { revision: 7 }))).toMatchObject({ ok: true });
   });
 
-  test("the history stays bounded during 200,000 puts to 10,000 keys", () => {
+  test("the history stays bounded during many puts to 10,000 keys", () => {
     const kv = createKv({ historyRevisionsMax: 1000 });
     const commands = Array.from({ length: 10_000 }, (_, index) =>
       encodePut(bytesOf(`key-${index}`), new Uint8Array(16)),
     );
     let versionsMax = 0;
-    for (let count = 0; count < 200_000; count += 1) {
+    for (let count = 0; count < 20_000 * SCALE; count += 1) {
       kv.apply(commands[(count * 7919) % commands.length] as Uint8Array, count);
       if (count % 1000 > 0) continue;
       const compaction = kv.maintenance();
       if (compaction !== null) kv.apply(compaction, count);
       versionsMax = Math.max(versionsMax, kv.stats().versionCount);
     }
-    expect(kv.stats().revision).toBe(200_001);
+    expect(kv.stats().revision).toBe(20_000 * SCALE + 1);
     expect(versionsMax).toBeLessThan(10_000 + 4000);
     expect(kv.stats().byteCount).toBeLessThan(14_000 * 120);
   });

@@ -12,6 +12,9 @@ import type { Command, KeyValue } from "../types.ts";
 import type { Watch, WatchListener, WatchRequest } from "./watcher.ts";
 import { Watches } from "./watches.ts";
 
+/** `pnpm test:slow` multiplies the size of these tests by ten. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+
 /** A scheduler that queues incremental tasks until the test runs them. */
 class ManualScheduler {
   readonly waiting: Steps<void>[] = [];
@@ -189,7 +192,7 @@ test("every watch receives each revision once, complete and in order, or is told
         else expect(listener.compactedAt).toBeLessThanOrEqual(compactedRevision + 1);
       }
     }),
-    { numRuns: 300 },
+    { numRuns: 30 * SCALE },
   );
 });
 

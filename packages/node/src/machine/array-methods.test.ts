@@ -106,7 +106,7 @@ test("a long array behaves like a plain one, and a command that throws leaves it
       expect(replica.snapshot()).toBe(replicaOf(plain).snapshot());
     }
   });
-  await fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test("the fast paths cause the same rejections and checksums as the built-in methods", async () => {
@@ -117,7 +117,7 @@ test("the fast paths cause the same rejections and checksums as the built-in met
     });
     expect(fast).toEqual(builtIn);
   });
-  await fc.assert(property, { seed: 1, numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 test.each<[string, (list: List) => unknown]>([

@@ -74,7 +74,7 @@ test("neither the order of fields nor a shared reference changes the hash", asyn
     const copy = { padding: [...shared.padding], value: structuredClone(value) };
     expect(hashOf({ b: copy, a: shared })).toBe(hashOf({ a: shared, b: shared }));
   });
-  await fc.assert(property, { seed: 1 });
+  await fc.assert(property);
 });
 
 test("a deep state whose references are all shared takes a bounded number of steps", () => {

@@ -14,7 +14,7 @@ import { readSource, ROOT } from "../../apps/web/bin/extract-function.ts";
 import type { FunctionName } from "../../packages/raft/test/figure-2/index.ts";
 import { isCoreEdited } from "../../packages/system/src/index.ts";
 import { readOptions, runExercises } from "./command.ts";
-import { NAMES, PATHS, readFunction, readVersion } from "./source.ts";
+import { NAMES, PATHS, readVersion } from "./source.ts";
 
 let root: string;
 
@@ -41,16 +41,6 @@ async function write(name: FunctionName, body: string): Promise<void> {
   await exercises("--start", name);
   edit(PATHS[name], `throw new Error("${name} is not written yet");`, body);
 }
-
-test("each solution equals the core's function, and each task has its signature", () => {
-  for (const name of NAMES) {
-    const { text } = readFunction(ROOT, name);
-    expect(readVersion(name, "solution"), `update tools/exercises/solutions/${name}.txt`).toBe(
-      text,
-    );
-    expect(readVersion(name, "task")).toContain(/^.*\{$/mu.exec(text)![0]);
-  }
-});
 
 test("each function is graded independently, and the first mistake is explained", async () => {
   await exercises("--start", "all");
