@@ -7,6 +7,7 @@ import { Button } from "../../ui/button.tsx";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { MomentButton } from "../moment-line.tsx";
+import { OutageLink } from "../outages/outage-link.tsx";
 
 /**
  * How much a line shows until the user expands or collapses it. A `reference` is only the title of a
@@ -75,6 +76,7 @@ export function StoryItem(props: StoryItemProps) {
           />
         )}
       </div>
+      {line.topic === "election" ? <OutageLink line={line} /> : null}
       {line.caveat && detail !== "reference" ? (
         <p className="why">
           <GlossaryText>{line.caveat}</GlossaryText>{" "}
