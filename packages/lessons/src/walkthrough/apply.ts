@@ -19,6 +19,7 @@ export function followedCommit(
     reason: `: node ${request.source} sends its commitIndex as leaderCommit in AppendEntries, so {it|they} can now apply the entry too`,
     rule: "follow-commit",
     code: "follow-commit",
+    isShareable: true,
     mark: mark(`committed entry ${index}`, "yes"),
     comparisons: [{ left, right, result: "newly committed", tone: "yes" }],
     messages: [request],

@@ -36,8 +36,8 @@ export interface Comparison {
 }
 
 /**
- * The texts continue a sentence whose subject is the deciding node. Several nodes can share a step,
- * so `{one|many}` gives both forms of a word. A text without such forms is never shared.
+ * The texts continue a sentence whose subject is the deciding node. In a text that several nodes
+ * can share, `{one|many}` gives both forms of a word.
  */
 export interface Decision {
   readonly action: string;
@@ -51,6 +51,8 @@ export interface Decision {
   readonly fromUs?: number;
   /** Whole sentences with background that the decision's own sentence has no room for. */
   readonly note?: string | undefined;
+  /** True if the nodes that make this same decision independently may share one step. */
+  readonly isShareable?: boolean;
   /** More general texts, under which the similar decisions of one round share a step. */
   readonly summary?: { readonly action: string; readonly reason: string };
   /** The followers whose matchIndex decided, or the one whose nextIndex did too. */
@@ -113,6 +115,7 @@ export function decided(moment: Moment, decision: Decision | null): TimedDecisio
   const broken = verdict?.effect === "violated" && {
     rule: verdict.rules[0],
     violation: verdict.text,
+    isShareable: false,
     // A deliberate bug is not in the source, whereas an edit is.
     code: hasDeliberateBug(moment.before) ? undefined : decision.code,
   };

@@ -76,12 +76,9 @@ function mayJoin(
   group: readonly TimedDecision[],
   between: readonly TimedDecision[],
 ): boolean {
-  const { nodeId, summary, messages: [cause] = [] } = decision;
+  const { nodeId, summary, isShareable = false, messages: [cause] = [] } = decision;
   if (summary === undefined)
-    return (
-      textOf(decision).includes("{") &&
-      ![...between, decision].some((each) => dependsOn(each, group))
-    );
+    return isShareable && ![...between, decision].some((each) => dependsOn(each, group));
   const isNextRound = group.some(
     (each) => each.nodeId === nodeId && each.messages?.[0]?.source === cause?.source,
   );

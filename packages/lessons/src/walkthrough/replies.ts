@@ -24,7 +24,14 @@ export function replyDecision(moment: Moment): Decision | null {
   if (decision === null) return null;
   const series = `${decision.rule} ${body.message.success} ${senderId}`;
   const messages = [{ source: senderId, target: nodeId, message }];
-  return { series, ...decision, messages, reply: replyOf(moment), isInferred: true };
+  return {
+    series,
+    ...decision,
+    messages,
+    reply: replyOf(moment),
+    isInferred: true,
+    isShareable: true,
+  };
 }
 
 /** Returns the message that a node sends at a moment at which it answers a request. */
@@ -238,6 +245,7 @@ export function recognition({ nodeId, request, view }: Moment): Decision | null 
     comparisons: [compareTerms(request)],
     messages: [{ source: senderId, target: nodeId, message }],
     entries: noOp ? entriesAt(request, noOp.index) : [],
+    isShareable: true,
     isInferred: true,
   };
 }
@@ -256,6 +264,7 @@ export function ignoredRequest({ body, before, inbox }: Moment): Decision | null
     code: "ignore-in-lease",
     mark: mark("ignored: has a leader", "no"),
     messages: inbox.slice(-1),
+    isShareable: true,
     isInferred: true,
   };
 }

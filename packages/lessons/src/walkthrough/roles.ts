@@ -34,6 +34,7 @@ export function campaignDecision(moment: Moment, { role, term, why }: RoleChange
     rule: isPreVote ? "pre-vote" : "start-election",
     mark: mark("campaigns"),
     code: isPreVote ? "start-pre-vote" : "start-term",
+    isShareable: true,
   } as const;
   const timeout = isPreVote ? "time-out-with-pre-vote" : "time-out";
   switch (why?.kind) {
@@ -154,6 +155,7 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       reason: `, because ${votesRejected.length === 1 ? "1 refusal has" : `${votesRejected.length} refusals have`} arrived, and the other voters are too few for a majority`,
       note: "In the paper, a candidate waits for its timeout instead.",
       code: "give-up",
+      isShareable: true,
       rule: "win-election",
       messages: receivedFrom(moment, votesRejected, (each) => each.kind === kind && each.reply),
     };
@@ -161,7 +163,12 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
   if (why === undefined && before.bug === EDITED) {
     return before.role === "leader"
       ? { action: "steps down", rule: "check-quorum", mark: mark("resigned") }
-      : { action: "give{s|} up", rule: "win-election", mark: mark("gave up", "no") };
+      : {
+          action: "give{s|} up",
+          rule: "win-election",
+          mark: mark("gave up", "no"),
+          isShareable: true,
+        };
   }
   const senderId = why?.kind === "heard-term" ? why.from : leaderId;
   if (senderId === null) return null;
@@ -184,6 +191,7 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       .slice(-1)
       .filter(({ source, message }) => source === senderId && message.term === term),
     series: "demoted",
+    isShareable: true,
   };
 }
 
@@ -204,9 +212,10 @@ export function stepDownSelector(leaderId: NodeId, atUs: number): Selector {
 export function failureOf({ body, before }: Moment): Decision | null {
   if (body.kind !== "health-changed" || !hasProcess(before) || before.health === body.health)
     return null;
-  if (body.health === "paused") return { action: "{is|are} paused", mark: mark("paused", "no") };
+  if (body.health === "paused")
+    return { action: "{is|are} paused", mark: mark("paused", "no"), isShareable: true };
   const action = body.health === "crashed" ? "crash{es|}" : "stop{s|}";
-  return hasProcess(body) ? null : { action, mark: mark("down", "no") };
+  return hasProcess(body) ? null : { action, mark: mark("down", "no"), isShareable: true };
 }
 
 /** Returns the change if a node becomes the leader at this moment, or ceases to act as one. */
@@ -236,5 +245,6 @@ export function lossOf(
     mark: mark("unreached", "no"),
     messages: [{ source, target, message, isLost: true }],
     series: `lost ${source}`,
+    isShareable: true,
   };
 }
