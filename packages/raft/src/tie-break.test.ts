@@ -79,6 +79,13 @@ test("a node withdraws once per term, however many rivals it has", () => {
   }
 });
 
+test("a pre-candidate with a full disk does not withdraw", () => {
+  const node = startPreCandidate();
+  node.step({ kind: "disk-space", full: true });
+  node.receive(1, requestPreVote(4));
+  expect(node.raft.status().role).toBe("pre-candidate");
+});
+
 test("a candidate does not withdraw when it grants a pre-vote for the next term", () => {
   const node = startPreCandidate();
   node.receive(3, vote(4, true, true));
