@@ -83,6 +83,13 @@ describe("elections", () => {
     expect(lines()[3]).toBe(then);
   });
 
+  test("the feed names the rival for which a pre-candidate withdraws", () => {
+    const { emit, texts } = createFeedFixture();
+    emit(4, becameRole("pre-candidate", 2, { kind: "told-to-campaign" }));
+    emit(4, becameRole("follower", 2, { kind: "withdrew", rivalId: 2 }));
+    expect(texts()[0]).toBe("Node 4 withdrew from the PreVote for term 3 in favor of node 2");
+  });
+
   test("the feed distinguishes a lost election, a lost pre-vote and an abandoned election", () => {
     const { emit, texts } = createFeedFixture();
     const again: RoleReason = { kind: "told-to-campaign" };

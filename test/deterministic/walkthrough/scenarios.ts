@@ -88,6 +88,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     play: (run, [leader, a, b, c]) => run.act(crash(leader), crash(c), campaign(a), campaign(b)),
     shows: ["refuse-taken-vote", "time-out"],
   },
+  "simultaneous PreVotes": {
+    options: { preVoteTieBreak: true },
+    // The isolated leader still runs, so the two nodes do not skip the PreVote.
+    play: (run, [leader, a, b]) =>
+      run.act(isolate(leader)).wait(0.26).act(campaign(a), campaign(b)),
+    shows: ["withdraw"],
+  },
   "a PreVote against a live leader": {
     play(run, [leader, a]) {
       const link = {

@@ -75,7 +75,11 @@ export class Run {
     const run = { seed, nodeCount, actions: [], sabotage: { createRaft: this.#truth.createRaft } };
     // The added delay causes split votes, and keeps more writes in flight when a fault strikes.
     this.#driver.begin(
-      { ...run, ...(seed % 2 === 1 && { extraDelayMs: EXTRA_DELAY_MS }) },
+      {
+        ...run,
+        preVoteTieBreak: seed % 4 < 2,
+        ...(seed % 2 === 1 && { extraDelayMs: EXTRA_DELAY_MS }),
+      },
       "leader",
       { speed, frozen: false },
     );

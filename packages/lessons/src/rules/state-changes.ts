@@ -125,6 +125,12 @@ function explainRole(
         "win-election",
         `${node} gives up: too many nodes have rejected it for a majority.`,
       );
+    case "withdrew":
+      return ruleVerdict(
+        "notable",
+        "pre-vote",
+        `${node} withdraws in favor of node ${why.rivalId}, so that they do not split the vote.`,
+      );
     case "heard-no-majority":
       return ruleVerdict(
         "notable",

@@ -175,7 +175,8 @@ export function runOfSeed(seed: number): WalkthroughRun {
   const rng = createRng(seed);
   const options = { seed, nodeCount: 1 + (seed % 9), extraDelayMs: 20 * rng.integer(0, 1) };
   const speed = [0.05, 0.05, 0.1, 1][rng.integer(0, 3)];
-  return new WalkthroughRun({ ...options, basicElections: seed % 4 === 0 }, speed);
+  const elections = { basicElections: seed % 4 === 0, preVoteTieBreak: seed % 2 === 1 };
+  return new WalkthroughRun({ ...options, ...elections }, speed);
 }
 
 /** Makes a follower need a snapshot, and then reads at each stage of a failover. */

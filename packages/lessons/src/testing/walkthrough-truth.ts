@@ -56,6 +56,14 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => bool
   ],
   [/^wins the/, (s, term) => s.before.role !== "leader" && isLeader(s) && s.after.term === term],
   [/^would vote/, (s, id) => s.input?.from === id && replied(s, true)],
+  [
+    /^withdraws/,
+    (s, id) =>
+      s.input?.from === id &&
+      replied(s, true) &&
+      s.before.role === "pre-candidate" &&
+      s.after.role !== s.before.role,
+  ],
   [/^votes for/, (s, id, t) => replied(s, true) && s.after.votedFor === id && s.after.term === t],
   [/^refuses|^rejects/, (s) => replied(s, false)],
   [
@@ -137,6 +145,10 @@ function trueValueOf({ name, value, nodeIds }: Operand, step: CoreStep, action: 
       return input?.message.term;
     case "candidateId":
       return node(input?.from ?? null);
+    case "rival's id":
+      return input?.from;
+    case "own id":
+      return before.id;
     case "currentTerm":
       return before.term;
     case "last term":

@@ -9,8 +9,9 @@ import {
   type BodyOf,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { decided, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
+import { check, decided, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
 import type { Decision, Moment, Selector } from "./decision.ts";
+import { compareRequest } from "./replies.ts";
 
 type RoleChange = BodyOf<"role-changed">;
 
@@ -143,6 +144,7 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       mark: mark("resigned"),
     };
   }
+  if (why?.kind === "withdrew") return describeWithdrawal(moment, why.rivalId);
   if (why?.kind === "refused") {
     const { votesRejected, configuration } = before;
     const voters = [...configuration.voters, ...configuration.votersOutgoing];
@@ -192,6 +194,44 @@ export function demotion(moment: Moment, { why, term, leaderId }: RoleChange): D
       .filter(({ source, message }) => source === senderId && message.term === term),
     series: "demoted",
     isShareable: true,
+  };
+}
+
+/** Describes how a pre-candidate loses the tie-break against a rival whose request has just arrived. */
+function describeWithdrawal({ nodeId, before, inbox }: Moment, rivalId: NodeId): Decision {
+  const reason = ", so that they do not split the vote";
+  const common: Decision = {
+    action: `withdraw{s|} in favor of node ${rivalId}`,
+    reason,
+    note: "This tie-break is not in the paper. A node withdraws at most once per term, because its rival may be unable to win.",
+    rule: "pre-vote",
+    code: "withdraw",
+    mark: mark(`withdrew for node ${rivalId}`),
+    isShareable: true,
+  };
+  const request = inbox.at(-1);
+  if (request?.source !== rivalId || request.message.kind !== "pre-vote") return common;
+  const logs = compareRequest({ senderId: rivalId, message: request.message, receiver: before });
+  const { comparisons = [] } = logs;
+  if (comparisons.length === 0) return common;
+  const isTie = comparisons.every(({ left, right }) => left.value === right.value);
+  const ids = check(
+    operand("rival's id", rivalId, rivalId),
+    operand("own id", nodeId, nodeId),
+    rivalId < nodeId,
+    ["lower id", "higher id"],
+  );
+  const evidence = isTie ? [...comparisons, ids] : comparisons;
+  const advantage = isTie ? "an equal log and a lower id" : "a more up-to-date log";
+  // An edited node may withdraw for a rival that has neither.
+  const isJustified = evidence.every(({ tone }) => tone !== "no");
+  return {
+    ...common,
+    ...logs,
+    reason: isJustified ? `${reason}: that node asks for PreVotes too, and has ${advantage}` : "",
+    comparisons: evidence,
+    messages: [request],
+    ifBusy: { reason, comparisons: [], messages: [], entries: [] },
   };
 }
 
