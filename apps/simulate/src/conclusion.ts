@@ -1,5 +1,5 @@
 /** Formats the end of the text output, which gives the answer without the need to scroll. */
-import { escapeControlCharacters } from "@raftarium/bytes";
+import { escapeControlCharacters, pluralize } from "@raftarium/bytes";
 import { COMMAND_COUNTER_NAMES, countsWithPrefix } from "@raftarium/simulator";
 import { addCounts } from "./counts.ts";
 import type { Inspection } from "./inspect.ts";
@@ -12,7 +12,7 @@ import {
   replayCommand,
 } from "./report.ts";
 import type { CampaignSummary, SeedFailure } from "./report.ts";
-import { formatSequence, pluralize } from "./sequence/report.ts";
+import { formatSequence } from "./sequence/report.ts";
 import type { FailingSequence } from "./sequence/runner.ts";
 import { bySeed } from "./sequence/totals.ts";
 

@@ -135,8 +135,3 @@ export function formatUsAsSeconds(us: number): string {
   const seconds = us / SECOND_US;
   return `${seconds < 10 ? Math.round(seconds * 10) / 10 : Math.round(seconds)} s`;
 }
-
-/** Formats a count with its noun, such as "1 change" or "3 changes". */
-export function formatCountWithNoun(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}

@@ -9,7 +9,7 @@
 export { ClientDefectDetector } from "./detector.ts";
 export type { ClientModel } from "./client.ts";
 export { RECOVERY_TIMEOUT_US, SECOND_US, SEVERITIES, isDue } from "./concern.ts";
-export { formatCountWithNoun, formatUsAsSeconds } from "./concern.ts";
+export { formatUsAsSeconds } from "./concern.ts";
 export type { Concern, Defect, InconclusiveReason, FindingKind, WaitPolicy } from "./concern.ts";
 export {
   rangeContainsKey,

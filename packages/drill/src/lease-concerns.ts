@@ -1,8 +1,8 @@
 /** Describes a lost key or lease: the finding's text, its timeout, and the reason to doubt it. */
+import { pluralize } from "@raftarium/bytes";
 import {
   SECOND_US,
   availableUsSince,
-  formatCountWithNoun,
   formatUsAsSeconds,
   missingObservations,
   recoveryTimeoutFor,
@@ -154,7 +154,7 @@ function leaseTimeoutUs(id: string, lease: Lease, situation: ClientSituation): n
 function leaseEvidence(lease: Lease, subject: string, isReleased = false): string[] {
   const { leaseId, ttlUs, renewalCount, end, isReportedLost } = lease;
   return [
-    `${subject} lease ${leaseId} (TTL ${formatUsAsSeconds(ttlUs)}), which was renewed ${formatCountWithNoun(renewalCount, "time")}.`,
+    `${subject} lease ${leaseId} (TTL ${formatUsAsSeconds(ttlUs)}), which was renewed ${pluralize(renewalCount, "time")}.`,
     end === null
       ? `The ${isReleased ? "program, in reaction to a failure," : "drill"} deleted the key while the lease was alive.`
       : `The lease ${end.how}${isReportedLost ? ", and a renewal told the program so" : ""}.`,

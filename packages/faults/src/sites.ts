@@ -1,7 +1,13 @@
 /** Lists the usual layouts of sites, validates a placement, and keeps it as members change. */
-import { SITE_NAMES, type BodyOf, type SitePlacement } from "@raftarium/observer";
+import {
+  SITE_NAMES,
+  hasProcess,
+  type BodyOf,
+  type ClusterNode,
+  type SitePlacement,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import type { ActionOf } from "./action.ts";
+import type { ActionOf, ClusterAction } from "./action.ts";
 import { throwFaultError } from "./fault-error.ts";
 import { validateNodeId } from "./link.ts";
 
@@ -30,6 +36,18 @@ export function siteLayoutsOf(nodeCount: number): readonly SiteLayout[] {
   const withTiebreaker =
     nodeCount > 5 && nodeCount % 2 === 1 ? [[...split(nodeCount - 1, 2), 1]] : [];
   return [split(nodeCount, 2), split(nodeCount, 3), ...withTiebreaker];
+}
+
+/** Returns the actions that crash a site's running and paused nodes. */
+export function crashActions(nodes: readonly ClusterNode[]): readonly ClusterAction[] {
+  return nodes.filter(hasProcess).map(({ nodeId }) => ({ kind: "crash", nodeId }));
+}
+
+/** Returns the actions that restart a site's nodes that are down. */
+export function restartActions(nodes: readonly ClusterNode[]): readonly ClusterAction[] {
+  return nodes
+    .filter((node) => !hasProcess(node))
+    .map(({ nodeId }) => ({ kind: "restart", nodeId }));
 }
 
 /** Returns the action that fills the sites of `layout` with the nodes in the given order. */

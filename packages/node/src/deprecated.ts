@@ -1,5 +1,4 @@
 /** Aliases that keep the names of earlier releases working. */
-import { textOf as displayText } from "@raftarium/bytes";
 import { confirmLeadership } from "./requests/confirm-leadership.ts";
 import type { CooperativeSchedulerPorts } from "./requests/cooperative-scheduler.ts";
 import type {
@@ -43,7 +42,4 @@ export type DoubtReason = IndeterminateReason;
 export type RequestFacts = RequestDescription;
 /** @deprecated Use `RequestMetadata`. */
 export type RequestTerms = RequestMetadata;
-/** @deprecated Use `TextDecoder`. This formats bytes for display, and cuts them at 64 characters. */
-export function textOf(bytes: Uint8Array, charactersMax?: number): string {
-  return displayText(bytes, charactersMax);
-}
+export { deprecatedTextOf as textOf } from "@raftarium/bytes";

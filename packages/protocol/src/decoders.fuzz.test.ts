@@ -15,7 +15,7 @@ import { messageArbitraryOf } from "./testing/wire.ts";
 
 const RUNS = Number(process.env["FUZZ_RUNS"] ?? 1000);
 /** Only a campaign uses a random seed, so that the ordinary test run is reproducible. */
-const SEED = process.env["FUZZ_RUNS"] === undefined ? { seed: 707_291_294 } : { seed: Date.now() };
+const SEED = process.env["FUZZ_RUNS"] === undefined ? {} : { seed: Date.now() };
 
 /** A field on the wire. `padding` adds redundant bytes to its tag, its varint or its length. */
 interface WireField {

@@ -1,6 +1,6 @@
 /** Formats a drill's report for people: the table, the findings in full, and the verdict. */
 import { styleText } from "node:util";
-import { formatCountWithNoun } from "@raftarium/drill";
+import { pluralize } from "@raftarium/bytes";
 import { sanitizeOutput } from "@raftarium/system";
 import type { DrillProblem } from "../process/hooks.ts";
 import type { UsageProfile, Scenario } from "../scenarios/index.ts";
@@ -208,8 +208,8 @@ function formatVerdict(report: DrillReport, style: TextStyle): string {
   const rowCount = (status: ScenarioRow["status"]) =>
     report.rows.filter((row) => row.status === status).length;
   const counts = [
-    formatCountWithNoun(failureCount, "failure"),
-    formatCountWithNoun(findings.length - failureCount, "warning"),
+    pluralize(failureCount, "failure"),
+    pluralize(findings.length - failureCount, "warning"),
     ...(allowedCount > 0 ? [`${allowedCount} allowed`] : []),
     `${rowCount("ok")} ok`,
     ...(rowCount("not-exercised") > 0 ? [`${rowCount("not-exercised")} not exercised`] : []),

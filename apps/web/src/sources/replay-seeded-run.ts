@@ -2,7 +2,10 @@
 import type { Observation } from "@raftarium/observer";
 import { observeRun } from "@raftarium/simulator";
 import type { SeededRun } from "./seeded-run-url.ts";
-import type { SeededRunMessage } from "./seeded-run.ts";
+
+export type SeededRunMessage =
+  | { readonly observations: readonly Observation[] }
+  | { readonly simulatedUs: number; readonly traceHash: string };
 
 /** Maximum number of observations per posted message. */
 const BATCH_MAX = 4000;

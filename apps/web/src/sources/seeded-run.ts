@@ -4,17 +4,13 @@
  * one.
  */
 import { NODES_MAX } from "@raftarium/faults";
-import type { Observation } from "@raftarium/observer";
 import { IS_CORE_EDITED, withEditedNodes } from "../base/edited-core.ts";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
 import { showNotice } from "../state/ui.ts";
+import type { SeededRunMessage } from "./replay-seeded-run.ts";
 import type { SeededRun } from "./seeded-run-url.ts";
 import { startWorker } from "./simulation.ts";
-
-export type SeededRunMessage =
-  | { readonly observations: readonly Observation[] }
-  | { readonly simulatedUs: number; readonly traceHash: string };
 
 function validateRun({ seed, nodeCount, seconds }: SeededRun): string | null {
   if (!Number.isSafeInteger(seed)) return `expected 'life' to be a seed, got ${seed}`;

@@ -1,8 +1,7 @@
 /** Builds the list of actions for a site, with a reason for each one that is disabled. */
-import { cutBetween, type ClusterAction } from "@raftarium/faults";
+import { crashActions, cutBetween, restartActions, type ClusterAction } from "@raftarium/faults";
 import {
   canRoundTrip,
-  hasProcess,
   leaderOf,
   type ClusterNode,
   type ClusterView,
@@ -47,12 +46,6 @@ function setLinks(links: readonly LinkView[]): readonly ClusterAction[] {
 export function siteActionsOf(view: ClusterView, site: Site): readonly SiteAction[] {
   const isHere = (nodeId: number): boolean => site.nodeIds.includes(nodeId);
   const nodes = view.nodes.filter(({ nodeId }) => isHere(nodeId));
-  const crashes = nodes
-    .filter(hasProcess)
-    .map(({ nodeId }): ClusterAction => ({ kind: "crash", nodeId }));
-  const restarts = nodes
-    .filter((node) => !hasProcess(node))
-    .map(({ nodeId }): ClusterAction => ({ kind: "restart", nodeId }));
   const cuts = view.nodes
     .filter(({ nodeId }) => !isHere(nodeId))
     .flatMap((other) => nodes.flatMap(({ nodeId }) => cutBetween(view, nodeId, other.nodeId)));
@@ -60,8 +53,8 @@ export function siteActionsOf(view: ClusterView, site: Site): readonly SiteActio
     .filter(({ cut, source, target }) => cut && isHere(source) !== isHere(target))
     .map((link) => ({ ...link, cut: false }));
   return [
-    item("Crash site", "kills its processes", crashes, "its nodes are down"),
-    item("Restart site", "", restarts, "none of its nodes is down"),
+    item("Crash site", "kills its processes", crashActions(nodes), "its nodes are down"),
+    item("Restart site", "", restartActions(nodes), "none of its nodes is down"),
     item(
       "Cut off site",
       "its nodes keep running",

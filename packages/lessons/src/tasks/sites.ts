@@ -1,6 +1,8 @@
 /** Tasks that place the nodes in sites, and that act on a whole site. */
 import {
   DEFAULT_ROUND_TRIP_MS,
+  crashActions,
+  restartActions,
   sitesAction,
   type ClusterAction,
   type SiteLayout,
@@ -57,12 +59,7 @@ function siteTask(
 }
 
 export function crashSiteOf(node: string): Task {
-  return siteTask(
-    node,
-    "Crash site",
-    (members) => !members.some(hasProcess),
-    (members) => members.filter(hasProcess).map(({ nodeId }) => ({ kind: "crash", nodeId })),
-  );
+  return siteTask(node, "Crash site", (members) => !members.some(hasProcess), crashActions);
 }
 
 export function restartSiteOf(node: string): Task {
@@ -70,10 +67,7 @@ export function restartSiteOf(node: string): Task {
     node,
     "Restart site",
     (members) => members.every(({ health }) => health === "running"),
-    (members) =>
-      members
-        .filter((each) => !hasProcess(each))
-        .map(({ nodeId }) => ({ kind: "restart", nodeId })),
+    restartActions,
   );
 }
 
