@@ -380,3 +380,14 @@ test("a command that defines an accessor in the state is rejected", () => {
   expect(JSON.stringify(outcome)).toContain("define an accessor");
   expect(replica.query()).toEqual({ count: 1 });
 });
+
+test("freesSpace decides which commands a full disk accepts, and an error in it means no", () => {
+  const machine = defineStateMachine({
+    name: "documents",
+    initial: () => ({}),
+    apply: (_state, _command: { kind: string }) => {},
+    freesSpace: ({ kind }) => kind === "delete",
+  }).create();
+  const commands = [{ kind: "delete" }, { kind: "add" }, null].map((each) => encodeValue(each));
+  expect(commands.map((bytes) => machine.freesSpace?.(bytes))).toEqual([true, false, false]);
+});
