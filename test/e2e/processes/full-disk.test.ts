@@ -131,7 +131,7 @@ mountTest(
       const { count, error } = await fillUntilAlarm(only);
       expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
       const [advice] = (error as ServiceError).metadata.get(ADVICE_HEADER);
-      expect(advice).toContain("delete keys and compact");
+      expect(advice).toContain("free or add as much disk space");
       // The node must store a reasonable amount of data before it reports a full disk.
       if (written === 0) expect(count * VALUE_BYTES).toBeGreaterThan(8 * MIB);
       written += count * VALUE_BYTES;
@@ -147,7 +147,7 @@ mountTest(
     const unfinished = (): string[] =>
       readdirSync(diskOf(1)).filter((name) => name.endsWith(".tmp"));
     await expect.poll(unfinished).toEqual([]);
-    expect(only.process?.output()).toContain("the disk is full");
+    expect(only.process?.output()).toMatch(/the disk is full: it lacks \d+ MiB/);
   },
 );
 
