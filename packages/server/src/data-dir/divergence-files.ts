@@ -1,6 +1,7 @@
 /** The files in which a node records a divergence of its state machine. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { isOutOfSpace } from "@raftarium/disk";
 import type { DivergenceRecord, Logger } from "@raftarium/services";
 import { readNumberFile, writeDurably } from "../base/durable-file.ts";
 import { saveBackup } from "./backup-file.ts";
@@ -14,7 +15,7 @@ export function divergenceRecordIn(dataDir: string): DivergenceRecord {
         writeDurably(file, `${index}\n`);
       } catch (error) {
         // A full disk does not stop a node. After a restart, the next hash finds the divergence.
-        if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+        if (!isOutOfSpace(error)) throw error;
       }
     },
     forget: () => rmSync(file, { force: true }),

@@ -1,6 +1,6 @@
 /** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
-import { FaultyDisk, monitorLock, openDisk } from "@raftarium/disk";
+import { FaultyDisk, monitorLock, openDisk, type OpenedDisk } from "@raftarium/disk";
 import { openStorage, type Disk, type OpenedStorage, type StorageError } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
@@ -32,6 +32,17 @@ export async function openDataDirectory(
   onFatal: (error: Error) => void = (error) => fail(log, error.message),
 ): Promise<DataDirectory> {
   const opened = (await promisify(openDisk)(config.dataDir))!;
+  return openLockedDirectory(opened, config, log, speed, onFatal);
+}
+
+/** Is like `openDataDirectory`, for a caller that has taken the lock. */
+export async function openLockedDirectory(
+  opened: OpenedDisk,
+  config: NodeConfig,
+  log: Log,
+  speed: (() => number) | null,
+  onFatal: (error: Error) => void,
+): Promise<DataDirectory> {
   const faulty =
     speed === null
       ? null
@@ -58,7 +69,7 @@ export async function openDataDirectory(
       { torn: storage.torn },
       "truncated a torn write that a crash left at the end of the WAL",
     );
-  const stopMonitor = monitorLock(config.dataDir, onFatal);
+  const stopMonitor = monitorLock(config.dataDir, onFatal, () => storage.activeSegment());
   const diskFreeBytes = lastKnownFreeBytes(disk);
   return {
     freeBytes() {
