@@ -9,6 +9,7 @@
  */
 import { ByteWriter, knob } from "@raftarium/bytes";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
+import { SegmentedMap } from "./segmented-map.ts";
 import { append, contentsOf, emptyContainerOf, isLeaf, isObject, objectKindOf } from "./values.ts";
 
 const HEADER = "raftarium state 1";
@@ -22,7 +23,7 @@ const ITEM_BYTES = 12;
 /** Reads the state as it was when the writer was created, while commands continue to change it. */
 export class SnapshotWriter implements IterableIterator<Uint8Array> {
   readonly #objects: object[];
-  readonly #ids = new Map<object, number>();
+  readonly #ids = new SegmentedMap<object, number>();
   /** The earlier contents of the objects that changed before the writer reached them. */
   readonly #preserved = new Map<object, unknown[]>();
   readonly #chunks = this.#write();
@@ -37,7 +38,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
 
   /** Must be called before an object of the state changes. */
   preserve(object: object): void {
-    if (!this.#preserved.has(object)) this.#preserved.set(object, this.#contentsOf(object));
+    if (!this.#preserved.has(object)) this.#preserved.set(object, copyContents(object));
   }
 
   next(): IteratorResult<Uint8Array> {
@@ -56,7 +57,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
   }
 
   #contentsOf(object: object): unknown[] {
-    return this.#preserved.get(object) ?? contentsOf(object, objectKindOf(object));
+    return this.#preserved.get(object) ?? copyContents(object);
   }
 
   *#write(): Generator<Uint8Array, undefined> {
@@ -85,10 +86,26 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
     if (!isObject(value)) return toJson(value, 0);
     const id = this.#ids.get(value);
     if (id !== undefined) return [id];
-    this.#ids.set(value, this.#objects.push(value) - 1);
+    this.#ids.add(value, this.#objects.push(value) - 1);
     const kind = objectKindOf(value);
     return isLeaf(kind) ? toJson(this.#contentsOf(value)[0], 0) : [kind];
   }
+}
+
+/** Returns the same list as `contentsOf`, with a shorter stall for a large Map. */
+function copyContents(object: object): unknown[] {
+  const kind = objectKindOf(object);
+  if (kind !== "map") return contentsOf(object, kind);
+  // V8 copies the keys and the values of a Map many times faster than its entries.
+  const map = object as Map<unknown, unknown>;
+  const [keys, values] = [[...map.keys()], [...map.values()]];
+  // Concatenation allocates the list at its final length.
+  const contents = keys.concat(values);
+  for (let at = 0; at < keys.length; at += 1) {
+    contents[2 * at] = keys[at];
+    contents[2 * at + 1] = values[at];
+  }
+  return contents;
 }
 
 /** Rebuilds a state from chunks that may be split at any byte. */

@@ -3,6 +3,7 @@
  * so this is much faster than `deepCopy`, which has to check and convert the application's values.
  */
 import type { Steps } from "../steps.ts";
+import { SegmentedMap } from "./segmented-map.ts";
 import { STEP_WORK } from "./state-hash.ts";
 import { copyWithoutChildren, isObject, objectKindOf, type PlainObject } from "./values.ts";
 
@@ -10,7 +11,7 @@ import { copyWithoutChildren, isObject, objectKindOf, type PlainObject } from ".
 export class StateCopier {
   /** True as long as no object was reached twice. */
   isTree = true;
-  readonly #copies: Map<object, object> | null;
+  readonly #copies: SegmentedMap<object, object> | null;
   /** The shallow copies of objects and arrays, which still refer to the original's children. */
   readonly #shallow: object[] = [];
   /** The remaining work for maps, sets and long arrays. Each step adds one item. */
@@ -18,7 +19,7 @@ export class StateCopier {
 
   /** @param isFixedTree true if the state neither shares objects nor changes, which halves the cost */
   constructor(isFixedTree = false) {
-    this.#copies = isFixedTree ? null : new Map();
+    this.#copies = isFixedTree ? null : new SegmentedMap();
   }
 
   /** Must be called before an object of the state changes. */
@@ -61,7 +62,7 @@ export class StateCopier {
     if (!isObject(value)) return value;
     if (this.#copies === null) return this.#begin(value);
     let copy = this.#copies.get(value);
-    if (copy === undefined) this.#copies.set(value, (copy = this.#begin(value)));
+    if (copy === undefined) this.#copies.add(value, (copy = this.#begin(value)));
     else this.isTree = false;
     return copy;
   }
