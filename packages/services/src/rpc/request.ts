@@ -283,16 +283,17 @@ export class Rpc extends OpenRequest<RpcError> {
     }
     this.finish();
     this.#done(null, bytes as never);
-    this.#ended("OK");
+    this.onEnded("OK");
     this.observeEnd({ outcome: "ok", detail: "" });
   }
 
   protected refuse(error: RpcError): void {
     this.#done(error);
-    this.#ended(statusName(error.code));
+    this.onEnded(statusName(error.code));
   }
 
-  #ended(code: string): void {
+  /** Counts the finished request in the metrics. */
+  protected onEnded(code: string): void {
     // An in-process call is only one attempt, and its client counts the whole request.
     if ("track" in this.call) return;
     const { requestEnded } = this.requests.host;

@@ -11,6 +11,7 @@ import {
 import { WriteNumbers } from "@raftarium/services/client";
 import type { RunContext } from "../clients/run-context.ts";
 import { VirtualClient, onceAt, type CallPlan } from "../clients/virtual-client.ts";
+import type { VirtualProcess } from "../environment/process.ts";
 import { formatThrownValue } from "./machine.ts";
 import type { MachineScenario, ReplicaHosts } from "./hosted-machine.ts";
 import { EmbeddedClients, type LocalOutcome } from "./embedded-clients.ts";
@@ -24,6 +25,8 @@ interface Worker {
 const TRACE_RESPONSE = 16;
 /** Fraction of commands that a linearizable query accompanies. */
 const QUERY_SHARE = 0.2;
+/** Fraction of commands that several concurrent ones accompany, which a follower forwards in batches. */
+const CONCURRENT_SHARE = 0.1;
 const RETRY_MS = 200;
 /** The pause after a failed request, and between checks of whether the workload is still paused. */
 const BACK_OFF_US = 100_000;
@@ -38,6 +41,8 @@ export class CommandClients {
   readonly #hosts: ReplicaHosts;
   readonly #embedded: EmbeddedClients;
   readonly #client: VirtualClient;
+  /** Only a scenario that checks the responses could notice a defect in batched proposals. */
+  readonly #usesBatches: boolean;
   #stopped = false;
   #paused = false;
 
@@ -46,7 +51,8 @@ export class CommandClients {
     this.#hosts = hosts;
     this.#scenario = hosts.scenario;
     this.#client = new VirtualClient(run, "client");
-    this.#embedded = new EmbeddedClients(run);
+    this.#usesBatches = hosts.scenario.checks !== undefined;
+    this.#embedded = new EmbeddedClients(run, this.#usesBatches);
     for (let number = 1; number <= run.swarm.clientCount; number += 1) {
       this.#scheduleNext({ number, session: null, operationCount: 0 }, 0);
     }
@@ -81,6 +87,7 @@ export class CommandClients {
       if (this.#stopped) return;
       if (this.#paused) return this.#scheduleNext(worker, BACK_OFF_US);
       if (rng.happens(QUERY_SHARE)) this.#query();
+      if (this.#usesBatches && rng.happens(CONCURRENT_SHARE)) this.#proposeConcurrently(worker);
       const isEmbedded = rng.happens(0.5);
       if (swarm.sessions && worker.session === null) return this.#openSession(worker);
       // In a session, the client resends a command until it knows the outcome.
@@ -97,6 +104,13 @@ export class CommandClients {
         this.#scheduleNext(worker, isEndOfBurst ? rng.tail(swarm.restUs) : 0);
       });
     });
+  }
+
+  #proposeConcurrently({ number }: Worker): void {
+    const { rng, fleet } = this.#run;
+    const process = rng.pick(fleet.all);
+    for (let left = rng.integer(2, 6); left > 0; left -= 1)
+      this.#propose(number, null, () => {}, process);
   }
 
   #openSession(worker: Worker): void {
@@ -122,8 +136,14 @@ export class CommandClients {
    * Proposes a new command, and calls back with its log index if it is acknowledged.
    *
    * @param plan null to use the embedded client
+   * @param process the host of the embedded client, which is a random one by default
    */
-  #propose(number: number, plan: CallPlan | null, done: (index: number | null) => void): void {
+  #propose(
+    number: number,
+    plan: CallPlan | null,
+    done: (index: number | null) => void,
+    process?: VirtualProcess,
+  ): void {
     const command = this.#generate();
     if (command === null) return;
     this.operationCount += 1;
@@ -145,6 +165,7 @@ export class CommandClients {
     this.#embedded.call(
       { kind: "proposal", action: "propose", method, message: { command } },
       onReply,
+      process,
     );
   }
 

@@ -3,6 +3,7 @@ import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { LocalClient, type LocalRequest, type RaftError } from "@raftarium/services";
 import { createController } from "../base/controller.ts";
 import type { RunContext } from "../clients/run-context.ts";
+import type { VirtualProcess } from "../environment/process.ts";
 import type { RunningNode } from "../environment/process-ports.ts";
 
 export type LocalOutcome<Value> =
@@ -15,18 +16,20 @@ const ABORT_SHARE = 0.15;
 export class EmbeddedClients {
   readonly #run: RunContext;
   readonly #clients = new WeakMap<RunningNode, LocalClient>();
+  readonly #usesBatches: boolean;
 
-  constructor(run: RunContext) {
+  constructor(run: RunContext, usesBatches: boolean) {
+    this.#usesBatches = usesBatches;
     this.#run = run;
   }
 
-  /** Makes a request inside a random process. Its outcome is unknown if the process exits. */
+  /** Makes a request inside a process. Its outcome is unknown if the process exits. */
   call<I extends DescMessage, O extends DescMessage>(
     request: LocalRequest<I, O>,
     done: (outcome: LocalOutcome<MessageShape<O>>) => void,
+    process: VirtualProcess = this.#run.rng.pick(this.#run.fleet.all),
   ): void {
-    const { rng, fleet } = this.#run;
-    const process = rng.pick(fleet.all);
+    const { rng } = this.#run;
     const hangUp = process.connect(() => done({ outcome: "unknown" }));
     if (hangUp === null) return done({ outcome: "failed" });
     const finish: typeof done = (outcome) => {
@@ -57,7 +60,7 @@ export class EmbeddedClients {
     const {
       host,
       forwarded: { methods },
-      services: { coordinator },
+      services: { coordinator, batcher },
     } = running.server();
     // The client takes another path while it is observed, and a real observer must not change the run.
     const isObserved = rng.happens(0.3);
@@ -65,6 +68,7 @@ export class EmbeddedClients {
       node,
       methods,
       coordinator,
+      batcher: this.#usesBatches ? batcher : null,
       host: { ...host, observing: () => isObserved },
       timeoutMs: swarm.requestTimeoutUs / 1000,
       bytesMax: rng.pick([1, 2 ** 20]),

@@ -1,5 +1,8 @@
 /** Tests upgrades, divergence and repairs of a custom state machine in the simulator. */
 import { Replica } from "@raftarium/node";
+import { ReplicaService } from "@raftarium/protocol/machine";
+import { decodeMessage, encodeMessage, pathOf } from "@raftarium/protocol/rpc";
+import { ForwardedCalls } from "@raftarium/services";
 import { expect, test, vi } from "vitest";
 import { simulate } from "../fuzz/simulation.ts";
 
@@ -28,6 +31,23 @@ test("a repair that keeps the wrong state is found", () => {
   expect(seeds.some((seed) => run(seed).violation?.explanation.includes("to be verified"))).toBe(
     true,
   );
+});
+
+test("a leader that swaps the commands of a follower's batch is found", () => {
+  const { proposeBatch } = ReplicaService.method;
+  // oxlint-disable-next-line typescript/unbound-method -- The mock calls it with its own `this`.
+  const { handle } = ForwardedCalls.prototype;
+  using spy = vi.spyOn(ForwardedCalls.prototype, "handle");
+  spy.mockImplementation(function (this: ForwardedCalls, source, request, responder) {
+    let { message } = request;
+    if (request.method === pathOf(proposeBatch)) {
+      const { commands } = decodeMessage(proposeBatch.input, message);
+      message = encodeMessage(proposeBatch.input, { commands: commands.toReversed() });
+    }
+    handle.call(this, source, { ...request, message }, responder);
+  });
+  const seeds = Array.from({ length: 50 }, (_item, at) => at + 1);
+  expect(seeds.some((seed) => run(seed).violation?.explanation.includes("reported"))).toBe(true);
 });
 
 test("a ledger on disk is lost together with its node's data directory", () => {
