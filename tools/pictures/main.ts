@@ -12,6 +12,7 @@ import { drawArchitecture } from "./architecture.ts";
 import { takeDrillPicture, takeSeePicture } from "./findings.ts";
 import {
   recordAnimation,
+  takeOutagesPicture,
   takeTutorialPicture,
   takeWalkthroughPicture,
   takeWebUiPictures,
@@ -22,6 +23,7 @@ const GENERATORS = new Map<string, (browser: Browser) => Promise<void> | void>([
   ["tutorial", takeTutorialPicture],
   ["walkthrough", takeWalkthroughPicture],
   ["web-ui", takeWebUiPictures],
+  ["outages", takeOutagesPicture],
   ["drill-finding", takeDrillPicture],
   ["see-finding", takeSeePicture],
   ["failover", recordAnimation],

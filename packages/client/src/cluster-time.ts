@@ -1,6 +1,6 @@
 /** Makes calls whose timeouts and pauses follow a cluster's time, which can be slowed or frozen. */
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
-import { createCaller, waitFor } from "@raftarium/services/client";
+import { createCaller, onAbort, waitFor } from "@raftarium/services/client";
 import type { CallEndpoint, Timers } from "@raftarium/services/client";
 import type { UnaryCall } from "./calls.ts";
 import { promiseOf } from "./coroutines.ts";
@@ -65,6 +65,7 @@ export function createClusterTimeCall(
   const call = createCaller({
     endpoints: endpoints.map((endpoint) => toCallEndpoint(endpoint, timers)),
     timers,
+    createController: () => new AbortController(),
   });
   return (method, request, kind, options) => promiseOf(call(method, request, kind, options));
 }
@@ -83,7 +84,7 @@ function toCallEndpoint({ name, connect }: ClusterTimeEndpoint, timers: Timers):
         resolve();
       }),
     // A gRPC deadline would run in real time, so the attempt is canceled instead.
-    unary: (method, request, { timeoutMs, headers }) =>
+    unary: (method, request, { timeoutMs, headers, signal }) =>
       waitFor((resolve, reject) => {
         const attempt = new AbortController();
         const fail = (error: unknown): void => reject(attemptErrorOf(ConnectError.from(error)));
@@ -91,9 +92,11 @@ function toCallEndpoint({ name, connect }: ClusterTimeEndpoint, timers: Timers):
           fail(new ConnectError("the operation timed out", Code.DeadlineExceeded));
           attempt.abort();
         });
+        const stopListening = onAbort([signal], () => attempt.abort());
         void transport
           .unary(method, attempt.signal, undefined, headers, request)
           .finally(cancelTimeout)
+          .finally(stopListening)
           .then(({ message }) => resolve(message), fail);
       }),
   };

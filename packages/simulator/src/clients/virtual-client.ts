@@ -8,6 +8,7 @@ import { createCaller, spawn, waitFor } from "@raftarium/services/client";
 import type {
   AttemptError,
   CallEndpoint,
+  CallerOptions,
   Channel,
   Outcome,
   RetryOptions,
@@ -162,7 +163,10 @@ export class VirtualClient {
    *
    * @param firstId the node to try first, by default a random one
    */
-  createCaller(options: RetryOptions = {}, firstId?: number): UnaryCaller {
+  createCaller(
+    options: RetryOptions & Pick<CallerOptions, "createController"> = {},
+    firstId?: number,
+  ): UnaryCaller {
     const { fleet, rng, sabotage } = this.#ports;
     const nodes = (rng?.shuffled(fleet.all) ?? fleet.all).toSorted(
       (a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId),

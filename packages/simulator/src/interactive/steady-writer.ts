@@ -4,6 +4,7 @@ import { STEADY_WRITER } from "@raftarium/observer";
 import { KV } from "@raftarium/protocol/etcd";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { spawn } from "@raftarium/services/client";
+import { createController } from "../base/controller.ts";
 import { VirtualClient, type VirtualClientPorts } from "../clients/virtual-client.ts";
 import type { ClusterServices } from "./options.ts";
 
@@ -19,7 +20,7 @@ export function createSimulatedSteadyWriter(
     timers: client.timers,
     nodeIds: () => ports.fleet.all.map(({ nodeId }) => nodeId),
     connect() {
-      const call = client.createCaller();
+      const call = client.createCaller({ createController });
       return (request, done) => spawn(call(KV.method.put, request, "write", settings), done);
     },
     emit: (body) => emit(0, body),
