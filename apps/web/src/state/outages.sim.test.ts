@@ -1,0 +1,229 @@
+/** Compares the sentences about outages with the states of the simulated nodes' own Raft cores. */
+import { NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
+import {
+  annotateOutage,
+  describeOpenOutage,
+  describeOutage,
+  describeWriterWait,
+  divideOutage,
+  nodeOutcomesOf,
+  spansToText,
+} from "@raftarium/narration";
+import { leaderOf, measureOutage, type Observation, type Outage } from "@raftarium/observer";
+import { createRecording } from "@raftarium/recording";
+import { SimulatedCluster, type SavedSession } from "@raftarium/simulator/cluster";
+import { GroundTruth, SessionDriver, type RaftStatus } from "@raftarium/simulator/testing";
+import { describe, expect, test } from "vitest";
+import { createUiRecording, type UiRecording } from "./recording.ts";
+
+const IDS = [1, 2, 3, 4, 5];
+const crash = (nodeId: number): ClusterAction => ({ kind: "crash", nodeId });
+const pause = (nodeId: number): ClusterAction => ({ kind: "pause", nodeId });
+const cutOff = (...side: number[]): ClusterAction => ({
+  kind: "partition",
+  groups: [side, IDS.filter((id) => !side.includes(id))],
+});
+const START_WRITER: ClusterAction = { kind: "steady-writes", running: true };
+
+/** Five nodes, of which `leaderId` leads, with the page's recording and the cores' true states. */
+class Run {
+  readonly truth = new GroundTruth();
+  readonly observations: Observation[] = [];
+  readonly recording = createUiRecording();
+  readonly cluster = new SimulatedCluster({
+    seed: 3,
+    nodeCount: IDS.length,
+    sabotage: { createRaft: this.truth.createRaft },
+    onObservation: (observation) => {
+      this.observations.push(observation);
+      this.recording.append(observation);
+    },
+  });
+  readonly #setupCount: number;
+
+  constructor(leaderId = 1, ...setup: ClusterAction[]) {
+    this.wait(1000).act({ kind: "transfer-leadership", nodeId: leaderId }).wait(300);
+    this.act(...setup).wait(500);
+    expect(this.cluster.leaderId).toBe(leaderId);
+    this.#setupCount = this.recording.availability.outages.length;
+  }
+
+  get outages(): readonly Outage[] {
+    return this.recording.availability.outages.slice(this.#setupCount);
+  }
+
+  get sentences(): readonly string[] {
+    const now = this.recording.availability.instantAt(this.cluster.nowUs);
+    return this.outages.map((outage) =>
+      spansToText(
+        outage.end
+          ? describeOutage(outage)
+          : describeOpenOutage(outage, this.recording.view(), now),
+      ),
+    );
+  }
+
+  act(...actions: ClusterAction[]): this {
+    for (const action of actions) this.cluster.act(action);
+    return this;
+  }
+
+  wait(ms: number): this {
+    this.cluster.run(this.cluster.nowUs + ms * 1000);
+    return this;
+  }
+
+  /** Returns the milliseconds until one of these cores campaigns, leads and commits in a new term. */
+  timeFailover(nodeIds: readonly number[]): readonly number[] {
+    const { statuses, committedTerms } = this.truth;
+    const [startUs, oldTerm] = [this.cluster.nowUs, Math.max(...committedTerms.values())];
+    const milestones: ((status: RaftStatus) => boolean)[] = [
+      ({ role }) => role.endsWith("candidate"),
+      ({ role, term }) => role === "leader" && term > oldTerm,
+      ({ commitIndex }) => committedTerms.get(commitIndex)! > oldTerm,
+    ];
+    return milestones.map((isReached) => {
+      this.cluster.run(startUs + 5e6, () => nodeIds.some((id) => isReached(statuses.get(id)!)));
+      return Math.round((this.cluster.nowUs - startUs) / 1000);
+    });
+  }
+}
+
+const partEnds = (outage: Outage): readonly number[] =>
+  divideOutage(outage).map(({ offsetMs, durationMs }) => offsetMs + durationMs);
+
+function record(
+  observations: readonly Observation[],
+  recording = createUiRecording(),
+): UiRecording {
+  for (const observation of observations) recording.append(observation);
+  return recording;
+}
+
+describe("an outage's sentence", () => {
+  const sites: ClusterAction = { kind: "sites", groups: [[1, 2], [3, 4], [5]], roundTripMs: 30 };
+  test.each<[cause: string, faults: ClusterAction[], majority: number[], setup: ClusterAction[]]>([
+    ["node 1 crashed", [crash(1)], IDS, []],
+    ["node 1 was paused", [pause(1)], IDS, []],
+    ["node 1 was cut off", [cutOff(1, 2)], [3, 4, 5], []],
+    ["node 1 began to hand over", [{ kind: "transfer-leadership", nodeId: 4 }], IDS, []],
+    ["node 1 began to hand over", [{ kind: "stop", nodeId: 1 }], IDS, []],
+    ["site A crashed", [crash(1), crash(2)], IDS, [sites]],
+    ["site A crashed", [crash(2), crash(1)], IDS, [sites]],
+    ["site A was cut off", [cutOff(1, 2)], [3, 4, 5], [sites]],
+  ])("has the cores' own times when %s", (cause, faults, majority, setup) => {
+    const run = new Run(1, ...setup).act(...faults);
+    const timesMs = run.timeFailover(majority);
+    // The return of the old leader must not count as another outage.
+    run.wait(200).act({ kind: "heal" }, { kind: "resume", nodeId: 1 }).wait(800);
+    expect(run.sentences).toEqual([`Writes stopped for ${timesMs[2]} ms when ${cause}.`]);
+    expect(partEnds(run.outages[0]!)).toEqual(timesMs);
+  });
+
+  test("is exact while busy nodes batch their reports, but has no figure for older nodes", () => {
+    const run = new Run(1, { kind: "load", requestsPerSecond: 100 });
+    run.cluster.setBatching(true);
+    const timesMs = run.act(crash(1)).timeFailover(IDS);
+    run.wait(200).cluster.flushBatched();
+    expect(partEnds(run.outages[0]!)).toEqual(timesMs);
+    const older = JSON.stringify(run.observations).replaceAll(',"isFirstOfTerm":true', "");
+    const { outages } = record(JSON.parse(older) as Observation[]).availability;
+    expect(outages.at(-1)).toMatchObject({ uncertainty: "busy" });
+  });
+
+  test("does not appear for faults of a minority of followers", () => {
+    const run = new Run().act(crash(2), pause(3)).wait(1000);
+    run.act({ kind: "resume", nodeId: 3 }, cutOff(4)).wait(1000).act({ kind: "heal" }).wait(500);
+    expect(run.sentences).toEqual([]);
+    const faults = run.recording.availability.faults.slice(-3);
+    expect(faults.map(({ kind }) => kind)).toEqual(["crashed", "paused", "links"]);
+  });
+
+  test("says why an outage lasts, and then separates the wait for a majority", () => {
+    const run = new Run().act(crash(2), crash(3), crash(4)).wait(2100);
+    expect(run.sentences).toEqual(["Writes have been stopped for 2.1 s: no majority is running."]);
+    run.act(cutOff(2), { kind: "restart", nodeId: 2 }).wait(900);
+    expect(run.sentences[0]).toContain("for 3.0 s: no node reaches a majority.");
+    const [, , commitMs] = run.act({ kind: "heal" }).timeFailover(IDS);
+    const parts = divideOutage(run.outages[0]!);
+    expect(parts.map(({ kind }) => kind)).toEqual(["majority", "timer", "election", "commit"]);
+    expect([parts[0]!.durationMs, partEnds(run.outages[0]!)[3]]).toEqual([3000, 3000 + commitMs!]);
+  });
+
+  test("ends without an election if the leader returns in time", () => {
+    const run = new Run().act(pause(1)).wait(120).act({ kind: "resume", nodeId: 1 }).wait(800);
+    expect(run.sentences).toEqual(["Writes stopped for 120 ms when node 1 was paused."]);
+    expect(annotateOutage(run.outages[0]!)).toBe("Node 1 remained the leader.");
+  });
+
+  test("has no figure if message loss stalled the leader before it was replaced", () => {
+    const lossy = { ...NO_LINK_FAULT, source: 1, dropRate: 0.99 };
+    const links = IDS.slice(1).map((target) => ({ ...lossy, target }));
+    expect(new Run().act({ kind: "links", links }).wait(2000).sentences).toEqual([
+      "Writes stopped when node 1 lost its leadership, and have resumed.",
+    ]);
+  });
+});
+
+describe("the steady writer", () => {
+  test.each([
+    [1, "to node 1"],
+    [3, "through node 1 to node 3"],
+  ])("waits for its timeout if leader %i is paused", (leaderId, route) => {
+    const run = new Run(leaderId, START_WRITER).act(pause(leaderId)).wait(3000);
+    const { availability } = run.recording;
+    expect(availability.puts.filter(({ outcome }) => outcome !== "ok")).toMatchObject([
+      { outcome: "unknown", durationMs: expect.closeTo(2000) as number, endpointId: 1 },
+    ]);
+    expect(describeWriterWait(run.outages[0]!, availability, Infinity)).toMatch(
+      new RegExp(`^The writer waited 2\\.\\d s, because its put had gone ${route} and timed out`),
+    );
+  });
+
+  test("is not said to have waited for an outage that preceded its start", () => {
+    const run = new Run().act(crash(1)).wait(1500).act(START_WRITER).wait(500);
+    expect(describeWriterWait(run.outages[0]!, run.recording.availability, Infinity)).toBeNull();
+  });
+
+  test("sends ten puts a second until it stops, and leaves no request, client or caption", () => {
+    const run = new Run(3, START_WRITER, START_WRITER).wait(490);
+    run.act({ kind: "steady-writes", running: false }).wait(500);
+    const { term } = run.truth.statuses.get(3)!;
+    expect(run.recording.availability.puts).toMatchObject(
+      Array.from({ length: 10 }, () => ({ outcome: "ok", term })),
+    );
+    expect(run.truth.entriesContaining("_steady")).toHaveLength(10);
+    const view = run.recording.view();
+    expect([view.requests.size, view.omittedRequestCount, view.clients]).toEqual([0, 0, undefined]);
+    expect(nodeOutcomesOf(view).filter(({ row }) => row !== undefined)).toEqual([]);
+  });
+});
+
+test("the summaries of chunks give the same outages and puts as the observations", async () => {
+  const run = new Run(1, START_WRITER).act(crash(1)).wait(1000);
+  run.act(cutOff(run.cluster.leaderId!)).wait(1000);
+  const stored = createRecording({ chunkSize: 37 });
+  for (const observation of run.observations) stored.append(observation);
+  const reloaded = createUiRecording(null, { chunks: await stored.packed(), start: stored.view() });
+  expect(run.outages.map(measureOutage)).toEqual([expect.any(Number), expect.any(Number)]);
+  expect(reloaded.availability).toEqual(run.recording.availability);
+});
+
+test("freezes, steps, changes of speed and a reload do not change a simulated outage", () => {
+  const measure = ({ received }: SessionDriver) => {
+    const all = received.flatMap((each) => (each.kind === "observations" ? each.observations : []));
+    return record(all).availability.outages.map(measureOutage);
+  };
+  const driver = new SessionDriver().begin({ seed: 5, nodeCount: 5, actions: [] }, 1e6).wait(1);
+  driver.send({ kind: "act", id: 1, action: crash(leaderOf(driver.view)!.nodeId) }).wait(2);
+  driver.send({ kind: "speed", speed: { speed: 0.05, frozen: true } }).wait(5);
+  driver.send({ kind: "act", id: 2, action: { kind: "step", step: { what: "next" } } }).wait(1);
+  driver.send({ kind: "speed", speed: { speed: 0.5, frozen: false } }).wait(2);
+  const { answer } = driver.send({ kind: "keep", id: 3 }).response(3) as { answer: SavedSession };
+  const { run, atUs } = driver.moment();
+  const [realTimeMs] = measure(new SessionDriver().begin(run, atUs));
+  const expected: unknown = [expect.closeTo(realTimeMs!, 0)];
+  expect(measure(driver)).toEqual(expected);
+  const restored = new SessionDriver().send({ kind: "restore", kept: answer }).wait(0.1);
+  expect(measure(restored)).toEqual(expected);
+});
