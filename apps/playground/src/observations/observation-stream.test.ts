@@ -164,16 +164,16 @@ test("what was recorded before a subscription, followed by what the subscriber r
   expect(await packed(5)).toEqual(all.slice(0, 5));
 });
 
-test("an idle subscriber receives a keep-alive batch at least twice a minute", async () => {
+test("an idle subscriber receives a keep-alive batch soon, and then at least twice a minute", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   stream = new ObservationStream({ nowUs });
   const abort = new AbortController();
   const subscriber = stream.subscribe(abort.signal);
   await subscriber.next();
-  for (const _ of [1, 2]) {
+  for (const idleMs of [250, 500, 1000, 2000, 4000, 8000, 16_000, 20_000, 20_000]) {
     const next = subscriber.next();
-    await vi.advanceTimersByTimeAsync(30_000);
+    await vi.advanceTimersByTimeAsync(idleMs);
     expect(await next).toEqual({ done: false, value: { observations: [], place: null } });
   }
   const last = subscriber.next();

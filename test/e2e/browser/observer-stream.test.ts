@@ -1,0 +1,80 @@
+/** Tests which tabs read the observer stream through gRPC-Web, and which through a WebSocket. */
+import { once } from "node:events";
+import { connect, createServer, type AddressInfo } from "node:net";
+import { pipeline } from "node:stream";
+import type { BrowserContext, Page } from "playwright-core";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { startPlayground, type Playground } from "../processes/playground.ts";
+import {
+  ACTION_TIMEOUT_MS,
+  collectConsoleErrors,
+  launchBrowser,
+  limitFrameRate,
+} from "./recorded-page.ts";
+
+const GRPC_WEB = "application/grpc-web+proto";
+
+let playground: Playground;
+let context: BrowserContext;
+let proxyUrl: string;
+
+beforeAll(async () => {
+  const proxy = createServer((socket) => {
+    pipeline(socket, connect(Number(new URL(playground.url).port), "127.0.0.1"), socket, () => {});
+  }).listen(0, "127.0.0.1");
+  await once(proxy, "listening");
+  proxyUrl = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  playground = await startPlayground(["--nodes", "1", "--allow-origin", proxyUrl]);
+  const browser = await launchBrowser();
+  context = await browser.newContext();
+  context.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  await limitFrameRate(context);
+  return async () => {
+    await browser.close();
+    proxy.close();
+    await playground.close();
+  };
+});
+
+const waitForNode = (page: Page, health: string): Promise<void> =>
+  page.getByRole("button", { name: new RegExp(`^Node 1,.* ${health}`) }).waitFor();
+
+/** Opens a tab, and lists in `streams` how it requests the observations. */
+async function openTab(url: string): Promise<{ page: Page; streams: readonly string[] }> {
+  const page = await context.newPage();
+  const consoleErrors = collectConsoleErrors(page);
+  onTestFinished(async () => {
+    await page.close();
+    expect(consoleErrors).toEqual([]);
+  });
+  const streams: string[] = [];
+  page.on("websocket", () => streams.push("WebSocket"));
+  page.on("request", (request) => {
+    if (request.url().endsWith("/Observe")) streams.push(request.headers()["content-type"] ?? "");
+  });
+  await page.goto(url);
+  await waitForNode(page, "running");
+  return { page, streams };
+}
+
+test("the first tab uses gRPC-Web, also after a reload and Start over, and the second a WebSocket", async () => {
+  const { page, streams } = await openTab(playground.url);
+  await page.reload();
+  await playground.call("CrashNode", { nodeId: 1 });
+  await waitForNode(page, "crashed");
+  await playground.call("StartOver");
+  await waitForNode(page, "running");
+  expect(streams).toEqual([GRPC_WEB, GRPC_WEB, GRPC_WEB]);
+  expect((await openTab(playground.url)).streams).toEqual(["WebSocket"]);
+});
+
+test("a tab behind a proxy on loopback uses a WebSocket", async () => {
+  expect((await openTab(proxyUrl)).streams).toEqual(["WebSocket"]);
+});
+
+test("a tab whose gRPC-Web stream is held back changes to a WebSocket", async () => {
+  await context.route("**/Observe", () => {});
+  // The other name has a lock of its own, which no closing tab still holds.
+  const url = Object.assign(new URL(playground.url), { hostname: "127.0.0.1" });
+  expect((await openTab(url.href)).streams).toEqual([GRPC_WEB, "WebSocket"]);
+});
