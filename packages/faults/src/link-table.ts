@@ -1,4 +1,5 @@
 /** Tracks the current fault of each link in a cluster. */
+import type { SitePlacement } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import type { LinkView, LinkFault } from "./link.ts";
 import { NO_LINK_FAULT, isFaulty, validateLink, validatePartition, withCut } from "./link.ts";
@@ -9,8 +10,12 @@ export type LinkTable = ReturnType<typeof createLinkTable>;
  * Creates an empty link table.
  * @param nodeIds returns the current members. It is called on every use, because membership
  *   changes.
+ * @param placement returns the current sites, if there are any.
  */
-export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
+export function createLinkTable(
+  nodeIds: () => Iterable<NodeId>,
+  placement: () => SitePlacement | undefined = () => undefined,
+) {
   let faulty: readonly {
     readonly source: NodeId;
     readonly target: NodeId;
@@ -18,6 +23,8 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
   }[] = [];
   /** The fault of a new node's links. Removals leave it alone, because a wipe begins with one. */
   let inherited = NO_LINK_FAULT;
+  /** For each site, true if it is cut off from all other nodes. Removals leave this alone too. */
+  let cutOffSites: readonly boolean[] = [];
 
   /**
    * Returns the fault of the link from `source` to `target`, or NO_LINK_FAULT if the link is
@@ -40,6 +47,19 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
     for (const link of links) validateLink(link, nodeIds());
     links.forEach(put);
     inherited = sharedFault();
+    findCutOffSites();
+  }
+
+  function findCutOffSites(): void {
+    cutOffSites = (placement()?.groups ?? []).map(({ nodeIds: inside }, index) => {
+      const border = [...nodeIds()]
+        .filter((peerId) => !inside.includes(peerId))
+        .flatMap((peerId) => inside.flatMap((id) => [of(id, peerId), of(peerId, id)]));
+      // A site has no links while its only node is being replaced.
+      return border.length === 0
+        ? cutOffSites[index] === true
+        : border.every(({ cut, messageKinds }) => cut && messageKinds.length === 0);
+    });
   }
 
   /** Returns the delay, jitter, loss and duplicates that every link has at least. */
@@ -74,17 +94,29 @@ export function createLinkTable(nodeIds: () => Iterable<NodeId>) {
         for (const target of peersOf(source))
           put({ source, target, ...withCut(of(source, target), !group.includes(target)) });
       }
+      findCutOffSites();
     },
-    /** Gives a new node's links the fault that all links shared when they were last set. */
+    /** Must be called after the user has chosen other sites. */
+    sitesChanged: findCutOffSites,
+    /**
+     * Gives a new node's links the fault that all links shared when they were last set, and keeps
+     * each site cut off that was so then. The node must have its site already.
+     */
     join(nodeId: NodeId): void {
+      const cutOff = placement()?.groups.filter((_, index) => cutOffSites[index]) ?? [];
       for (const peerId of peersOf(nodeId)) {
-        put({ ...inherited, source: nodeId, target: peerId });
-        put({ ...inherited, source: peerId, target: nodeId });
+        const cut = cutOff.some(
+          (site) => site.nodeIds.includes(nodeId) !== site.nodeIds.includes(peerId),
+        );
+        const fault = withCut(inherited, cut);
+        put({ ...fault, source: nodeId, target: peerId });
+        put({ ...fault, source: peerId, target: nodeId });
       }
     },
     /** Removes all link faults. */
     heal(): void {
       faulty = [];
+      cutOffSites = [];
       inherited = NO_LINK_FAULT;
     },
     /** Removes the faults of links to or from nodes that are no longer members. */

@@ -48,8 +48,8 @@ export function createClusterSettings(
 ) {
   const { stream } = options;
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
-  const links = createLinkTable(nodeIds);
   const sites = new SiteTable((change) => stream.emit(0, 1, change));
+  const links = createLinkTable(nodeIds, () => sites.placement);
   const sitesField = () => sites.placement && { sites: sitesToWire(sites.placement) };
   const hostFaults = createHostFaultTable(({ nodeId }, change) =>
     stream.emit(nodeId, supervisor.view(nodeId).incarnation, change),
@@ -133,6 +133,7 @@ export function createClusterSettings(
       if (options.attached !== undefined) throw failedPrecondition(ATTACHED_SITES_REFUSAL);
       validateAction(action, nodeIds());
       sites.set(action);
+      links.sitesChanged();
       await configureAll(nodeIds());
     },
     /** Returns the `sites` field of a protobuf message, or undefined without sites. */
@@ -153,9 +154,9 @@ export function createClusterSettings(
      * can start.
      */
     ended: hostFaults.processEnded,
-    /** Places a new node in a site, and gives its links the fault that all links share. */
+    /** Places a new node in a site, and gives its links the faults that they inherit. */
     join: (nodeId: number): Promise<void> =>
-      changeLinks([], () => [links, sites].forEach((table) => table.join(nodeId))),
+      changeLinks([], () => [sites, links].forEach((table) => table.join(nodeId))),
     /** Drops the site and the link and host faults of a removed node. */
     forget(nodeId: number): void {
       hostFaults.forget(nodeId);

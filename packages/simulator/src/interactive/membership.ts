@@ -22,7 +22,7 @@ export interface MembershipChangerPorts extends Pick<
 > {
   /** Stops the process of a removed node and drops it from the cluster. */
   readonly forget: (nodeId: number) => void;
-  /** Gives a new node's links the fault that all links share. */
+  /** Gives a new node's links the faults that they inherit. */
   readonly joinLinks: (nodeId: number) => void;
   readonly joinSite: (nodeId: number) => void;
 }
@@ -67,8 +67,8 @@ export class MembershipChanger {
       { kind: "add-learner", nodeId, address: addressOf(nodeId) },
       (result) => {
         if (!result.ok) return done(result);
-        if (!isLegacy) joinLinks(nodeId);
         joinSite(nodeId);
+        if (!isLegacy) joinLinks(nodeId);
         fleet.join(nodeId).start();
         if (replacesLearner && !isLegacy) done(ACTION_SUCCEEDED);
         else this.#promote(nodeId, done);

@@ -6,7 +6,7 @@ import {
   siteLayoutsOf,
   sitesAction,
 } from "@raftarium/faults";
-import type { ActionOf, LinkFault, SiteLayout } from "@raftarium/faults";
+import type { ActionOf, ClusterAction, LinkFault, SiteLayout } from "@raftarium/faults";
 import { clusterSummaryOf, spansToText } from "@raftarium/narration";
 import { criticalSitesOf, predictedPutMs, sitesOf, type Site } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
@@ -115,6 +115,42 @@ test("sites outlast Heal all and membership changes, and end with the action for
   sim.act(ONE_SITE);
   expect(sim.run(1).view.sites).toBeUndefined();
   expect(putAt(sim, 8).tookUs).toBeLessThan(35_000);
+});
+
+describe("the links of a new node", () => {
+  /** Cuts `side` off, performs the actions, and returns the nodes that node 6 then cannot reach. */
+  function listCutPeers(side: readonly number[], ...actions: readonly ClusterAction[]): number[] {
+    const sim = clusterIn([2, 2, 1]);
+    const rest = sim.cluster.nodeIds.filter((nodeId) => !side.includes(nodeId));
+    sim.act({ kind: "partition", groups: [side, rest] });
+    for (const action of actions) {
+      // A node that is cut off never becomes a voter, so its action does not end.
+      sim.cluster.act(action, () => {});
+      sim.run(1);
+    }
+    const cuts = [...sim.view.links.values()].filter(({ cut, source }) => cut && source === 6);
+    const peerIds = cuts.map(({ target }) => target);
+    expect(sim.node(6).lastIndex === 0).toBe(peerIds.includes(sim.leaderId));
+    return peerIds;
+  }
+
+  test("are cut in a cut-off site, even if it replaces the site's only node", () => {
+    expect(listCutPeers([5], { kind: "add-node" })).toEqual([1, 2, 3, 4]);
+    expect(listCutPeers([5], { kind: "wipe", nodeId: 5 })).toEqual([1, 2, 3, 4]);
+    expect(listCutPeers([3, 4], { kind: "wipe", nodeId: 3 })).toEqual([1, 2, 5]);
+  });
+
+  test("do not reconnect another site that is cut off", () => {
+    expect(listCutPeers([3, 4], { kind: "add-node" })).toEqual([3, 4]);
+  });
+
+  test("work if only a part of its site is cut off, or if the cut has ended", () => {
+    expect(listCutPeers([3], { kind: "wipe", nodeId: 4 })).toEqual([]);
+    expect(listCutPeers([5], { kind: "heal" }, { kind: "add-node" })).toEqual([]);
+    expect(
+      listCutPeers([3, 4], sitesAction([1, 2, 3, 4, 5], [3, 2], 80), { kind: "add-node" }),
+    ).toEqual([]);
+  });
 });
 
 test.each([
