@@ -22,3 +22,12 @@ test("the rate falls during an outage, and a burst afterward is averaged over a 
   meter.failed(200, 4_000_000);
   expect(meter.read(4_000_000, 1)).toMatchObject({ answeredPerSecond: 0, failedPerSecond: 200 });
 });
+
+test("the figures name the limit on writes in flight for a second after it skipped one", () => {
+  const meter = createLoadMeter(5000, 0);
+  expect(meter.admit(50, 206, 0)).toBe(50);
+  expect(meter.read(0, 1).inFlightLimit).toBeUndefined();
+  expect(meter.admit(50, 250, 0)).toBe(6);
+  expect(meter.read(900_000, 1).inFlightLimit).toBe(256);
+  expect(meter.read(1_100_000, 1).inFlightLimit).toBeUndefined();
+});

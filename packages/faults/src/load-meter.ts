@@ -2,9 +2,13 @@
 import type { LoadView } from "@raftarium/observer";
 
 const SECOND_US = 1_000_000;
+/** A load generator skips a write while this many are in flight, which bounds the queues. */
+const IN_FLIGHT_MAX = 256;
 
 /** All times are in cluster microseconds. */
 export interface LoadMeter {
+  /** Returns how many of the writes that are due may be sent, and notes if any are skipped. */
+  admit(dueCount: number, inFlightCount: number, nowUs: number): number;
   answered(sentUs: number, nowUs: number): void;
   failed(count: number, nowUs: number): void;
   /** Returns the current figures. `speed` converts the latency to wall-clock time. */
@@ -16,6 +20,7 @@ export function createLoadMeter(requestsPerSecond: number, startUs: number): Loa
   const windowUs = Math.max(SECOND_US, 2 * intervalUs);
   /** The recent outcomes, oldest first. A failure has no latency. */
   let outcomes: { readonly atUs: number; readonly latencyUs: number | null }[] = [];
+  let skippedAtUs = -Infinity;
 
   /**
    * Returns the time that the outcomes span, in which each takes one interval between requests.
@@ -28,6 +33,11 @@ export function createLoadMeter(requestsPerSecond: number, startUs: number): Loa
   }
 
   return {
+    admit(dueCount, inFlightCount, nowUs) {
+      const count = Math.min(dueCount, IN_FLIGHT_MAX - inFlightCount);
+      if (count < dueCount) skippedAtUs = nowUs;
+      return count;
+    },
     answered(sentUs, nowUs) {
       if (sentUs >= startUs) outcomes.push({ atUs: nowUs, latencyUs: nowUs - sentUs });
     },
@@ -46,6 +56,7 @@ export function createLoadMeter(requestsPerSecond: number, startUs: number): Loa
         failedPerSecond: Math.round((outcomes.length - sorted.length) / seconds),
         latencyMs: Math.round(medianUs / speed) / 1000,
         clusterLatencyMs: Math.round(medianUs) / 1000,
+        ...(skippedAtUs > nowUs - windowUs && { inFlightLimit: IN_FLIGHT_MAX }),
       };
     },
   };

@@ -24,6 +24,7 @@ export {
   type ProgramName,
 } from "./programs.ts";
 export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
+export { describeTimeouts, resolveTiming } from "./timeouts.ts";
 export * from "./format.ts";
 export * from "./outages.ts";
 export { electionMarkOf } from "./marks/election.ts";

@@ -250,6 +250,10 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly finishedAtUs: number | null;
   /** The speed of a cluster with sites. Omitted if it changed or time froze during the request. */
   readonly steadySpeed?: number;
+  /** Set if the links had a delay that only makes messages visible. A simulation always has one. */
+  readonly addedDelay?: "slow-motion" | "simulation";
+  /** True if the client had canceled the request, or if its own timeout ended the request. */
+  readonly clientGaveUp?: boolean;
   /** Set if the request was a serializable read that returned a stale value. */
   readonly stale?: StaleRead;
   /** The last confirmation that the leader gave while this linearizable read was waiting. */

@@ -35,6 +35,33 @@ test("a lease granted through a follower is observed with its id and switches th
   await button("Undo").waitFor({ state: "detached" });
 });
 
+test("a put that its program gives up on in slow motion has a duration, and brings an offer of real time", async () => {
+  // At this speed, the put takes at least three seconds.
+  await speed().selectOption("0.01");
+  await expect.poll(async () => (await playground.view()).speed).toBe(0.01);
+  const { address } = await playground.leader();
+  const deadline = new AbortController();
+  const request = {
+    method: "POST",
+    body: '{"key":"YQ==","value":"Yg=="}',
+    signal: deadline.signal,
+  };
+  const response = fetch(`http://${address}/v3/kv/put`, request);
+  await expect
+    .poll(async () => [...(await playground.view()).requests.values()].at(-1)?.description)
+    .toBe("a=b");
+  deadline.abort();
+  await expect(response).rejects.toThrow("aborted");
+  await page.getByText("timed out, because the cluster runs in slow motion (0.01×)").waitFor();
+  await page
+    .getByRole("listitem")
+    .filter({ hasText: /a = b.*took .* with slow motion's delays/ })
+    .waitFor();
+  await button("Switch to real time").click();
+  await expect.poll(() => speed().inputValue()).toBe("1");
+  await button("Switch to real time").waitFor({ state: "detached" });
+});
+
 test("the walkthrough of a real failover shows the victory, and Heal all restarts the crashed node", async () => {
   await speed().selectOption("0.5");
   const leaderId = await displayedLeaderId();

@@ -133,12 +133,12 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
   await page.getByText("All links: 5 % lost").waitFor();
   await page.getByLabel("Disk of node 1").selectOption("+20 ms per write");
   await page.getByLabel("Election timeout").selectOption("100 ms");
-  await page.getByText("Touchy: one lost heartbeat").waitFor();
+  await page.getByText("A follower campaigns after 100 to 400 ms").waitFor();
   await page.getByLabel("Writes").selectOption("10 a second");
   await page.getByText(/Reached: [1-9]\d* a second/).waitFor();
   expect(await findAxeViolations(page)).toEqual([]);
   await button("Heal all").click();
-  await page.getByText("Stable: a follower misses").waitFor();
+  await page.getByText("A follower campaigns after 300 to 600 ms").waitFor();
   expect(await page.getByLabel("Loss").inputValue()).toBe("0");
   expect(await page.getByLabel("Disk of node 1").inputValue()).toBe("0");
   await page.getByText("All links: ").waitFor({ state: "detached" });

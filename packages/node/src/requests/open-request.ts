@@ -164,6 +164,8 @@ export abstract class OpenRequest<Failure> {
   /** The id under which the request is reported, or null if it is not observed. */
   protected observedId: string | null = null;
   finished = false;
+  /** True if the client had canceled an observed request by the time that it finished. */
+  #wasCanceled = false;
   /** True once the node has tried to propose the request or to forward it to the leader. */
   isWrite = false;
   /**
@@ -250,6 +252,7 @@ export abstract class OpenRequest<Failure> {
   /** Marks the request as finished. Returns false if it had already finished. */
   protected finish(): boolean {
     if (this.finished) return false;
+    this.#wasCanceled = this.observedId !== null && this.over;
     this.finished = true;
     this.requests.delete(this);
     return true;
@@ -258,7 +261,15 @@ export abstract class OpenRequest<Failure> {
   protected observeEnd(end: RequestEnd): void {
     if (this.observedId === null || this.forwardedBy !== null) return;
     const requestId = this.observedId;
-    const durationUs = Math.round((this.requests.nowMs() - this.startedMs) * 1000);
-    this.requests.observe({ kind: "request-finished", requestId, ...end, durationUs });
+    const nowMs = this.requests.nowMs();
+    const clientGaveUp = this.#wasCanceled || (end.outcome !== "ok" && nowMs >= this.rejectAtMs);
+    const durationUs = Math.round((nowMs - this.startedMs) * 1000);
+    this.requests.observe({
+      kind: "request-finished",
+      requestId,
+      ...end,
+      durationUs,
+      ...(clientGaveUp && { clientGaveUp }),
+    });
   }
 }

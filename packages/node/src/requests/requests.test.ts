@@ -151,3 +151,17 @@ test("a request that is not in flight is rejected shortly before its client's ti
   requests.sweep(300);
   expect(request.responses).toEqual(["failed: timed-out"]);
 });
+
+test.each([
+  { clientTimeoutMs: 500, isCanceled: false, clientGaveUp: true },
+  { clientTimeoutMs: Infinity, isCanceled: true, clientGaveUp: true },
+  { clientTimeoutMs: 5000, isCanceled: false, clientGaveUp: undefined },
+])("the end of a request says whether its client gave up: %o", (each) => {
+  const { requests, request } = dispatchWrite(1, [], [], { clientTimeoutMs: each.clientTimeoutMs });
+  request.start(() => ({ description: "k=v", write: true }));
+  request.isCanceled = each.isCanceled;
+  requests.ms = 1000;
+  requests.sweep(requests.ms);
+  const ends = requests.observed.filter((body) => body.kind === "request-finished");
+  expect(ends.map(({ clientGaveUp }) => clientGaveUp)).toEqual([each.clientGaveUp]);
+});

@@ -1,16 +1,16 @@
-/** Tests the duration that a result shows in a cluster with sites. */
+/** Tests the duration that a result shows, with and without sites. */
 import { sitesAction } from "@raftarium/faults";
 import { leaderOf } from "@raftarium/observer";
 import { SessionDriver } from "@raftarium/simulator/testing";
 import { expect, test } from "vitest";
 import { NO_RESPONSE, REQUEST_DEFAULTS } from "../../commands/types.ts";
-import { formatResponseDetails } from "./client-model.ts";
+import { formatObservedDuration, formatResponseDetails } from "./client-model.ts";
 
-/** Sends a put to the leader of three sites that are 80 ms apart. */
-function startPut(speed: number): SessionDriver {
+/** Sends a put to the leader of three nodes, whose sites are 80 ms apart. */
+function startPut(speed: number, layout = [1, 1, 1]): SessionDriver {
   const driver = new SessionDriver();
   driver.begin({ seed: 1, nodeCount: 3, actions: [] }, "leader", { speed, frozen: false });
-  driver.send({ kind: "act", id: 0, action: sitesAction([1, 2, 3], [1, 1, 1], 80) });
+  driver.send({ kind: "act", id: 0, action: sitesAction([1, 2, 3], layout, 80) });
   const { nodeId } = leaderOf(driver.wait(1 / speed).view)!;
   const put = { operation: "put", key: "k", value: "v", timeoutMs: 60_000 } as const;
   driver.send({
@@ -48,4 +48,33 @@ test.each([
   driver.send({ kind: "speed", speed: change });
   driver.wait(0.1).send({ kind: "speed", speed: { speed: 0.05, frozen: false } });
   expect(detailsOf(driver.wait(3))).toBe("took 7.0 s on your clock");
+});
+
+test("a duration in one site names slow motion's delays, also after a return to real time", () => {
+  const driver = startPut(0.05, []).wait(3);
+  driver.send({ kind: "speed", speed: { speed: 1, frozen: false } });
+  expect(detailsOf(driver.wait(0.1))).toBe("took 7.0 s with slow motion's delays");
+});
+
+test.each([
+  [false, /^\d+ ms with slow motion's delays$/],
+  [true, /^0 ms$/],
+])("a read names those delays unless it is serializable (%s)", (serializable, expected) => {
+  const driver = startPut(0.05, []).wait(3);
+  const { nodeId } = leaderOf(driver.view)!;
+  const get = { operation: "get", key: "k", value: "", timeoutMs: 60_000 } as const;
+  driver.send({
+    kind: "ask",
+    id: 2,
+    request: { ...REQUEST_DEFAULTS, ...get, nodeId, serializable, requestId: "get" },
+  });
+  expect(formatObservedDuration(driver.wait(3).view, "get")).toMatch(expected);
+});
+
+test("a request that this tab did not send has the duration that its node measured", () => {
+  const driver = startPut(0.05).wait(0.5);
+  expect(formatObservedDuration(driver.view, "page-1")).toBeNull();
+  expect(formatObservedDuration(driver.wait(3).view, "page-1")).toMatch(
+    /^8\d ms \(1\.[67] s at 0\.05×\)$/,
+  );
 });

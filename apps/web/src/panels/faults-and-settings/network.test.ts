@@ -1,11 +1,10 @@
-/** Tests for partition shapes, link settings, fault resets and the stability assessment. */
+/** Tests for partition shapes, link settings and fault resets. */
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView, LinkView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { clusterOf, cut, link, links, type ObservationSpec } from "@raftarium/observer/testing";
 import { resetActions, resetAllActions } from "../../commands/reset-faults.ts";
 import { uniformSetting, partitionInto, setOnAllLinks } from "./shapes.ts";
-import { describeStability } from "./stability.ts";
 
 const five = (...more: readonly ObservationSpec[]): ClusterView =>
   clusterOf([{}, {}, { role: "leader", leaderId: 3, term: 1 }, {}, {}], more);
@@ -94,14 +93,4 @@ test("resetting all faults keeps the rules of elections", () => {
   expect(resetAllActions(five([0, { kind: "timing-changed", timing }]))).toEqual([
     { kind: "timing", timing: paper },
   ]);
-});
-
-test("the stability assessment depends on Raft's timeouts and the message latency", () => {
-  expect(describeStability(DEFAULT_TIMING, 0)).toMatch(/^Stable: a follower misses 6 heartbeats/);
-  expect(describeStability(DEFAULT_TIMING, 160)).toMatch(/can outlive the election timer/);
-  expect(describeStability(DEFAULT_TIMING, 250)).toMatch(/heartbeat can come later/);
-  const [electionTimeoutMinMs, heartbeatMs] = [300, 120];
-  expect(describeStability({ ...DEFAULT_TIMING, heartbeatMs }, 0)).toMatch(/^Touchy: two lost/);
-  const narrow = { ...DEFAULT_TIMING, electionTimeoutMinMs, electionTimeoutMaxMs: 310 };
-  expect(describeStability(narrow, 15)).toMatch(/often split/);
 });
