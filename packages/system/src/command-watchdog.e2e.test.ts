@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startCommandWatchdog } from "./command-watchdog.ts";
-import { listProcesses } from "./process-table.ts";
+import { listProcesses, readProcess } from "./process-table.ts";
 
 function startProcess() {
   const child = spawn("cat");
@@ -31,4 +31,15 @@ test("the watchdog kills the listed processes even if Node.js cannot be started"
   watchdog.update(members.map(({ listed }) => listed));
   watchdog.close();
   for (const { exited } of members) expect(await exited).toEqual([null, "SIGKILL"]);
+});
+
+test("the watchdog's command line names neither Node.js nor the package, so `pkill -f` misses it", async () => {
+  onTestFinished(startCommandWatchdog(randomUUID())!.dismiss);
+  const children = listProcesses()!.filter(({ parentPid }) => parentPid === process.pid);
+  const details = await Promise.all(children.map(({ pid }) => readProcess(pid)));
+  const shells = details
+    .map((info) => info?.argv.join(" "))
+    .filter((line) => line?.startsWith("/bin/sh"));
+  expect(shells).not.toEqual([]);
+  expect(shells.join()).not.toMatch(/node|raftarium|kill-command/i);
 });

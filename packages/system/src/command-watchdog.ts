@@ -11,7 +11,7 @@ import type { ListedProcess } from "./process-table.ts";
 const SCRIPT = `trap '' HUP INT QUIT TERM
 known=';[]'
 while read -r line; do known=$line; done
-printf %s "\${known#*;}" | "$@" || kill -KILL \${known%%;*}`;
+printf %s "\${known#*;}" | "$RUNTIME" "$PROGRAM" "$1" || kill -KILL \${known%%;*}`;
 
 export interface CommandWatchdog {
   /** Replaces the list of the command's processes. */
@@ -30,11 +30,12 @@ export interface CommandWatchdog {
 export function startCommandWatchdog(marker: string): CommandWatchdog | null {
   if (process.platform === "win32") return null;
   const program = fileURLToPath(import.meta.resolve("./kill-command-main.ts"));
-  const shell = spawn("/bin/sh", ["-c", SCRIPT, "watchdog", process.execPath, program, marker], {
+  const shell = spawn("/bin/sh", ["-c", SCRIPT, "watchdog", marker], {
     // A separate session shields the watchdog from SIGKILL for this process's group.
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
-    env: { ...process.env, NODE_OPTIONS: "" },
+    // As arguments, these paths would let `pkill -9 -f raftarium` kill the watchdog too.
+    env: { ...process.env, NODE_OPTIONS: "", RUNTIME: process.execPath, PROGRAM: program },
   }).on("error", () => {});
   if (shell.pid === undefined) return null;
   shell.stdin.on("error", () => {});
