@@ -6,14 +6,17 @@ import {
   createRouterTransport,
   type HandlerContext,
 } from "@connectrpc/connect";
+import { Election } from "@raftarium/protocol/election";
 import { Auth, Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
+import { Lock } from "@raftarium/protocol/lock";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { expect, test } from "vitest";
 import type { ClientOptions } from "./calls.ts";
-import { createRaftClient } from "./client.ts";
+import { createClient, createRaftClient } from "./client.ts";
 import { deferred } from "./http2-channel.ts";
 
 const key = "k";
+const user = { name: "ann", password: "secret" };
 
 /** A fake node. Like etcd, it refuses a request with `hasleader` without stating an outcome. */
 function createNode(name: string, state: "served" | "leaderless" | "paused" | "down" | "lossy") {
@@ -34,7 +37,16 @@ function createNode(name: string, state: "served" | "leaderless" | "paused" | "d
     signal.throwIfAborted();
     return {};
   }
+  /** Stands for a wait that outlasts a long outage, which ends only a call with `hasleader`. */
+  function waitInQueue(_request: object, { requestHeader }: HandlerContext): object {
+    if (!requestHeader.has("hasleader")) return {};
+    throw new ConnectError("etcdserver: no leader", Code.Unavailable, {
+      [OUTCOME_HEADER]: "unknown",
+    });
+  }
   const transport = createRouterTransport(({ service }) => {
+    service(Lock, { lock: waitInQueue });
+    service(Election, { campaign: waitInQueue });
     service(Auth, { authenticate: (_request, context) => waitForLeader(context) });
     service(Maintenance, { status: (_request, context) => admit(context) });
     service(Cluster, {
@@ -71,7 +83,7 @@ function createCluster(
   return { nodes, client, count };
 }
 
-test.each([{}, { user: { name: "ann", password: "secret" } }])(
+test.each([{}, { user }])(
   "a write with the options %j leaves a node without a leader, and skips a paused one",
   async (options) => {
     const { client, count } = createCluster(["leaderless", "paused", "served"], options);
@@ -126,3 +138,40 @@ test.each([
     expect(await client.txn({ success: [{ request }] })).toMatchObject({ outcome: "ok", endpoint });
   },
 );
+
+test("a direct Lock or Campaign call keeps waiting through an outage", async () => {
+  const { client } = createCluster(["served", "served"]);
+  expect(await client.call(Lock.method.lock, {}, "write")).toMatchObject({ outcome: "ok" });
+  expect(await client.call(Election.method.campaign, {}, "write")).toMatchObject({ outcome: "ok" });
+});
+
+test("a write with one attempt waits through an election beside a write whose login is refused", async () => {
+  const { nodes, client } = createCluster(["leaderless", "leaderless"], { user });
+  const written = [client.put({ key }), client.put({ key }, { attemptsMax: 1 })];
+  await expect.poll(() => nodes[1]!.counts.waiting).toBe(1);
+  nodes[0]!.elect();
+  expect(await Promise.all(written)).toMatchObject([{ outcome: "ok" }, { outcome: "ok" }]);
+});
+
+test("a write survives the canceled login of another write's search", async () => {
+  const { nodes, client, count } = createCluster(["leaderless", "leaderless"], { user });
+  const moved = client.put({ key });
+  await expect.poll(() => count("waiting")).toEqual([1, 1]);
+  const staying = client.put({ key }, { endpoint: "0", attemptsMax: 1 });
+  nodes[1]!.elect();
+  await moved;
+  nodes[0]!.elect();
+  expect(await staying).toMatchObject({ outcome: "ok" });
+});
+
+test("a write does not repeat a shared login that the client's close() has canceled", async () => {
+  const node = createNode("0", "leaderless");
+  const lifetime = new AbortController();
+  const { signal } = lifetime;
+  const client = createClient({ endpoints: [node], user }, () => signal);
+  const written = [client.put({ key }, { signal }), client.put({ key })];
+  await expect.poll(() => node.counts.waiting).toBe(1);
+  lifetime.abort();
+  node.elect();
+  expect(await Promise.all(written)).toMatchObject([{ code: "canceled" }, { code: "canceled" }]);
+});
