@@ -35,11 +35,14 @@ interface Started {
 /**
  * Starts the test program under a chain of launchers, outermost first, and waits until it is ready.
  */
-async function start(ancestors: readonly string[]): Promise<Started & { readonly pid: number }> {
+async function start(
+  ancestors: readonly string[],
+  ...args: string[]
+): Promise<Started & { readonly pid: number }> {
   const [first, ...rest] = [
     ...ancestors.flatMap((name) =>
-      name === "sh"
-        ? ["sh", "-c", '"$@"; :', "sh"]
+      name.startsWith("sh")
+        ? ["sh", "-c", name === "sh &" ? '"$@" & wait' : '"$@" 2>&1 && :', "sh"]
         : [process.execPath, join(directory, `${name}.cjs`)],
     ),
     process.execPath,
@@ -47,7 +50,10 @@ async function start(ancestors: readonly string[]): Promise<Started & { readonly
   ];
   // Use a separate process group, so that cleanup also kills the processes that outlive the
   // outermost one.
-  const top = spawn(first, rest, { stdio: ["ignore", "pipe", "inherit"], detached: true });
+  const top = spawn(first, [...rest, ...args], {
+    stdio: ["ignore", "pipe", "inherit"],
+    detached: true,
+  });
   onTestFinished(() => void process.kill(-(top.pid ?? 0), "SIGKILL"));
   const lines: string[] = [];
   const waiting: ((line: string) => void)[] = [];
@@ -83,6 +89,37 @@ test("a program keeps running when a shell or another ancestor that is not a lau
   top.kill("SIGKILL");
   process.kill(shell, "SIGKILL");
   await expect.poll(() => parentOf(pnpm)).not.toBe(shell);
+  await expectToKeepRunning(pid, line);
+  process.kill(pnpm, "SIGKILL");
+  expect(await line()).toBe("ends");
+});
+
+test("a background program outlives its script's launcher, but not a launcher within the script", async () => {
+  const { top, line, pid } = await start(["pnpm", "sh &", "npx"], "--background");
+  const npx = await parentOf(pid);
+  const shell = await parentOf(npx);
+  process.kill(shell, "SIGKILL");
+  await expect.poll(() => readProcess(shell)).toBeNull();
+  top.kill("SIGKILL");
+  await expectToKeepRunning(pid, line);
+  process.kill(npx, "SIGKILL");
+  expect(await line()).toBe("ends");
+});
+
+test.each([
+  ["alone", "sh &"],
+  ["with a shell that runs nothing in the background", "sh"],
+])(
+  "a program that may run in the background ends if its launcher is killed %s",
+  async (how, shell) => {
+    const { top, line, pid } = await start(["npx", shell], "--background");
+    if (how !== "alone") process.kill(await parentOf(pid), "SIGTERM");
+    top.kill("SIGKILL");
+    expect(await line()).toBe("ends");
+  },
+);
+
+async function expectToKeepRunning(pid: number, line: Started["line"]): Promise<void> {
   // Wait for two polling intervals. If the program had reacted to the exits, it would print "ends"
   // before responding to the signal.
   await new Promise((resolve) => {
@@ -90,9 +127,7 @@ test("a program keeps running when a shell or another ancestor that is not a lau
   });
   process.kill(pid, "SIGUSR2");
   expect(await line()).toBe("still here");
-  process.kill(pnpm, "SIGKILL");
-  expect(await line()).toBe("ends");
-});
+}
 
 async function parentOf(pid: number): Promise<number> {
   return (await readProcess(pid))?.parentPid ?? 0;

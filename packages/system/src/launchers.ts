@@ -13,6 +13,9 @@ import { readProcess, type ProcessInfo } from "./process-table.ts";
  */
 const LAUNCHER = /^(npm|npx|pnpm|pnpx|pn|pnx|yarn|yarnpkg|corepack|raftarium)(-cli)?(\.[cm]?js)?$/;
 const NODE = /^node(js)?$/;
+const SHELL = /^(ba|da|z)?sh$/;
+/** Matches the shell's operator `&`, but not `&&` or `2>&1`. */
+const BACKGROUND_OPERATOR = /(?<![&<>|])&(?!&)/;
 
 /**
  * The interval at which launchers are polled. Reading /proc is nearly free, whereas ps spawns a
@@ -38,6 +41,36 @@ async function waitForLauncherExit(onReady: () => void): Promise<void> {
   if (hasNpxExited(launchers, process.env["npm_execpath"])) return;
   do await setTimeout(POLL_INTERVAL_MS, null, { ref: false });
   while (await areAlive(launchers));
+}
+
+/** Like `onLauncherExit`, but ignores a launcher whose script left this process in the background. */
+export function onLauncherKilled(onKilled: () => void, onReady: () => void = () => {}): void {
+  void waitForLauncherKill(onReady).then(onKilled);
+}
+
+async function waitForLauncherKill(onReady: () => void): Promise<void> {
+  let chain = await ancestors();
+  onReady();
+  while (chain.some(({ argv }) => isLauncher(argv))) {
+    await setTimeout(POLL_INTERVAL_MS, null, { ref: false });
+    if (await areAlive(chain.filter(({ argv }) => isLauncher(argv)))) continue;
+    // A script ends before its launcher does, so the innermost exit tells what has happened.
+    for (const [index, ancestor] of chain.entries()) {
+      if (await areAlive([ancestor])) continue;
+      if (isLauncher(ancestor.argv)) return;
+      if (isForegroundShell(ancestor.argv)) continue;
+      chain = chain.slice(0, index);
+      break;
+    }
+  }
+  return new Promise(() => undefined);
+}
+
+/** Such a shell exits before its command only if it is killed, as when npm forwards SIGTERM to it. */
+function isForegroundShell([program = "", option, ...script]: readonly string[]): boolean {
+  return (
+    SHELL.test(basename(program)) && option === "-c" && !BACKGROUND_OPERATOR.test(script.join(" "))
+  );
 }
 
 /**
