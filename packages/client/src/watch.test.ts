@@ -137,11 +137,32 @@ test.each(["", "rpc error: code = Unauthenticated desc = "])(
   },
 );
 
-test("a rejected fixed token ends a watch", async () => {
-  const { endpoints } = scripted(
-    [{ created: true, canceled: true, cancelReason: "etcdserver: invalid auth token" }],
-    [{ events: [put(4n)] }],
-  );
+const REJECTED = { created: true, canceled: true, cancelReason: "etcdserver: invalid auth token" };
+
+test.each([
+  ["15 s of rejections", [], 4],
+  ["15 s of rejections that follow a success", [REJECTED, REJECTED, { created: true }], 7],
+  [
+    "15 s of rejections that follow an outage",
+    [REJECTED, new ConnectError("down", Code.Unavailable)],
+    6,
+  ],
+])("an established watch with a fixed token ends after %s", async (_title, earlier, retryCount) => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const responses: object[] = [{ created: true }];
+  const client = createRaftClient({ endpoints: scripted(responses).endpoints, token: "valid" });
+  let count = 0;
+  const onRetry = (): void => {
+    responses[0] = earlier[count++] ?? REJECTED;
+    vi.advanceTimersByTime(5000);
+  };
+  await expect(take(watch(client, { key, onRetry }), 1)).rejects.toThrow("invalid auth token");
+  expect(count).toBe(retryCount);
+});
+
+test("a rejected fixed token ends a new watch at once", async () => {
+  const { endpoints } = scripted([REJECTED], [{ events: [put(4n)] }]);
   const client = createRaftClient({ endpoints, token: "outdated" });
   await expect(take(watch(client, { key }), 1)).rejects.toThrow("invalid auth token");
 });
