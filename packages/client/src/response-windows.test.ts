@@ -1,5 +1,7 @@
 /** Counts the bytes that a server may send to a client without waiting for it. */
 import { createServer, type ServerHttp2Stream } from "node:http2";
+import { createServer as createTcpServer, type Socket } from "node:net";
+import { fullDuplex } from "@raftarium/grpc/full-duplex";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { NodeConnection } from "./node-connection.ts";
@@ -12,12 +14,16 @@ function flood(stream: ServerHttp2Stream): void {
 }
 
 async function connectWithWatches(count: number, serveWatch: (stream: ServerHttp2Stream) => void) {
-  const server = createServer({ maxSessionMemory: 1000 }).on("stream", (stream, headers) => {
+  const node = createServer({ maxSessionMemory: 1000 }).on("stream", (stream, headers) => {
     stream.on("error", () => undefined).respond();
     if (headers[":path"] !== "/window") return serveWatch(stream);
     const { remoteSettings, state } = stream.session!;
     stream.end(String(Math.min(remoteSettings.initialWindowSize!, state.remoteWindowSize!)));
   });
+  // On an older Node.js, a server that floods its socket would not read the narrower window.
+  const server = createTcpServer((socket) => node.emit("connection", fullDuplex(socket)));
+  let accepted: Socket;
+  server.once("connection", (socket) => (accepted = socket));
   const connection = new NodeConnection(`http://127.0.0.1:${await listenOnLoopback(server)}`);
   onTestFinished(() => {
     connection.close();
@@ -29,7 +35,7 @@ async function connectWithWatches(count: number, serveWatch: (stream: ServerHttp
     Array.from({ length: count }, () => open("/etcdserverpb.Watch/Watch")),
   );
   const windowOfCall = async () => Number((await (await open("/window")).end().toArray()).join(""));
-  return { watches, windowOfCall };
+  return { watches, windowOfCall, sentBytes: () => accepted.bytesWritten };
 }
 
 test("a response may have 8 MiB in flight beside many quiet watches", async () => {
@@ -38,7 +44,7 @@ test("a response may have 8 MiB in flight beside many quiet watches", async () =
 });
 
 test("unread watches share 16 MiB, block no call, and return their shares when they end", async () => {
-  const { watches, windowOfCall } = await connectWithWatches(32, flood);
+  const { watches, windowOfCall, sentBytes } = await connectWithWatches(32, flood);
   const session = watches[0]!.session!;
   const ping = () => new Promise((resolve) => session.ping(resolve));
   const unreadBytes = () => watches.reduce((sum, watch) => sum + watch.readableLength, 0);
@@ -46,8 +52,9 @@ test("unread watches share 16 MiB, block no call, and return their shares when t
     before = unreadBytes();
     for (let count = 0; count < 5; count += 1) await ping();
   }
-  expect(unreadBytes()).toBeGreaterThanOrEqual(16 * MIB);
-  expect(unreadBytes()).toBeLessThan(32 * MIB);
+  // With `fullDuplex`, each stream's first chunk has already left its buffer.
+  expect(sentBytes()).toBeGreaterThanOrEqual(16 * MIB);
+  expect(sentBytes()).toBeLessThan(32 * MIB);
   expect(await windowOfCall()).toBeGreaterThan(0);
   for (const watch of watches) watch.destroy();
   await expect.poll(windowOfCall).toBe(8 * MIB);

@@ -4,7 +4,7 @@ import { lock, watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { Auth } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test } from "vitest";
-import { eventually } from "./spawn.ts";
+import { eventually, startChildProcess, stopChildProcess } from "./spawn.ts";
 import { startStableCluster } from "./stable-cluster.ts";
 
 test("a watch misses no event and a lock keeps a single holder while each node is killed in turn", async () => {
@@ -73,4 +73,17 @@ test("a write and its login leave a node that has no leader", async () => {
   await admin.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write");
   expect(await admin.call(Auth.method.authEnable, {}, "write")).toMatchObject(moved);
   expect(await connect({ user }).put({ key: "k" })).toMatchObject(moved);
+});
+
+test("a program exits without close() after the node has rejected its upload", async () => {
+  const cluster = await startStableCluster(1);
+  onTestFinished(() => cluster.close());
+  const source = `import { connectNodes } from "${import.meta.resolve("@raftarium/client/connect")}";
+    const { client } = connectNodes(["${cluster.addresses[0]}"], { timeoutMs: 60_000 });
+    for (const bytes of [1e6, 9e6, 9e6, 2e7])
+      console.log((await client.put({ key: "k", value: new Uint8Array(bytes) })).outcome);`;
+  const program = startChildProcess(process.execPath, ["--input-type=module", "--eval", source]);
+  onTestFinished(() => stopChildProcess(program));
+  await expect.poll(() => program.output()).toContain("ok\nfailed\nfailed\nfailed");
+  await expect.poll(() => program.child.exitCode).toBe(0);
 });
