@@ -28,6 +28,10 @@ export function createLanExperiment(
       trial.broadcastEntry();
       trial.dropMessages((source, target) => source === leaderId && target === followerId);
     }
+    trial.waitFor("a log of a different length on each follower", () => {
+      const lengths = trial.followerIds.map((id) => trial.cores.get(id)!.status().lastIndex);
+      return new Set(lengths).size === lengths.length;
+    });
     // The paper's leader crashes at a random time before its next heartbeat.
     return trial.failOver("known", heartbeatMs * trial.rng.fraction());
   };

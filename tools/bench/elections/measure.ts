@@ -25,7 +25,7 @@ const CASES: readonly Case[] = [
     statistics: ["median"],
     publishedMs: [Infinity],
     // Most of these trials run until the time limit.
-    trialCount: 100,
+    trialCount: 20,
   },
   {
     name: "LAN 150-155",

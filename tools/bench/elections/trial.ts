@@ -127,8 +127,10 @@ export class FailoverTrial {
 
   /** Makes the leader send a new entry, which restarts the election timers when it arrives. */
   broadcastEntry(): void {
+    const leader = this.cores.get(this.leaderId)!;
+    const index = leader.status().lastIndex + 1;
     this.cluster.ask({
-      requestId: `after ${this.cores.get(this.leaderId)!.status().lastIndex}`,
+      requestId: `put-${index}`,
       operation: "put",
       key: "key",
       value: "value",
@@ -137,6 +139,11 @@ export class FailoverTrial {
       once: false,
       serializable: false,
     });
+    const { lastIndex } = leader.status();
+    if (lastIndex !== index)
+      throw new Error(
+        `expected the leader's log to end at ${index} after a put, found ${lastIndex}`,
+      );
   }
 
   crash(nodeId: NodeId): void {
