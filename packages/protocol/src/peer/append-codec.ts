@@ -72,7 +72,7 @@ function writeFrame(envelope: Envelope, sharedBytesMin: number): WireWriter | nu
     writer = writeAppend(message, sharedBytesMin);
     writer.message(12, 0);
   } else if (message.type === "append-entries-response") {
-    if (message.diskFull !== undefined || message.roomBytes !== undefined) return null;
+    if ((message.diskFull ?? message.roomBytes ?? message.implied) !== undefined) return null;
     writer = writeResponse(message);
     writer.message(13, 0);
   } else if (message.type === "read-index" || message.type === "read-index-response") {
