@@ -167,6 +167,7 @@ function selectComponents({ packageName, patches }: Mutant, loaded: PatchedExpor
         Turns: required(loaded.CooperativeScheduler),
         confirmLeadership: required(loaded.confirmLeadership),
         BoundedStream: required(loaded.BoundedStream),
+        ImpliedHeartbeats: required(loaded.ImpliedHeartbeats),
       };
     case "services":
     case "protocol":

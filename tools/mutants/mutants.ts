@@ -16,6 +16,7 @@ import { REGRESSION_MUTANTS } from "./regressions.ts";
 import { IDENTITY_MUTANTS } from "./identity.ts";
 import { VARIANT_MUTANTS } from "./variants.ts";
 import { LATE_VOTE_MUTANTS } from "./late-votes.ts";
+import { SLOW_LINK_MUTANTS } from "./slow-links.ts";
 
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_AND_REPLICATION_MUTANTS,
@@ -30,4 +31,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...WATCH_LEASE_LOCK_MUTANTS,
   ...BLIND_CORE_MUTANTS,
   ...REGRESSION_MUTANTS,
+  ...SLOW_LINK_MUTANTS,
 ];

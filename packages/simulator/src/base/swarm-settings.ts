@@ -179,6 +179,8 @@ export interface Swarm extends NodeSettings {
   /** The knobs that differ from their production values. */
   readonly knobs?: KnobValues;
   readonly network: NetworkSettings;
+  /** The bandwidth of each link, also after healing. By default, it is unlimited. */
+  readonly linkBytesPerSecond?: number;
   /** Number of unread messages at which a stream applies backpressure. */
   readonly unreadMax: number;
   /** Maximum number of messages queued for a stream that is under backpressure. */
