@@ -256,3 +256,18 @@ describe("a disk that another program has filled", () => {
     expect(kept).toEqual([false, true]);
   });
 });
+
+test("the room for entries does not count a snapshot twice while it is being replaced", () => {
+  const rig = new StorageFixture();
+  const storage = rig.open();
+  const data = new Uint8Array(100 * KIB);
+  rig.persist(storage, { entries: entries(1, 2, 1) });
+  rig.snapshot(storage, 1, 1, { data });
+  rig.disk.capacityBytes = usedBytes(rig) + 120 * KIB;
+  runTicks(rig, storage);
+  storage.writeSnapshotChunk(snapshotChunk(2, 1, { data, done: true }), () => undefined);
+  while (rig.step()) {
+    storage.measureSpace!();
+    expect(storage.stats().roomBytes).toBeLessThan(10 * KIB);
+  }
+});

@@ -4,6 +4,7 @@ import type { LogIndex, SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
 import type { StorageIo } from "../storage-io.ts";
+import type { WalWriter } from "../wal/wal-writer.ts";
 
 /** After a write, free space is checked again within this many ticks. */
 const TICKS_PER_CHECK = knob("headroom.ticksPerCheck", 50, [2, 10]);
@@ -29,6 +30,7 @@ const SNAPSHOT_TO_LOG_RATIO_MAX = 8;
 export class SnapshotHeadroom {
   readonly #io: StorageIo;
   readonly #snapshots: SnapshotStore;
+  readonly #wal: WalWriter;
   /**
    * Returns the bytes that count as free because they belong to unfinished snapshots, to the previous
    * snapshot or to files being deleted.
@@ -39,6 +41,11 @@ export class SnapshotHeadroom {
   readonly #segmentBytes: number;
   /** The free and the reclaimable space at the last measurement. */
   #availableBytes = Number.MAX_SAFE_INTEGER;
+  /**
+   * Is like `#availableBytes`, but never too high. A measurement can count a file twice while it is
+   * being replaced or deleted, and misses part of a segment that is being created.
+   */
+  #certainBytes = Number.MAX_SAFE_INTEGER;
   /** The bytes written to the log since the disk became full, or since a later snapshot. */
   #bytesWhileFull = 0;
   /** The last snapshot of each origin that ran out of space, and the size that it had reached. */
@@ -71,12 +78,14 @@ export class SnapshotHeadroom {
   constructor(
     io: StorageIo,
     snapshots: SnapshotStore,
+    wal: WalWriter,
     reclaimableBytes: () => number,
     segmentBytes: number,
     bytesSinceSnapshot: number,
   ) {
     this.#io = io;
     this.#snapshots = snapshots;
+    this.#wal = wal;
     this.#reclaimableBytes = reclaimableBytes;
     this.#segmentBytes = segmentBytes;
     this.#bytesPerCheck = Math.floor(segmentBytes / 8);
@@ -100,7 +109,7 @@ export class SnapshotHeadroom {
     if (!this.#io.writable)
       return Math.max(0, Math.floor(this.#segmentBytes / 4) - this.#bytesWhileFull);
     // The log grows by whole segments, and an entry may enlarge the snapshot as much as the log.
-    const spareBytes = this.#availableBytes - this.nextBytes - this.#segmentBytes;
+    const spareBytes = this.#certainBytes - this.nextBytes - this.#segmentBytes;
     return Math.max(0, Math.floor((spareBytes - this.#uncheckedBytes) / 2));
   }
 
@@ -185,6 +194,10 @@ export class SnapshotHeadroom {
     });
   }
 
+  get #areFilesChanging(): boolean {
+    return this.#io.creating || this.#reclaimableBytes() > this.#snapshots.previousBytes;
+  }
+
   /**
    * Measures the free space and passes `done` the amount that would remain after the next snapshot.
    */
@@ -195,6 +208,7 @@ export class SnapshotHeadroom {
       return;
     }
     const reclaimableBytes = this.#reclaimableBytes();
+    const wasChanging = this.#areFilesChanging;
     disk.freeBytes((error, freeBytes) => {
       if (this.#io.failed) return;
       // If free space cannot be measured, assume that there is enough: ENOSPC still reveals a full
@@ -205,10 +219,16 @@ export class SnapshotHeadroom {
           ? freeBytes + Math.max(reclaimableBytes, this.#reclaimableBytes())
           : Number.MAX_SAFE_INTEGER;
       this.#availableBytes = availableBytes;
+      this.#certainBytes =
+        wasChanging || this.#areFilesChanging
+          ? Math.min(this.#certainBytes, availableBytes - this.#segmentBytes)
+          : availableBytes;
       const { nextBytes } = this;
-      this.isLow =
-        (availableBytes < 2 * nextBytes || !this.canSpare(0)) &&
-        SNAPSHOT_TO_LOG_RATIO_MAX * this.#bytesSinceSnapshot >= nextBytes;
+      // If the next segment would take the snapshot's space, freeing even one segment is worthwhile.
+      const isWorthwhile =
+        SNAPSHOT_TO_LOG_RATIO_MAX * this.#bytesSinceSnapshot >= nextBytes ||
+        (this.#certainBytes < nextBytes + this.#segmentBytes && this.#wal.hasCompleteSegment);
+      this.isLow = isWorthwhile && (availableBytes < 2 * nextBytes || !this.canSpare(0));
       done(availableBytes - nextBytes);
     });
   }
