@@ -35,6 +35,11 @@ test("a diverged node that has the healthy state again completes a majority", ()
   expect(decide([7, -7, -8])).toMatchObject({ hashIndex: 9, hash: 7, disputed: null });
 });
 
+test("the checkpoint that outvotes a node also disputes the commands that it has acknowledged", () => {
+  expect(decide([7, 8, 8])).toMatchObject({ hash: 8, disputed: { firstIndex: 8, lastIndex: 8 } });
+  expect(decide([7, 7, 8])).toMatchObject({ hash: 7, disputed: null });
+});
+
 test("a diverged node does not decide a tie", () => {
   expect(decide([7, 8, -8])).toMatchObject({ hashIndex: 0, tiedIndex: 8 });
 });

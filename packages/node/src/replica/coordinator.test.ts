@@ -323,6 +323,17 @@ describe("proposals", () => {
   });
 });
 
+test("a stopping node that no longer leads waits for its acknowledged commands", () => {
+  const rig = new Rig().becomeFollower();
+  const { index } = rig.apply(timestampedEntry(5, COMMAND));
+  rig.replica.verifier.recordAcknowledgment(index);
+  const isSettled = rig.coordinator.settle();
+  expect(isSettled()).toBe(false);
+  const disputed = { firstIndex: index, lastIndex: index };
+  rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, disputed }, LATEST_CLUSTER_VERSION));
+  expect(isSettled()).toBe(true);
+});
+
 describe("a stopping leader whose diverged state was replaced", () => {
   /** Returns a leader with an undisputed command of its replaced state. */
   function repairedLeader() {
