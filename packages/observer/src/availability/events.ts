@@ -29,14 +29,24 @@ export interface Incident {
 /** The reason why the observations do not support an outage's duration. */
 export type Uncertainty = "stepped" | "unobserved" | "attached" | "gradual" | "disk-space" | "busy";
 
+/** The facts that are known when an outage begins. */
+export interface OutageOnset {
+  readonly cause: Incident;
+  /** The leader before the outage, its term, and the running nodes that followed it. */
+  readonly leaderId: NodeId;
+  readonly term: Term;
+  readonly followerIds: readonly NodeId[];
+  /** The `conditionsKey` before a leader's crash. An outage loses it if it is disturbed. */
+  readonly conditions?: string;
+}
+
 export type SteadyPut = Omit<BodyOf<"steady-put-finished">, "kind">;
 
 export type AvailabilityChange = Readonly<
   /** Cluster time now passes at `rate`. A simulation also gives the clock's exact reading. */
   | { kind: "clock"; rate: number; virtualUs?: number }
   | { kind: "fault"; incident: Incident }
-  /** `conditions` is the `conditionsKey` just before the leader crashed, if that is the cause. */
-  | { kind: "stopped"; cause: Incident; leaderId: NodeId; term: Term; conditions?: string }
+  | ({ kind: "stopped" } & OutageOnset)
   /** A fault, a repair, a setting or a forced timeout has interfered with the outage. */
   | { kind: "disturbed" }
   | { kind: "majority-restored" }

@@ -1,6 +1,6 @@
 /** Assembles availability events into outages, faults and puts, which are measured in cluster time. */
-import type { NodeId, Term } from "@raftarium/raft";
-import type { AvailabilityEvent, Incident, SteadyPut, Uncertainty } from "./events.ts";
+import type { Term } from "@raftarium/raft";
+import type { AvailabilityEvent, Incident, OutageOnset, SteadyPut, Uncertainty } from "./events.ts";
 
 /** A moment on the observations' clock, for seeking, and in cluster time, for measuring. */
 export interface Instant {
@@ -9,11 +9,7 @@ export interface Instant {
 }
 
 /** A period in which no leader could commit a write. */
-export interface Outage {
-  readonly cause: Incident;
-  /** The leader before the outage, and its term. */
-  readonly leaderId: NodeId;
-  readonly term: Term;
+export interface Outage extends OutageOnset {
   readonly start: Instant;
   /** The last return of a majority, if the cluster had none for a while. */
   readonly majority?: Instant;
@@ -24,8 +20,6 @@ export interface Outage {
   /** A new leader's first commit, or the moment at which the old one could commit again. */
   readonly end?: Instant & { readonly term: Term };
   readonly uncertainty?: Uncertainty;
-  /** The `conditionsKey` of a leader's crash, unless something else interfered with the failover. */
-  readonly conditions?: string;
 }
 
 export type TimedFault = Incident & Instant;

@@ -148,7 +148,10 @@ export class AvailabilityRecorder {
       const cause = fault ?? inferCause(observation, leaderId);
       const isLeaderCrash = cause.kind === "crashed" && cause.nodeId === leaderId;
       const key = isLeaderCrash && { conditions: conditionsKey(conditions) };
-      this.#emit({ kind: "stopped", cause, ...this.#leader, ...key });
+      const followerIds = view.nodes
+        .filter((node) => node.health === "running" && node.leaderId === leaderId)
+        .flatMap((node) => (node.nodeId === leaderId ? [] : node.nodeId));
+      this.#emit({ kind: "stopped", cause, followerIds, ...this.#leader, ...key });
       this.#doubt(doubtBoundary(observation, view) ?? doubtCause(observation, cause, conditions));
     }
     if (before === "no-majority" && status !== before) this.#emit({ kind: "majority-restored" });
