@@ -156,6 +156,18 @@ describe("an outage's sentence", () => {
     expect(annotateOutage(run.outages[0]!)).toBe("Node 1 remained the leader.");
   });
 
+  test("has no figure if a crash leaves no majority with free disk space", () => {
+    const fill = (full: boolean): ClusterAction => ({
+      kind: "disk",
+      nodeId: 2,
+      disk: { delayMs: 0, fail: false, full },
+    });
+    const run = new Run(1, crash(3), fill(true)).act(crash(4)).wait(100);
+    expect(run.sentences).toEqual(["Writes are stopped: no majority has free disk space."]);
+    run.act(fill(false));
+    expect(run.sentences).toEqual(["Writes stopped when node 4 crashed, and have resumed."]);
+  });
+
   test("has no figure if message loss stalled the leader before it was replaced", () => {
     const lossy = { ...NO_LINK_FAULT, source: 1, dropRate: 0.99 };
     const links = IDS.slice(1).map((target) => ({ ...lossy, target }));

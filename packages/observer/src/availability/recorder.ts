@@ -154,9 +154,10 @@ export class AvailabilityRecorder {
       this.#emit({ kind: "stopped", cause, followerIds, ...this.#leader, ...key });
       this.#doubt(doubtBoundary(observation, view) ?? doubtCause(observation, cause, conditions));
     }
+    if (status === "disk-full" && status !== before) this.#doubt("disk-space");
     if (before === "no-majority" && status !== before) this.#emit({ kind: "majority-restored" });
-    // A leader that returns after a later term has begun does not end the outage.
-    if (status !== before && (status === "available" || (status === "challenged" && isCommit))) {
+    // A leader that returns after a later term has begun ends the outage only by committing.
+    if ((status === "available" && status !== before) || (status === "challenged" && isCommit)) {
       this.#doubt(doubtBoundary(observation, view));
       this.#emit({ kind: "resumed", term: leader.term });
     }
@@ -257,7 +258,6 @@ function inferCause({ body }: Observation, leaderId: NodeId): Incident {
 /** Returns the reason why an outage may not have begun or ended at this observation's time. */
 function doubtBoundary({ body }: Observation, { nodes }: ClusterView): Uncertainty | null {
   if (nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined)) return "attached";
-  if (body.kind === "disk-changed") return "disk-space";
   return body.kind === "node-view" ? "unobserved" : null;
 }
 

@@ -1,0 +1,83 @@
+/** Tests the Outages tab on a simulated cluster, and its writer on real processes. */
+import { describe, expect, test } from "vitest";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
+import { boxesOf, findOverlaps } from "./bounding-boxes.ts";
+import {
+  displayedLeaderId,
+  nodeButton,
+  page,
+  playground,
+  useLivePage,
+  useSimulatedPage,
+} from "./live-page.ts";
+
+const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
+const heading = (name: string | RegExp) => page.getByRole("heading", { name });
+
+describe("a simulated cluster", () => {
+  useSimulatedPage(3);
+
+  test("an election's line opens its outage, which is marked among the simulated crashes", async () => {
+    const leaderId = await displayedLeaderId();
+    await button("Crash the leader").click();
+    const link = button(/ without writes$/);
+    const duration = (await link.innerText()).replace(" without writes", "");
+    await link.press("Enter");
+    await heading(`Writes stopped for ${duration} when node ${leaderId} crashed.`).waitFor();
+    await button("Heal all").click();
+    await nodeButton(leaderId, "running").waitFor();
+    await button("Freeze").click();
+    await button("Simulate 200 leader crashes").click();
+    await heading(/^Half of 200 runs recovered within \d+ ms/).waitFor();
+    await page.getByText(`Your crash took ${duration}.`).waitFor();
+
+    await button("Crash the leader").click();
+    await heading(/^Writes have been stopped for /).waitFor();
+    await button("Simulate 200 leader crashes").click();
+    await page.getByText("never recovered, because the crash left no majority").waitFor();
+    await page.getByRole("rowheader", { name: "3 of 3 nodes up before" }).waitFor();
+    expect(await page.locator(".own-crash").count()).toBe(0);
+    expect(await findAxeViolationsInThemes(page)).toEqual([]);
+  });
+
+  test("a click on the plot shows that moment, and the tab fits a phone", async () => {
+    await button(/^Writes stopped for /).click();
+    await page.locator('rect[data-part="timer"]').click();
+    await heading(/^Writes have been stopped for \d+ ms: the nodes wait for an election/).waitFor();
+    await page.locator(".plot-playhead").waitFor({ state: "attached" });
+    await page.setViewportSize({ width: 320, height: 640 });
+    const parts = ".outages :is(h2, .button, .plot, table, .plot-caption)";
+    expect(findOverlaps(await boxesOf(page, parts))).toEqual([]);
+    const overflows = `[...document.querySelectorAll(".outages, .sheet-bar")].map((each) => each.scrollWidth > 320)`;
+    await expect.poll(() => page.evaluate(overflows)).toEqual([false, false]);
+  });
+});
+
+describe("real processes", () => {
+  useLivePage(["--nodes", "3", "--speed", "0.2"]);
+
+  test("the writer finds the next leader, and a reload keeps the outage and the writer", async () => {
+    const leaderId = await displayedLeaderId();
+    await button("More").click();
+    await page.getByRole("menuitem", { name: "Show all controls" }).click();
+    await page.getByRole("tab", { name: "Outages" }).click();
+    await button("Start steady writes").click();
+    await page.locator('[data-put="ok"]').first().waitFor();
+    await button("Crash the leader").click();
+    await heading(/^Writes have been stopped for /).waitFor();
+    const { term } = await playground.electLeader([leaderId]);
+    await page.locator(`[data-put="ok"][data-hue="${term}"]`).first().waitFor();
+    const sentence = await heading(/^Writes stopped for /).innerText();
+    expect(sentence).toContain(`when node ${leaderId} crashed.`);
+
+    await page.reload();
+    await button(/ without writes$/).click();
+    await heading(sentence).waitFor();
+    await button("Stop steady writes").click();
+    await button("Start steady writes").waitFor();
+    const { requests, clients = [] } = await playground.view();
+    expect([...requests.values()]).toEqual([]);
+    // The test itself is a client, because it starts the elections.
+    expect(clients.filter(({ pid }) => pid !== process.pid)).toEqual([]);
+  });
+});
