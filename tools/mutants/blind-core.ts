@@ -173,6 +173,7 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node does not adopt the higher term of a rejected pre-vote",
     packageName: "raft",
+    overrides: { preVoteTieBreak: false },
     patches: [
       {
         file: "raft.ts",

@@ -81,7 +81,11 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "a voter that has missed a move ignores the moved candidate",
     packageName: "node",
-    overrides: { ...withFaults("move", "crash", "isolate node"), nodeCount: 3 },
+    overrides: {
+      ...withFaults("move", "crash", "isolate node"),
+      nodeCount: 3,
+      preVoteTieBreak: false,
+    },
     patches: [
       {
         file: "addresses/address-filter.ts",

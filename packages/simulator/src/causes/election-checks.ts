@@ -25,6 +25,8 @@ export class ElectionChecks {
   #leaseUntilTick: number;
   /** The last term that this node started because of TimeoutNow. */
   #transferTerm = 0;
+  /** The last term that this node left to another pre-candidate. */
+  #withdrawnTerm = 0;
   #lastTimeoutTicks = 0;
   #equalTimeoutCount = 0;
 
@@ -62,7 +64,8 @@ export class ElectionChecks {
       case "request-vote":
         this.#onVoteRequest(message);
         if (core.votedFor === step.from && !message.preVote) return;
-        if (!message.preVote) this.#checkRefusal(message, effects);
+        if (message.preVote) this.#checkWithdrawal(message);
+        else this.#checkRefusal(message, effects);
         break;
       case "request-vote-response":
         this.#onVoteResponse(message);
@@ -98,6 +101,19 @@ export class ElectionChecks {
         ? "a vote is requested from a node that has just restarted"
         : "a vote is requested during a leader lease",
     );
+  }
+
+  /** Checks that pre-candidates withdraw neither for each other nor forever. */
+  #checkWithdrawal({ term, lastLogTerm, lastLogIndex }: VoteRequest): void {
+    const { id, role, exclusion } = this.#core;
+    const { from, roleBefore, lastTermBefore, lastIndexBefore } = this.#step;
+    if (roleBefore !== "pre-candidate" || role === roleBefore || exclusion !== null) return;
+    const lead = lastLogTerm - lastTermBefore || lastLogIndex - lastIndexBefore || id - from;
+    const withdraws = `withdraws from the pre-vote for term ${term}`;
+    if (lead < 0)
+      this.#monitor.fail("progress", `${withdraws}, although it has precedence over node ${from}`);
+    if (term === this.#withdrawnTerm) this.#monitor.fail("progress", `${withdraws} a second time`);
+    this.#withdrawnTerm = term;
   }
 
   /** Checks the reply to a candidate for which the node has recorded no vote. */
