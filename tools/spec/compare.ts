@@ -44,6 +44,7 @@ export function differencesOf(
   compare("commitIndex", node.commitIndex, core.commitIndex);
   compare("lastApplied", node.lastApplied, core.applyingIndex);
   compare("votes", node.votes, new ValueSet(core.votesOf(true)));
+  compare("withdrawnTerm", node.withdrawnTerm, core.withdrawnTerm);
 
   compare("log.base.index", node.log.base.index, log.baseIndex);
   compare("log.base.term", node.log.base.term, log.baseTerm);

@@ -43,6 +43,7 @@ export interface Node {
   readonly lastApplied: number;
   readonly isExcluded: boolean;
   readonly votes: ValueSet<number>;
+  readonly withdrawnTerm: number;
   readonly reads: ValueSet<Read>;
 }
 

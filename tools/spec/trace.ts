@@ -3,7 +3,7 @@
  * actions of the specification that explain its input, its effects and its new state. The rules of
  * these actions must hold, and they must lead to the core's state.
  */
-import type { Effect, HardState, Input, Raft, RaftOptions } from "@raftarium/raft";
+import type { Effect, HardState, Input, Message, Raft, RaftOptions } from "@raftarium/raft";
 import type { Core, PendingRead } from "../../packages/raft/src/core.ts";
 import { commandOf, configOf, entryOf, messageOf } from "./abstraction.ts";
 import { senderOf, snapshotOf, storedStateOf } from "./abstraction.ts";
@@ -144,6 +144,7 @@ export class CoreTrace {
         (this.node.role.tag !== "PreCandidate" || effects.some(isVoteRequest));
       if (isPreVote || (isNewElection && core.options.preVote)) this.#take("StartPreVote");
     }
+    if (input.kind === "message") this.#takeWithdrawal(input.from, input.message);
     if (isNewElection) this.#take("StartElection");
     if (this.node.role.tag === "Candidate") {
       const hasOwnVote = core.votes.get(core.id) === true;
@@ -153,6 +154,16 @@ export class CoreTrace {
     if (this.node.role.tag === "Leader" && core.commitIndex > this.node.commitIndex) {
       this.#take("Commit", core.commitIndex);
     }
+  }
+
+  /** A request for a pre-vote ends this node's own pre-vote only by the tie-break or an exclusion. */
+  #takeWithdrawal(rival: number, message: Message): void {
+    if (message.type !== "request-vote" || !message.preVote) return;
+    const { role, exclusion } = this.#core;
+    const hasEnded = this.node.role.tag === "PreCandidate" && role !== "pre-candidate";
+    if (!hasEnded || exclusion !== null) return;
+    const logEnd = { lastTerm: message.lastLogTerm, lastIndex: message.lastLogIndex };
+    this.#take("Withdraw", { rival, logEnd });
   }
 
   #takeEffect(effect: Effect, input: Input): void {

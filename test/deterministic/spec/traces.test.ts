@@ -8,9 +8,10 @@ import type { CoreTrace } from "../../../tools/spec/trace.ts";
 import { describeRejection, validateSeed } from "../../../tools/spec/validate.ts";
 import { readSeeds } from "../../../tools/mutants/seeds.ts";
 
-const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
+/** The last two seeds have the pre-vote tie-break. */
+const SEEDS = [...Array.from({ length: 20 }, (_, at) => at + 1), 52, 53];
 
-test("the specification allows every step of 20 seeds, which take every kind of action", () => {
+test("the specification allows every step of 22 seeds, which take every kind of action", () => {
   const spec = loadSpecification();
   const taken = new Set<string>();
   const onStep = ({ actions }: CoreTrace) => actions.forEach(({ tag }) => taken.add(tag));
@@ -22,7 +23,7 @@ test("the specification allows every step of 20 seeds, which take every kind of 
   expect([...taken].toSorted().join(" ")).toBe(
     "Apply BecomeLeader BeginRead Commit Compact Confirm CountOwnVote EndRead Exclude Ignore Install " +
       "Propose Receive Reconfigure Restore Send Serve StartElection StartPreVote StepDown Sync " +
-      "TakeSnapshot Write",
+      "TakeSnapshot Withdraw Write",
   );
 });
 
