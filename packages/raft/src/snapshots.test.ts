@@ -132,6 +132,18 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(sent[1]).toBe(1);
   });
 
+  test("a leader that is elected again names the first term, and continues at the peer's offset", () => {
+    const node = leader(ONE_CHUNK_AT_FIRST);
+    node.receive(2, rejection());
+    expect(messages(completeRead(node, 0), "install-snapshot")[0]).not.toHaveProperty("firstTerm");
+    node.receive(3, appendResponse(7));
+    node.lead(3).receive(2, appendResponse(8, { success: false, ...hint, rejectedIndex: 12 }));
+    const sent = messages(completeRead(node, 0), "install-snapshot");
+    expect(sent).toMatchObject([{ term: 8, firstTerm: 6 }]);
+    const effects = node.receive(2, installed(10, 8, false, 8));
+    expect(only(effects, "read-snapshot-chunk")).toMatchObject([{ offset: 8 }]);
+  });
+
   test("the leader restarts the transfer at offset 0 for a follower that restarted", () => {
     const node = leader();
     node.receive(2, rejection());
@@ -326,4 +338,16 @@ describe("§7 InstallSnapshot: the follower", () => {
     node.receive(1, chunk(metadata(10, 4), 0, 4));
     expect(node.raft.status()).toMatchObject({ leaderId: 1, electionElapsedTicks: 0 });
   });
+});
+
+test.each([
+  ["continues a snapshot of the same process", { firstTerm: 5 }, 8],
+  ["starts over if the sender has restarted", {}, 4],
+  ["starts over if the sender has restarted and was elected twice", { firstTerm: 6 }, 4],
+])("in a later term, a follower %s", (_name, origin, nextOffset) => {
+  const node = new Driver(optionsFor(2));
+  node.receive(1, chunk(metadata(10, 4), 0, 8));
+  node.sent();
+  node.receive(1, { ...chunk(metadata(10, 4), 0, 4, 7), ...origin });
+  expect(node.sentOf("install-snapshot-response", 1)).toMatchObject([{ term: 7, nextOffset }]);
 });

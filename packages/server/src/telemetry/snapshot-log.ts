@@ -38,7 +38,8 @@ export class SnapshotLog {
   /** Must be called with every message, because a transfer can be shorter than a tick. */
   observe(verb: Transfer["verb"], peerId: NodeId, message: Envelope["message"]): void {
     if (message.type === "install-snapshot") {
-      const transfer = this.#transferOf(verb, peerId, message.term, message.snapshot.index);
+      const term = message.firstTerm ?? message.term;
+      const transfer = this.#transferOf(verb, peerId, term, message.snapshot.index);
       transfer.activeMs = this.#nowMs;
       transfer.bytes = Math.max(transfer.bytes, message.offset + message.data.length);
     } else if (message.type === "install-snapshot-response" && message.done) {

@@ -18,6 +18,8 @@ export class ReplicationInvariants {
   #receivedIndex: LogIndex = 0;
   /** The number of bytes of each snapshot that this node has written in the current term. */
   readonly #snapshotBytes = new Map<LogIndex, number>();
+  /** The last chunk written, after which a leader of a later term may continue the same transfer. */
+  #lastChunk: { firstTerm: number; index: LogIndex; end: number } | null = null;
 
   constructor(core: CoreView, step: CoreStep, host: CoreHost) {
     this.#core = core;
@@ -42,12 +44,22 @@ export class ReplicationInvariants {
     const isLeading = step.roleBefore === "leader" && core.term === step.termBefore;
     if (isLeading && core.commitIndex > step.commitIndexBefore) this.#checkCommit();
     if (core.log.durableIndex > step.durableIndexBefore) this.#checkDurableIndex();
+    const firstTerm =
+      step.message?.type === "install-snapshot" ? step.message.firstTerm : undefined;
+    const last = this.#lastChunk;
+    if (last !== null && last.firstTerm === firstTerm && !this.#snapshotBytes.has(last.index))
+      this.#snapshotBytes.set(last.index, last.end);
     for (const effect of effects) {
       if (effect.kind === "send") this.#onSend(effect.message);
       else if (effect.kind === "persist-snapshot-chunk") {
         const { snapshot, offset, data } = effect;
         const bytes = Math.max(offset + data.length, this.#snapshotBytes.get(snapshot.index) ?? 0);
         this.#snapshotBytes.set(snapshot.index, bytes);
+        this.#lastChunk = {
+          firstTerm: firstTerm ?? core.term,
+          index: snapshot.index,
+          end: offset + data.length,
+        };
       }
     }
   }

@@ -10,6 +10,7 @@ test("every 37th seed sends a large entry and a snapshot over slow links, observ
   expect(violation).toBeNull();
   expect(faults).toContainEqual(["large entry crossed slow links", 1]);
   expect(faults).toContainEqual(["snapshot crossed slow links", 1]);
+  expect(faults).toContainEqual(["snapshot outlasted an election", 1]);
   expect(simulate({ ...RUN, onObservation() {} }).traceHash).toBe(traceHash);
 });
 

@@ -1,8 +1,9 @@
 /**
  * The seeds whose links have a bandwidth, which healing does not restore. After the usual checks, a
  * large entry and a snapshot must each cross those links at nearly full speed, without an election.
+ * If a stall does cause one, the snapshot must continue where it was.
  */
-import { CUT } from "@raftarium/faults";
+import { CUT, type LinkView } from "@raftarium/faults";
 import { LINK_BYTES_PER_SECOND_MIN } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
 import type { FaultKind, Swarm } from "../base/swarm-settings.ts";
@@ -30,6 +31,8 @@ const SLOWDOWN_MAX = 1.2;
 const SLACK_US = 3_000_000;
 /** A request must outlast the largest transfer, as the deployment guide advises. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** Repeated packet loss can stall TCP for this long. */
+const STALL_US = 1_000_000;
 const POLL_US = 50_000;
 
 export function overridesForSlowLinks(sampled: Swarm, rng: Rng): Partial<Swarm> {
@@ -93,29 +96,62 @@ export class SlowTransfers {
     if (fleet.all.length < 3 || !this.#phase.expect("every node to catch up", hasSettled, 0))
       return;
     const leader = leaderOf(fleet)!;
-    const [late, ...others] = fleet.all.filter((process) => process !== leader);
-    const isolate = (nodes: readonly VirtualProcess[]): void =>
-      network.setFaults(
-        nodes
-          .flatMap(({ nodeId: target }) =>
-            fleet.all.map(({ nodeId: source }) => ({ ...CUT, source, target })),
-          )
-          .filter(({ source, target }) => source !== target),
-      );
-    isolate([late!]);
-    if (!this.#expectWrite(leader, "bulk", 1.5 * MIB, 1.5 * MIB)) return;
+    if (!this.#startSnapshot(leader, "bulk 1")) return;
     counts.add("large entry crossed slow links");
+    if (!this.#expectWrite(leader, "alive", 1, measureState(leader))) return;
+    counts.add("snapshot crossed slow links");
+    // A second value makes the snapshot much larger than the chunks that an election wastes.
+    this.#isolate([]);
+    if (!this.#phase.expect("every node to catch up", hasSettled, this.#transferUs(2 * MIB)))
+      return;
+    if (this.#startSnapshot(leader, "bulk 2")) this.#checkStall(leader);
+  }
+
+  /** Writes a large value without one follower, and then makes every majority depend on that follower. */
+  #startSnapshot(leader: VirtualProcess, key: string): boolean {
+    const { fleet, network, checker } = this.#run;
+    const [late, ...others] = fleet.all.filter((process) => process !== leader);
+    this.#isolate([late!]);
+    if (!this.#expectWrite(leader, key, 1.5 * MIB, 1.5 * MIB)) return false;
     const largeIndex = checker.commitIndex;
     while (leader.running!.node.status().firstIndex <= largeIndex + 1) {
-      if (!this.#expectWrite(leader, "alive", 1, 0)) return;
+      if (!this.#expectWrite(leader, "alive", 1, 0)) return false;
     }
-    // Every majority now includes the node that needs the snapshot.
     network.reconnect(leader.nodeId, late!.nodeId);
-    isolate(others.slice(Math.floor(fleet.all.length / 2) - 1));
-    const state = [...leader.running!.machine.snapshot()];
-    const stateBytes = state.reduce((sum, { length }) => sum + length, 0);
-    if (this.#expectWrite(leader, "alive", 1, stateBytes))
-      counts.add("snapshot crossed slow links");
+    this.#isolate(others.slice(Math.floor(fleet.all.length / 2) - 1));
+    return true;
+  }
+
+  /** Stalls the leader's links after four fifths of a snapshot. Starting over would take too long. */
+  #checkStall(leader: VirtualProcess): void {
+    const { fleet, network, timeline, counts, runUntil } = this.#run;
+    const stateBytes = measureState(leader);
+    if (!runUntil(timeline.nowUs() + this.#transferUs(0.8 * stateBytes))) return;
+    const cuts = this.#cutsTo([leader]);
+    network.addFaults(cuts);
+    if (!runUntil(timeline.nowUs() + STALL_US)) return;
+    network.endFaults(cuts);
+    if (!this.#phase.expect("a leader", () => leaderOf(fleet) !== null, 0)) return;
+    // Another leader has another snapshot.
+    const next = leaderOf(fleet)!;
+    if (this.#expectWrite(next, "alive", 1, (next === leader ? 0.7 : 1) * stateBytes))
+      counts.add("snapshot outlasted an election");
+  }
+
+  #isolate(nodes: readonly VirtualProcess[]): void {
+    this.#run.network.setFaults(this.#cutsTo(nodes));
+  }
+
+  #cutsTo(nodes: readonly VirtualProcess[]): LinkView[] {
+    return this.#run.fleet.all
+      .flatMap(({ nodeId: source }) =>
+        nodes.map(({ nodeId: target }) => ({ ...CUT, source, target })),
+      )
+      .filter(({ source, target }) => source !== target);
+  }
+
+  #transferUs(bytes: number): number {
+    return Math.round((bytes * PAYLOAD_SCALE * 1_000_000) / this.#run.swarm.linkBytesPerSecond!);
   }
 
   /** Checks that the leader stays in office and commits a put, for which it must send `sentBytes`. */
@@ -125,9 +161,9 @@ export class SlowTransfers {
     valueBytes: number,
     sentBytes: number,
   ): boolean {
-    const { swarm, timeline, checker, fleet, clients, runUntil } = this.#run;
-    const wireBytes = sentBytes * PAYLOAD_SCALE;
-    const boundUs = SLACK_US + (SLOWDOWN_MAX * wireBytes * 1_000_000) / swarm.linkBytesPerSecond!;
+    const { timeline, checker, fleet, clients, runUntil } = this.#run;
+    const wireBytes = Math.round(sentBytes * PAYLOAD_SCALE);
+    const boundUs = SLACK_US + SLOWDOWN_MAX * this.#transferUs(sentBytes);
     const deadlineUs = timeline.nowUs() + boundUs;
     const term = leader.term();
     let isAcknowledged = false;
@@ -147,4 +183,8 @@ export class SlowTransfers {
     });
     return false;
   }
+}
+
+function measureState({ running }: VirtualProcess): number {
+  return [...running!.machine.snapshot()].reduce((sum, { length }) => sum + length, 0);
 }
