@@ -26,7 +26,9 @@ const TRACE_RESPONSE = 16;
 /** Fraction of commands that a linearizable query accompanies. */
 const QUERY_SHARE = 0.2;
 /** Fraction of commands that several concurrent ones accompany, which a follower forwards in batches. */
-const CONCURRENT_SHARE = 0.1;
+const CONCURRENT_SHARE = 0.15;
+/** The first round often only opens a session and probes the leader. */
+const CONCURRENT_ROUNDS = 4;
 const RETRY_MS = 200;
 /** The pause after a failed request, and between checks of whether the workload is still paused. */
 const BACK_OFF_US = 100_000;
@@ -107,10 +109,16 @@ export class CommandClients {
   }
 
   #proposeConcurrently({ number }: Worker): void {
-    const { rng, fleet } = this.#run;
+    const { rng, fleet, timeline } = this.#run;
     const process = rng.pick(fleet.all);
-    for (let left = rng.integer(2, 6); left > 0; left -= 1)
-      this.#propose(number, null, () => {}, process);
+    const propose = (round: number): void => {
+      if (round > CONCURRENT_ROUNDS || this.#stopped || this.#paused) return;
+      const onEnd = (index: number | null): void => {
+        if (index !== null) timeline.soon(() => propose(round + 1));
+      };
+      this.#propose(number, null, onEnd, process);
+    };
+    for (let left = rng.integer(3, 7); left > 0; left -= 1) propose(1);
   }
 
   #openSession(worker: Worker): void {

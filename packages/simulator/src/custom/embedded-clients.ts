@@ -71,7 +71,8 @@ export class EmbeddedClients {
       batcher: this.#usesBatches ? batcher : null,
       host: { ...host, observing: () => isObserved },
       timeoutMs: swarm.requestTimeoutUs / 1000,
-      bytesMax: rng.pick([1, 2 ** 20]),
+      // A limit of one byte admits one proposal at a time, which rules out batches.
+      bytesMax: rng.pick(this.#usesBatches ? [1, 100, 2 ** 20, 2 ** 20] : [1, 2 ** 20]),
     });
     let seen = node.basicStatus();
     host.onTimeAdvance(() => {
