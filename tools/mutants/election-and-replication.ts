@@ -164,6 +164,24 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    bug: "a pre-candidate withdraws in every round of a term",
+    packageName: "raft",
+    overrides: {
+      nodeCount: 5,
+      clientCount: 1,
+      preVote: true,
+      preVoteTieBreak: true,
+      faults: [{ kind: "partition", intervalUs: 2_000_000, durationUs: 10_000_000 }],
+    },
+    patches: [
+      {
+        file: "election.ts",
+        from: "  if (core.withdrawnTerm === request.term) return false;\n",
+        to: "",
+      },
+    ],
+  },
+  {
     bug: "nextIndex backs up one entry too few",
     packageName: "raft",
     patches: [
