@@ -20,7 +20,7 @@ export interface TrialOptions {
 export interface Failover {
   /** Infinity if the failover did not end within `FAILOVER_MS_MAX`. */
   readonly durationMs: number;
-  /** The number of terms that began. A split vote makes it greater than 1. */
+  /** The number of terms that began. A split vote or a stale candidate makes it greater than 1. */
   readonly termCount: number;
 }
 
