@@ -10,9 +10,9 @@ import { launchBrowser } from "../../test/e2e/browser/recorded-page.ts";
 import { print } from "../../test/support/command.ts";
 import { drawArchitecture } from "./architecture.ts";
 import { takeDrillPicture, takeSeePicture } from "./findings.ts";
+import { takeOutagesPicture } from "./outages.ts";
 import {
   recordAnimation,
-  takeOutagesPicture,
   takeTutorialPicture,
   takeWalkthroughPicture,
   takeWebUiPictures,

@@ -207,30 +207,6 @@ export function takeWalkthroughPicture(browser: Browser): Promise<void> {
   });
 }
 
-/** Takes the picture of the Outages tab, with the curves of both kinds of elections. */
-export function takeOutagesPicture(browser: Browser): Promise<void> {
-  return withPlayground(browser, async (playground, page) => {
-    const button = (name: string) => page.getByRole("button", { name, exact: true });
-    await page.setViewportSize({ width: 1440, height: 900 });
-    await button("Freeze").click();
-    await page.getByRole("tab", { name: "Outages" }).click();
-    for (const preVote of [false, true]) {
-      const timing = { ...DEFAULT_TIMING, preVote, checkQuorum: preVote };
-      await playground.call("SetTiming", { timing });
-      await page.getByText(`Elections now run ${preVote ? "with" : "without"} PreVote`).waitFor();
-      await button("Simulate 200 leader crashes").click();
-      await button("Stop simulating").waitFor();
-      await button("Stop simulating").waitFor({ state: "detached" });
-    }
-    await button("Unfreeze").click();
-    await button("Start steady writes").click();
-    await page.locator("[data-put]").nth(18).waitFor();
-    await button("Crash the leader").click();
-    await page.locator("[data-put]").nth(40).waitFor();
-    await saveScreenshot(page, "outages");
-  });
-}
-
 export function recordAnimation(browser: Browser): Promise<void> {
   return withPlayground(browser, async (playground, page) => {
     await createHistory(playground);
