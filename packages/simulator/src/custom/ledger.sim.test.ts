@@ -47,7 +47,17 @@ test("a leader that swaps the commands of a follower's batch is found", () => {
     handle.call(this, source, { ...request, message }, responder);
   });
   const seeds = Array.from({ length: 50 }, (_item, at) => at + 1);
-  expect(seeds.some((seed) => run(seed).violation?.explanation.includes("reported"))).toBe(true);
+  // With busy clients and no faults, one of the first seeds sends a batch.
+  const options = {
+    nodeCount: 3,
+    seconds: 5,
+    runsLedger: true,
+    schedule: [],
+    overrides: { knobs: {}, clientCount: 3, thinkUs: 100_000, restUs: 0 },
+  };
+  const isFound = (seed: number) =>
+    simulate({ ...options, seed }).violation?.explanation.includes("reported command");
+  expect(seeds.some(isFound)).toBe(true);
 });
 
 test("a ledger on disk is lost together with its node's data directory", () => {
