@@ -38,6 +38,29 @@ async function simulate(nodeCount: number): Promise<void> {
   await page.getByRole("button", { name: /^Node \d, leader/ }).waitFor();
 }
 
+async function put(key: string, value: string): Promise<void> {
+  await page.getByRole("textbox", { name: "Key" }).fill(key);
+  await page.getByRole("textbox", { name: "Value" }).fill(value);
+  await button("Put").click();
+  await page
+    .getByRole("region", { name: "Result" })
+    .getByText(`Committed ${key} = ${value}`)
+    .waitFor();
+}
+
+/** Returns the text of each matching element that is too small for it. */
+const findOverflows = (selector: string): Promise<string[]> =>
+  page
+    .locator(selector)
+    .evaluateAll((all) =>
+      all
+        .filter(
+          (each) =>
+            each.scrollWidth > each.clientWidth || each.scrollHeight > each.clientHeight + 1,
+        )
+        .map((each) => each.textContent),
+    );
+
 async function resize(size: typeof SMALLEST): Promise<void> {
   await page.setViewportSize(size);
   await waitForAnimations(page);
@@ -74,14 +97,14 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
   "with %d nodes, nothing overlaps or is cut off, whether or not they are partitioned",
   async (nodeCount) => {
     await simulate(nodeCount);
-    await button("Put").click();
+    await put("db/primary", "10.0.1.5");
     const descriptionId = await page
       .getByRole("button", { name: /^Node \d, leader/ })
       .getAttribute("aria-describedby");
     await expect
       .poll(() => page.locator(`#${descriptionId}`).textContent())
       .toBe(
-        `fruit = pear; pear committed, acknowledged by ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
+        `db/primary = 10.0.1.5; the write committed, acknowledged by ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
       );
     await button("Freeze").click();
     const ids = Array.from({ length: nodeCount }, (_, at) => String(at + 1));
@@ -99,6 +122,55 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     await expect.poll(layoutProblems, { message: "beside the settings" }).toEqual([]);
   },
 );
+
+test("with sites, ordinary commands are whole in the log, and fit their cells in a walkthrough", async () => {
+  await simulate(5);
+  await page.getByLabel("Speed").selectOption("0.5");
+  await button("Faults and settings").click();
+  await page.getByLabel("Layout").selectOption({ label: "2 + 2 + 1" });
+  await button("close").click();
+  await put("城市", "北京市海淀区中关村大街");
+  await put("db/primary", "10.20.30.40");
+  await expect.poll(() => page.locator(".node .value", { hasText: "30.40" }).count()).toBe(5);
+  await button("Site C, node 5").click();
+  await page.getByRole("menuitem", { name: "Cut off site" }).click();
+  await put("db/primary", "10.20.31.40");
+  await page.locator(".node .value", { hasText: "10.20.30.40 (stale)" }).waitFor();
+  await button("Freeze").click();
+  await expectCleanLayout("stale");
+  const cells = await page.locator('[data-node="1"] .cell').allTextContents();
+  expect(cells.slice(-2)).toEqual(["db/primary=10.20.30.40", "db/primary=10.20.31.40"]);
+  expect(await findOverflows(".cell")).toEqual([]);
+
+  await page
+    .getByRole("region", { name: "Result" })
+    .getByRole("button", { name: "Replay" })
+    .click();
+  await page.locator(".log-entry", { hasText: "=10.20.31.40" }).waitFor();
+  expect(await page.locator(".step-ring .site-outline").count()).toBe(3);
+  for (const size of [PHONE, ...DESKTOPS]) {
+    await resize(size);
+    await expect.poll(() => findOverflows(".log-entry, .one-line")).toEqual([]);
+  }
+});
+
+test("one control makes all tabs taller, and covers none of their controls", async () => {
+  await simulate(5);
+  await put("db/primary", "10.0.1.5");
+  await button("Freeze").click();
+  const height = async (): Promise<number> => (await boxesOf(page, ".log-area"))[0]!.height;
+  const usualHeight = await height();
+  await button("Taller").press("Enter");
+  for (const name of ["Store", "Time"]) {
+    await page.getByRole("tab", { name }).click();
+    await page.locator(".tabpanel input").waitFor();
+    expect(await height()).toBeGreaterThan(1.5 * usualHeight);
+    const controls = ".tabs, .taller, :is(.store-find, .time-controls) :is(button, input)";
+    expect(findOverlaps(await boxesOf(page, controls))).toEqual([]);
+  }
+  await button("Taller").click();
+  expect(await height()).toBe(usualHeight);
+});
 
 test("among nine partitioned nodes, each pre-candidate shows its PreVotes, and no menu covers the inspector or a node", async () => {
   await simulate(9);

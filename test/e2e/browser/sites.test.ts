@@ -28,6 +28,10 @@ test("a put confirms a site's prediction, and the site's menu acts on all of its
   await chooseForSite("B", "Move the leader here");
   await expectLabel("A", "a put here takes 60 ms");
   await expectLabel("B", "a put here takes 30 ms");
+  await page.getByText("Round trip between sites: 30 ms").waitFor();
+  expect(await page.getByLabel("Endpoint").textContent()).toContain("node 5, site B");
+  await page.getByRole("textbox", { name: "Key" }).fill("db/primary");
+  await page.getByRole("textbox", { name: "Value" }).fill("10.0.1.5");
   await press("Put");
   await clientResult()
     .getByText(/took 3\d ms \(\d+ ms at 0\.5×\)/)
@@ -37,6 +41,7 @@ test("a put confirms a site's prediction, and the site's menu acts on all of its
   await expectHeadline("Writes succeed, even if any one site fails.");
   await chooseForSite("A", "Crash site");
   await expectLabel("A", "crashed");
+  await page.getByRole("listitem").getByText("Site A crashed: nodes 1 and 2").waitFor();
   await expectHeadline("Writes succeed, but stop if site B or C fails.");
   await chooseForSite("A", "Restart site");
   await chooseForSite("A", "Cut off site");

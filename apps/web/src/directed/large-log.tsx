@@ -8,6 +8,7 @@ import {
   type ClusterNode,
   type EntryView,
 } from "@raftarium/observer";
+import { countColumns } from "@raftarium/scene";
 import { useRef, type CSSProperties, type ReactNode } from "react";
 import { cellLabel, cellText, hasSnapshot, nodeStatus } from "../panels/log/log-model.ts";
 import { useSize } from "../stage/measure.ts";
@@ -40,7 +41,9 @@ const CELLS_SHARE = 0.7;
 const ABRIDGED_COLUMNS_MAX = 9;
 /** This many digits of a long index fit above a cell on a phone. */
 const HEADING_DIGITS = 3;
-const COMMAND_LENGTH_MAX = 18;
+const COMMAND_LENGTH_MAX = 20;
+/** A longer command wraps, and needs a smaller font in a low cell. */
+const LINE_LENGTH_MAX = 12;
 
 /** Renders an entry's content. A narrow cell hides the inner span, which leaves a write's value. */
 function Command({ entry }: { readonly entry: EntryView }) {
@@ -50,7 +53,10 @@ function Command({ entry }: { readonly entry: EntryView }) {
       : cellText(entry, COMMAND_LENGTH_MAX);
   const valueAt = text.indexOf("=") + 1 || text.length;
   return (
-    <small data-kind={entry.kind}>
+    <small
+      data-kind={entry.kind}
+      data-wraps={countColumns(text) > LINE_LENGTH_MAX ? "" : undefined}
+    >
       <span>
         {text.slice(0, valueAt)}
         <wbr />

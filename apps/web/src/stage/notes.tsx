@@ -81,7 +81,7 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
   const roundTrip = useTimeline(({ view }) => formatRoundTrip(view));
   return (
     <div className="stage-notes">
-      {roundTrip === "" ? null : <p>{roundTrip}</p>}
+      {roundTrip === "" ? null : <p className="round-trip">{roundTrip}</p>}
       <FaultNotice />
       {bug === undefined ? null : (
         <p className="missing-rule">
