@@ -99,15 +99,15 @@ export function createLinkTable(
     /** Must be called after the user has chosen other sites. */
     sitesChanged: findCutOffSites,
     /**
-     * Gives a new node's links the fault that all links shared when they were last set, and keeps
-     * each site cut off that was so then. The node must have its site already.
+     * Gives a new node's links the fault that all links shared when they were last set, and cuts
+     * them if its site was cut off then. The node must have its site already.
      */
     join(nodeId: NodeId): void {
-      const cutOff = placement()?.groups.filter((_, index) => cutOffSites[index]) ?? [];
+      const cutOffSite = placement()?.groups.find(
+        (site, index) => cutOffSites[index] === true && site.nodeIds.includes(nodeId),
+      );
       for (const peerId of peersOf(nodeId)) {
-        const cut = cutOff.some(
-          (site) => site.nodeIds.includes(nodeId) !== site.nodeIds.includes(peerId),
-        );
+        const cut = cutOffSite?.nodeIds.includes(peerId) === false;
         const fault = withCut(inherited, cut);
         put({ ...fault, source: nodeId, target: peerId });
         put({ ...fault, source: peerId, target: nodeId });

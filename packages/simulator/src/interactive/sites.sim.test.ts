@@ -140,8 +140,8 @@ describe("the links of a new node", () => {
     expect(listCutPeers([3, 4], { kind: "wipe", nodeId: 3 })).toEqual([1, 2, 5]);
   });
 
-  test("do not reconnect another site that is cut off", () => {
-    expect(listCutPeers([3, 4], { kind: "add-node" })).toEqual([3, 4]);
+  test("work if only another site is cut off, as released runs expect", () => {
+    expect(listCutPeers([3, 4], { kind: "add-node" })).toEqual([]);
   });
 
   test("work if only a part of its site is cut off, or if the cut has ended", () => {
