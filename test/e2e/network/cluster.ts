@@ -20,7 +20,10 @@ const PORT = 7101;
  * Starts `count` nodes in an isolated network. Each member's `client` connects from this process
  * through a relay, which network faults do not affect.
  */
-export async function startNetworkCluster(count: number): Promise<NetworkCluster> {
+export async function startNetworkCluster(
+  count: number,
+  settings: object = {},
+): Promise<NetworkCluster> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-network-"));
   const network = await openNetwork(count);
   try {
@@ -41,7 +44,7 @@ export async function startNetworkCluster(count: number): Promise<NetworkCluster
     });
     const cluster = await startCluster(
       count,
-      {},
+      settings,
       directory,
       endpoints.map(({ address, socketPath, inside }) => ({
         address,
