@@ -1,7 +1,7 @@
 /** Decides when to retry a snapshot that did not fit, because each attempt fills the disk again. */
 
 /** The delay starts at one election timeout, and doubles at most this many times. */
-const DOUBLINGS_MAX = 6;
+export const DOUBLINGS_MAX = 6;
 
 export class SnapshotBackoff {
   readonly #timeoutTicks: number;
@@ -37,9 +37,12 @@ export class SnapshotBackoff {
    */
   shouldRetry(ticksSinceTried: number, hasAppliedEntries: boolean): boolean {
     const hasEstimate = this.#stateBytes < Number.MAX_SAFE_INTEGER;
-    const mayHaveShrunk =
-      hasAppliedEntries && (!hasEstimate || this.#stateBytes < this.#triedBytes);
-    const doublings = Math.min(Math.max(0, this.#failureCount - 1), DOUBLINGS_MAX);
+    const mayHaveShrunk = hasAppliedEntries && this.#stateBytes <= this.#triedBytes;
+    // Deletes do not lower every estimate. The size of a database's file, for example, stays the same.
+    const isUnchanged = hasEstimate && !this.#mayFit && this.#stateBytes === this.#triedBytes;
+    const doublings = isUnchanged
+      ? DOUBLINGS_MAX
+      : Math.min(Math.max(0, this.#failureCount - 1), DOUBLINGS_MAX);
     return (
       (this.#mayFit || mayHaveShrunk) && ticksSinceTried >= this.#timeoutTicks * 2 ** doublings
     );

@@ -199,8 +199,8 @@ function listRetries(estimate: (timeout: number) => [mayFit: boolean, stateBytes
 
 test("a snapshot that did not fit is retried only when the state shrinks or space returns", () => {
   expect(listRetries((timeout) => [false, 1000 + timeout])).toEqual([]);
-  expect(listRetries((timeout) => [false, timeout < 50 ? 1000 : 900])).toEqual([50]);
-  expect(listRetries((timeout) => [timeout === 70, 1000])).toEqual([70]);
+  expect(listRetries((timeout) => [false, timeout + (timeout < 50 ? 1000 : 900)])).toEqual([50]);
+  expect(listRetries((timeout) => [timeout === 70, 1000 + timeout])).toEqual([70]);
 });
 
 test("retries back off if the state's size is unknown or the free space misleads", () => {
@@ -208,4 +208,8 @@ test("retries back off if the state's size is unknown or the free space misleads
   expect(listRetries(() => [false])).toEqual(doubling);
   expect(listRetries(() => [true, 1000])).toEqual(doubling);
   expect(listRetries((timeout) => [timeout === 195])).toContain(195);
+});
+
+test("an estimate that deletes do not lower, such as a file's size, still allows rare retries", () => {
+  expect(listRetries(() => [false, 1000])).toEqual([64, 128, 192]);
 });
