@@ -14,11 +14,11 @@ export async function takeOutagesPicture(browser: Browser): Promise<void> {
   await button("Freeze").click();
   await page.getByRole("tab", { name: "Outages" }).click();
   await button("Faults and settings").click();
-  for (const [index, rules] of [
-    [1, "without"],
-    [0, "with"],
+  for (const [label, rules] of [
+    ["without PreVote", "without"],
+    ["default", "with"],
   ] as const) {
-    await page.getByRole("combobox", { name: "Elections" }).selectOption({ index });
+    await page.getByRole("combobox", { name: "Elections" }).selectOption({ label });
     await page.getByText(`Elections now run ${rules} PreVote`).first().waitFor();
     await button("Simulate 200 leader crashes").click();
     await button("Stop simulating").waitFor();

@@ -211,6 +211,22 @@ describe("the steady writer", () => {
   });
 });
 
+test("a crash of the first leader is an outage, even before that leader's first commit", () => {
+  const recording = createUiRecording();
+  const cluster = new SimulatedCluster({
+    seed: 1,
+    nodeCount: 3,
+    onObservation: (each) => recording.append(each),
+  });
+  cluster.run(5e6, () => cluster.leaderId !== null);
+  const { leaderId, nowUs } = cluster;
+  cluster.act(crash(leaderId!));
+  cluster.run(nowUs + 1e6);
+  expect(recording.availability.outages).toMatchObject([
+    { leaderId, start: { atUs: nowUs }, end: { term: 2 } },
+  ]);
+});
+
 test("the summaries of chunks give the same outages and puts as the observations", async () => {
   const run = new Run(1, START_WRITER).act(crash(1)).wait(1000);
   run.act(cutOff(run.cluster.leaderId!)).wait(1000);
@@ -228,7 +244,8 @@ test("freezes, steps, changes of speed and a reload do not change a simulated ou
   };
   const driver = new SessionDriver().begin({ seed: 5, nodeCount: 5, actions: [] }, 1e6).wait(1);
   driver.send({ kind: "act", id: 1, action: crash(leaderOf(driver.view)!.nodeId) }).wait(2);
-  driver.send({ kind: "speed", speed: { speed: 0.05, frozen: true } }).wait(5);
+  driver.send({ kind: "speed", speed: { speed: 0.5, frozen: false } }).wait(0.1);
+  driver.send({ kind: "speed", speed: { speed: 0.5, frozen: true } }).wait(5);
   driver.send({ kind: "act", id: 2, action: { kind: "step", step: { what: "next" } } }).wait(1);
   driver.send({ kind: "speed", speed: { speed: 0.5, frozen: false } }).wait(2);
   const { answer } = driver.send({ kind: "keep", id: 3 }).response(3) as { answer: SavedSession };

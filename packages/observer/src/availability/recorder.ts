@@ -143,7 +143,9 @@ export class AvailabilityRecorder {
     // Under load, the view may lack the entries that show a first commit to be pending.
     if (canCommit(status) && this.#victory?.term === leader.term) status = "first-commit";
     this.#status = status;
-    if (canCommit(before) && !canCommit(status)) {
+    // A user can crash the very first leader before it commits, when no outage is open yet.
+    const isInterrupted = before === "first-commit" && status !== before && fault !== null;
+    if ((canCommit(before) || isInterrupted) && !canCommit(status)) {
       const { leaderId } = this.#leader;
       const cause = fault ?? inferCause(observation, leaderId);
       const isLeaderCrash = cause.kind === "crashed" && cause.nodeId === leaderId;
@@ -161,7 +163,7 @@ export class AvailabilityRecorder {
       this.#doubt(doubtBoundary(observation, view));
       this.#emit({ kind: "resumed", term: leader.term });
     }
-    if (canCommit(status)) this.#leader = leader;
+    if (canCommit(status) || status === "first-commit") this.#leader = leader;
   }
 
   #followElection(nodeId: NodeId, body: BodyOf<"role-changed">, view: ClusterView): void {
