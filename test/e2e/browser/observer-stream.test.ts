@@ -39,6 +39,11 @@ beforeAll(async () => {
 const waitForNode = (page: Page, health: string): Promise<void> =>
   page.getByRole("button", { name: new RegExp(`^Node 1,.* ${health}`) }).waitFor();
 
+/** Navigates, and waits for the past that the page requests once its stream has begun. */
+async function loadWithHistory(page: Page, navigate: () => Promise<unknown>): Promise<void> {
+  await Promise.all([page.waitForResponse(/recording\.jsonl\.gz/), navigate()]);
+}
+
 /** Opens a tab, and lists in `streams` how it requests the observations. */
 async function openTab(url: string): Promise<{ page: Page; streams: readonly string[] }> {
   const page = await context.newPage();
@@ -52,14 +57,14 @@ async function openTab(url: string): Promise<{ page: Page; streams: readonly str
   page.on("request", (request) => {
     if (request.url().endsWith("/Observe")) streams.push(request.headers()["content-type"] ?? "");
   });
-  await page.goto(url);
+  await loadWithHistory(page, () => page.goto(url));
   await waitForNode(page, "running");
   return { page, streams };
 }
 
 test("the first tab uses gRPC-Web, also after a reload and Start over, and the second a WebSocket", async () => {
   const { page, streams } = await openTab(playground.url);
-  await page.reload();
+  await loadWithHistory(page, () => page.reload());
   await playground.call("CrashNode", { nodeId: 1 });
   await waitForNode(page, "crashed");
   await playground.call("StartOver");
@@ -70,6 +75,18 @@ test("the first tab uses gRPC-Web, also after a reload and Start over, and the s
 
 test("a tab behind a proxy on loopback uses a WebSocket", async () => {
   expect((await openTab(proxyUrl)).streams).toEqual(["WebSocket"]);
+});
+
+test("a put that is pressed before the stream begins gets its result", async () => {
+  const page = await context.newPage();
+  onTestFinished(() => page.close());
+  const pressed = page.getByRole("button", { name: "Put" }).click();
+  await page.route("**/", async (route) => {
+    if (route.request().method() === "HEAD") await pressed;
+    await route.continue();
+  });
+  await page.goto(playground.url);
+  await page.getByRole("region", { name: "Result" }).getByText("Committed fruit").waitFor();
 });
 
 test("a tab whose gRPC-Web stream is held back changes to a WebSocket", async () => {

@@ -15,6 +15,7 @@ import {
 import { challengeNavigation } from "../../state/challenge-navigation.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
+import type { Timeline } from "../../state/timeline.ts";
 import { showFailure } from "../../state/failures.ts";
 import { createStore } from "../../base/store.ts";
 import { admitRequest, requestTimeoutMs } from "./client-model.ts";
@@ -102,6 +103,20 @@ export function useRequestsReset(): void {
   }, [simulation]);
 }
 
+const isConnecting = (timeline: Timeline): boolean =>
+  timeline.getState().connection.state === "connecting";
+
+/** Resolves once the first attempt to connect has succeeded or failed. */
+function waitForConnection(timeline: Timeline): Promise<void> {
+  return new Promise((resolve) => {
+    const unsubscribe = timeline.subscribe(() => {
+      if (isConnecting(timeline)) return;
+      unsubscribe();
+      resolve();
+    });
+  });
+}
+
 /** Holds the form's settings. An endpoint that was removed from the cluster becomes any node. */
 function useRequestSettings() {
   const [choice, setChoice] = useState<RequestSettings>({
@@ -144,6 +159,8 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
   }, [unavailable]);
 
   const send = async (input: RequestInput) => {
+    // A request that precedes the stream would have no time, and seem to belong to an earlier run.
+    if (simulation === null && isConnecting(timeline)) await waitForConnection(timeline);
     const { operation, key, value, nodeId, serializable, once, fence } = input;
     const requestId = nextRequestId();
     const fields = {
