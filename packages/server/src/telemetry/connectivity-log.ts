@@ -100,7 +100,8 @@ export function createConnectivityLog(
 function describeReturnedVoter(peerId: NodeId, { addresses }: Configuration): string {
   return (
     `refusing to vote for node ${peerId}: expected its log to have its address ${addresses[peerId]}, ` +
-    "found that it reports a move. If it has returned to an old address, move it to an unused one, " +
+    "found that it reports a move. If it is a copy, stop it. " +
+    "If it has returned to an old address, move it to an unused one, " +
     "correct peers on all nodes, and restart them with --force-move (see raftarium node --help)"
   );
 }
