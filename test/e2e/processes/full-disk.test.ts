@@ -1,13 +1,18 @@
 /** Tests how nodes handle a full disk, by giving each node its own small file system. */
 import { createHash } from "node:crypto";
-import { appendFileSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
 import { AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
+import { createKv, encodePut } from "@raftarium/kv";
 import { ADVICE_HEADER } from "@raftarium/protocol/refusal";
 import { afterEach, expect } from "vitest";
+import { createLog } from "../../../packages/server/src/base/logger.ts";
+import { restore } from "../../../packages/server/src/commands/restore.ts";
+import { validateConfig } from "../../../packages/server/src/config/load.ts";
+import { backupOf } from "../../../packages/server/src/data-dir/backup-file.ts";
 import type { Member } from "./cluster.ts";
 import { STABLE_TIMING } from "./elections.ts";
 import { mount, mountTest, unmount } from "./mounts.ts";
@@ -16,7 +21,7 @@ import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
-/** The manual asks for deletes of at least one and a half WAL segments. */
+/** A node that has filled its own disk lacks about one and a half WAL segments. */
 const DELETED_KEYS_MIN = (6 * MIB) / VALUE_BYTES;
 
 let directory = "";
@@ -220,4 +225,28 @@ mountTest("a node starts on a full disk and recovers through deletes and compact
   const more = await fill(only);
   expect(more.error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
   await freeSpace(only, 0, Math.max(count, more.count));
+});
+
+mountTest("a restore that runs out of space can be repeated once there is enough", async () => {
+  directory = mkdtempSync(join(tmpdir(), "raftarium-full-"));
+  const [dataDir, file, listen] = [diskOf(1), join(directory, "backup.db"), "127.0.0.1:9"];
+  mount(dataDir, 16);
+  mounts.push(dataDir);
+  const store = createKv();
+  for (let key = 0; key < 48; key += 1) store.apply(encodePut(keyOf(key), valueOf(key)), 1);
+  const metadata = { cluster: "old", stateMachine: "kv", revision: 49, takenAt: "today" } as const;
+  const chunks = [...backupOf(metadata, store.snapshot())];
+  writeFileSync(file, Buffer.concat(chunks.map((chunk) => chunk.bytes)));
+  const settings = { cluster: "new", id: 1, listen, dataDir, peers: [{ id: 1, address: listen }] };
+  const { config } = validateConfig(settings, file);
+  const restoreWith = (freeMebibytes: number): Promise<string> => {
+    writeFileSync(join(dataDir, "other"), new Uint8Array((16 - freeMebibytes) * MIB));
+    return restore(config, file, file, createLog("silent", 1));
+  };
+  // The WAL does not fit in the first attempt, and the snapshot does not fit in the second.
+  for (const freeMebibytes of [2, 6]) {
+    await expect(restoreWith(freeMebibytes)).rejects.toThrow("run this command again");
+    expect(readdirSync(dataDir).toSorted()).toEqual(["lock.db", "other"]);
+  }
+  expect(await restoreWith(16)).toContain("node 1 of cluster new");
 });
