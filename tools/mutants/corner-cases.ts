@@ -2,7 +2,7 @@
  * Mutants for corner cases, in which a restart, a snapshot, a small limit or a lease interacts with
  * a concurrent event.
  */
-import type { Mutant } from "./mutant.ts";
+import { withFaults, type Mutant } from "./mutant.ts";
 
 export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
@@ -41,6 +41,16 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "after a full disk, a WAL segment is created before the start of the previous one is durable",
     packageName: "storage",
+    // The check for free space must fall within the first fsync of a segment.
+    overrides: {
+      ...withFaults("full disk"),
+      nodeCount: 2,
+      segmentBytes: 4096,
+      valueBytesMax: 2000,
+      restUs: 0,
+      syncUsMin: 50_000,
+      recoveryCheckRate: 0.5,
+    },
     patches: [{ file: "wal/segment-preallocator.ts", from: " || this.#isStarting", to: "" }],
   },
   {
