@@ -41,7 +41,8 @@ test("a full disk raises a NOSPACE alarm until space is freed", async () => {
   expect(await callUnary(node.client, Maintenance.method.status, {})).toMatchObject({
     errors: ["memberID:2 alarm:NOSPACE"],
   });
-  const refused = "cannot clear the alarm: the disk of node 2 is still full; free some space there";
+  const refused =
+    "cannot clear the alarm: the disk of node 2 is still full; free or add as much space";
   expect(await rejectionOf(alarm(end))).toContain(refused);
   full = false;
   expect(await alarm(end)).toEqual([]);
