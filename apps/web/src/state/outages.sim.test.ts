@@ -256,3 +256,15 @@ test("freezes, steps, changes of speed and a reload do not change a simulated ou
   const restored = new SessionDriver().send({ kind: "restore", kept: answer }).wait(0.1);
   expect(measure(restored)).toEqual(expected);
 });
+
+test("an outage keeps its own hop delay after the settings have changed", () => {
+  const sites: ClusterAction = { kind: "sites", groups: [[1, 2], [3, 4], [5]], roundTripMs: 30 };
+  const run = new Run().act(crash(1)).wait(2000).act(sites).wait(500);
+  run.act(crash(run.cluster.leaderId!)).wait(2000);
+  const shown = run.observations.map((each) => ({ ...each, virtualUs: each.timeUs }));
+  expect(
+    record(shown)
+      .availability.outages.slice(-2)
+      .map(({ hopMs }) => hopMs),
+  ).toEqual([15, 0]);
+});

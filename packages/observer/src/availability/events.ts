@@ -36,6 +36,8 @@ export interface OutageOnset {
   readonly leaderId: NodeId;
   readonly term: Term;
   readonly followerIds: readonly NodeId[];
+  /** The delay that was added to each hop, which later settings may change. */
+  readonly hopMs: number;
   /** The `conditionsKey` before a leader's crash. An outage loses it if it is disturbed. */
   readonly conditions?: string;
 }

@@ -153,7 +153,8 @@ export class AvailabilityRecorder {
       const followerIds = view.nodes
         .filter((node) => node.health === "running" && node.leaderId === leaderId)
         .flatMap((node) => (node.nodeId === leaderId ? [] : node.nodeId));
-      this.#emit({ kind: "stopped", cause, followerIds, ...this.#leader, ...key });
+      const { hopMs } = readConditions(view, observation.virtualUs !== undefined);
+      this.#emit({ kind: "stopped", cause, followerIds, hopMs, ...this.#leader, ...key });
       this.#doubt(doubtBoundary(observation, view) ?? doubtCause(observation, cause, conditions));
     }
     if (status === "disk-full" && status !== before) this.#doubt("disk-space");
