@@ -4,7 +4,7 @@
  * x^209 + x^144 + x^54 + x^39 + x^14 + 1 is a multiple of the CRC's polynomial, and so is its 64th
  * power, which over GF(2) has the same terms with 64 times the exponents. Adding a multiple keeps the
  * remainder, so a 64-bit word can be removed by XORing it into five later words. Only the last 209
- * words remain.
+ * words remain (Russell, "Chorba", 2024).
  */
 import { putU32 } from "./numbers.ts";
 
