@@ -41,6 +41,8 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await send("Query", "Query", '"bolt"');
   await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["41"]);
 
+  // The cells fit these long commands, so the first one has scrolled out of view.
+  await page.getByRole("grid").press("Home");
   await page.getByRole("gridcell", { name: /count: 41/ }).waitFor();
   await page.getByRole("tab", { name: "Store" }).click();
   await page.getByRole("row", { name: /stock\.bolt 41/ }).waitFor();
