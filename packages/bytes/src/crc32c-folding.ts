@@ -29,6 +29,7 @@ function createFolder(): (bytes: Uint8Array, register: number) => Uint8Array {
   /** The last 209 words that were removed (the carry), followed by the current block. */
   const buffer = new Uint8Array(CARRY_BYTES + BLOCK_BYTES);
   const words = new BigInt64Array(buffer.buffer);
+  const halves = new Int32Array(buffer.buffer);
 
   const foldBlock = (wordCount: number): void => {
     for (let at = 0; at < wordCount; at += 1) {
@@ -39,7 +40,10 @@ function createFolder(): (bytes: Uint8Array, register: number) => Uint8Array {
 
   /** The tail's words are not removed, so they receive only the carry, and not each other. */
   const addCarryToTail = (exponent: number): void => {
-    for (let at = exponent; at < DEGREE; at += 1) words[DEGREE + at - exponent]! ^= words[at]!;
+    // With 64-bit words, V8 can keep allocating bigints in this short loop.
+    const distance = 2 * (DEGREE - exponent);
+    for (let at = 2 * exponent, end = 2 * DEGREE; at < end; at += 1)
+      halves[at + distance]! ^= halves[at]!;
   };
 
   return (bytes, register) => {
