@@ -199,15 +199,17 @@ mountTest(
     const leader = await cluster!.leader();
     // The leader transfers leadership if its disk is the first to fill up.
     cluster!.allowElections();
-    const { count, error } = await fill(leader);
-    expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
+    // The first rejection can be brief, because a snapshot in progress frees WAL space. Puts are
+    // rejected once two of the three disks are full, so the third may still have a little space.
+    let count = 0;
+    await eventually("a rejected put and two nodes that log a full disk", async () => {
+      const filled = await fill(leader, count);
+      expect(filled.error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
+      count = filled.count;
+      const logs = cluster!.members.map(({ process }) => process?.output() ?? "");
+      return logs.filter((log) => log.includes("disk is full")).length >= 2;
+    });
     await freeSpace(leader, 0, count);
-    // Puts are rejected once two of the three disks are full, so the third disk may still have had
-    // a little space left.
-    const full = cluster!.members.filter(({ process }) =>
-      process?.output().includes("disk is full"),
-    );
-    expect(full.length).toBeGreaterThanOrEqual(2);
   },
 );
 
