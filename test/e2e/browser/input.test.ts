@@ -9,6 +9,8 @@ const TABLET = { viewport: { width: 820, height: 1180 }, hasTouch: true };
 test("a second click or tap on a menu's button closes the menu", async () => {
   const page = await openPage(TABLET);
   await page.goto("?simulate=42&at=1");
+  // The menu avoids the nodes, which must not push it over its button.
+  await leaderOf(page).waitFor();
   for (const press of ["click", "tap"] as const) {
     await buttonOf(page, "More")[press]();
     await page.getByRole("menu").waitFor();
