@@ -91,7 +91,7 @@ function estimateVotingMs(view: ClusterView): number {
   );
 }
 
-function judgeTimeouts(view: ClusterView, shortestMs: number, longestMs: number): string | null {
+function assessTimeouts(view: ClusterView, shortestMs: number, longestMs: number): string | null {
   const votingMs = estimateVotingMs(view);
   if (votingMs === Infinity) return null;
   const voting = `votes take about ${formatDuration(votingMs)}`;
@@ -111,6 +111,6 @@ export function describeTimeouts(view: ClusterView): string {
   return sentences(
     `A follower campaigns after ${range} ms without a heartbeat`,
     !hasSameTimeouts(chosen, timing) && "A simulated node waits for at least two heartbeats",
-    judgeTimeouts(view, shortestMs, longestMs),
+    assessTimeouts(view, shortestMs, longestMs),
   ).join(" ");
 }

@@ -4,7 +4,7 @@ import { leaderOf, termAt, type ClusterNode, type ClusterView } from "../view.ts
 
 export type WriteStatus =
   | "available"
-  /** The leader still has its majority, but is about to hear of a later term. */
+  /** The leader still has its majority, but is about to observe a later term. */
   | "challenged"
   /** The leader has not committed an entry of its own term yet. */
   | "first-commit"

@@ -15,7 +15,7 @@ import type { LivenessPhase, LivenessPorts } from "./liveness.ts";
 
 /** The payload that occupies a link like one MiB. */
 const MIB = (1024 * 1024) / PAYLOAD_SCALE;
-/** The faults that leave every member able to take part in the transfers. */
+/** The faults that leave every member able to participate in the transfers. */
 const FAULTS: readonly FaultKind[] = [
   "crash",
   "crash leader",
