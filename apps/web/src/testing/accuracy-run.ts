@@ -346,11 +346,11 @@ export class Run {
       recent: this.#history.at(-LAG_STEPS) ?? new Map(),
       hasBeenBusy: this.#hasHadLoad || this.#driver.view.omittedCount > 0,
       recentValuesOf: (id) => this.#values.get(id)?.slice(-LAG_STEPS) ?? [null],
-      shortestLogOf: (id) =>
+      findLowestIndex: (id, index) =>
         Math.min(
           ...Array.from(
             { length: LAG_STEPS },
-            (_, age) => this.#history.at(-1 - age)?.get(id)?.lastIndex ?? 0,
+            (_, age) => this.#history.at(-1 - age)?.get(id)?.[index] ?? 0,
           ),
         ),
       areConnected: (a, b) => !isCut(a, b) && !isCut(b, a),

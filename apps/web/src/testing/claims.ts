@@ -18,6 +18,8 @@ export interface SentRequest {
   response?: { readonly outcome: string; readonly value: string | null };
 }
 
+export type IndexName = "lastIndex" | "durableIndex" | "commitIndex" | "appliedIndex";
+
 /** The true state of the cluster at the moment of a check. */
 export interface TrueClusterState {
   readonly truth: GroundTruth;
@@ -34,8 +36,8 @@ export interface TrueClusterState {
   readonly hasBeenBusy: boolean;
   /** Returns the last few values of the test's key in a node's store, oldest first. */
   recentValuesOf(nodeId: number): readonly (string | null)[];
-  /** Returns the lowest last index since that moment, which a truncation can put in between. */
-  shortestLogOf(nodeId: number): number;
+  /** Returns an index's lowest value since that moment, because a truncation or a restart lowers it. */
+  findLowestIndex(nodeId: number, index: IndexName): number;
   areConnected(a: number, b: number): boolean;
 }
 
@@ -344,9 +346,9 @@ export const INSPECTOR_CLAIMS: SentenceChecks = [
       // The web UI shows the leader's commit index for a follower slightly before the follower
       // learns it.
       return (
-        Number(last) >= world.shortestLogOf(nodeId) &&
+        Number(last) >= world.findLowestIndex(nodeId, "lastIndex") &&
         Number(last) <= Math.max(before?.lastIndex ?? 0, now.lastIndex) &&
-        Number(commit) >= Math.min(before?.commitIndex ?? 0, now.commitIndex) &&
+        Number(commit) >= world.findLowestIndex(nodeId, "commitIndex") &&
         Number(commit) <= Math.min(Number(last), world.truth.committedTerms.size)
       );
     },

@@ -6,6 +6,7 @@ import {
   checkSentence,
   numbersIn,
   statusOf,
+  type IndexName,
   type SentenceChecks,
   type TrueClusterState,
 } from "./claims.ts";
@@ -22,14 +23,8 @@ function isCommitted({ truth }: TrueClusterState, { index, term }: Entry): boole
 }
 
 /** Returns the position of a node's log that its last report must at least have covered. */
-export function reportedIndexOf(
-  world: TrueClusterState,
-  nodeId: number,
-  index: "lastIndex" | "durableIndex" | "commitIndex" | "appliedIndex",
-): number {
-  if (world.hasBeenBusy && index === "lastIndex") return world.shortestLogOf(nodeId);
-  const now = statusOf(world, nodeId)[index];
-  return world.hasBeenBusy ? Math.min(now, world.recent.get(nodeId)?.[index] ?? 0) : now;
+export function reportedIndexOf(world: TrueClusterState, nodeId: number, index: IndexName): number {
+  return world.hasBeenBusy ? world.findLowestIndex(nodeId, index) : statusOf(world, nodeId)[index];
 }
 
 function stores(world: TrueClusterState, nodeId: number, { index, term }: Entry): boolean {
