@@ -67,9 +67,12 @@ export class MembershipChanger {
       { kind: "add-learner", nodeId, address: addressOf(nodeId) },
       (result) => {
         if (!result.ok) return done(result);
-        joinSite(nodeId);
-        if (!isLegacy) joinLinks(nodeId);
-        fleet.join(nodeId).start();
+        // Overlapping requests choose the same id. Joining again would undo the node's faults.
+        if (fleet.find(nodeId) === undefined) {
+          joinSite(nodeId);
+          if (!isLegacy) joinLinks(nodeId);
+          fleet.join(nodeId).start();
+        }
         if (replacesLearner && !isLegacy) done(ACTION_SUCCEEDED);
         else this.#promote(nodeId, done);
       },

@@ -117,6 +117,13 @@ test("sites outlast Heal all and membership changes, and end with the action for
   expect(putAt(sim, 8).tookUs).toBeLessThan(35_000);
 });
 
+test("two overlapping requests to add a node place it in only one site", () => {
+  const sim = clusterIn([2, 2, 1]);
+  for (let count = 0; count < 2; count += 1) sim.cluster.act({ kind: "add-node" });
+  const { sites } = sim.run(3).view;
+  expect(sites?.groups.flatMap(({ nodeIds }) => nodeIds)).toEqual([1, 2, 3, 4, 5, 6]);
+});
+
 describe("the links of a new node", () => {
   /** Cuts `side` off, performs the actions, and returns the nodes that node 6 then cannot reach. */
   function listCutPeers(side: readonly number[], ...actions: readonly ClusterAction[]): number[] {
