@@ -12,11 +12,15 @@ const FIRST_SEED = Number(
   process.env["FIRST_SEED"] ?? Math.floor(Date.now() / DAY_MS) * PARTS * SEEDS_PER_PART,
 );
 
+/** These seeds have a long apply, a resumed candidate that wins, and an unreported reply after a commit. */
+const REGRESSION_SEEDS = [1_082_645, 1_082_668, 1_082_688];
+
 /** Defines the tests of one part. Each part has its own file, so that the parts run in parallel. */
 export async function testSeedsOfPart(part: 1 | 2 | 3 | 4): Promise<void> {
   const coverageOf = await instrument(DECISION_CODE);
   const first = FIRST_SEED + (part - 1) * SEEDS_PER_PART;
-  test.each(Array.from({ length: SEEDS_PER_PART }, (_, at) => first + at))(
+  const seeds = Array.from({ length: SEEDS_PER_PART }, (_, at) => first + at);
+  test.each([...seeds, ...REGRESSION_SEEDS.slice(part - 1, part)])(
     "every step is true, in order, marks lines that ran, and leads to its line's outcome for seed %i",
     (seed) => {
       const { falsehoods, unreached } = coverageOf(seed);

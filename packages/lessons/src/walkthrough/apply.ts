@@ -32,8 +32,9 @@ export function followedCommit(
 export function applyDecision(
   { nodeId, body, before, inbox }: Moment,
   index: LogIndex,
+  appliedIndex: LogIndex = before.appliedIndex,
 ): Decision | null {
-  const { appliedIndex, commitIndex, commitAtUs, role } = before;
+  const { commitIndex, commitAtUs, role } = before;
   if (appliedIndex >= index) return null;
   if (body.kind === "restored" && body.snapshotIndex >= index) {
     return {

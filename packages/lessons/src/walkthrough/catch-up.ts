@@ -9,12 +9,21 @@ import { roleDecision } from "./roles.ts";
 
 export function catchUpSelector(followerId: NodeId, index: LogIndex, toUs: number): Selector {
   let previousAppliedIndex = 0;
+  /** True while the follower applies a long range that includes `index` over several turns. */
+  let isApplying = false;
+  function takeApply(moment: Moment): Decision | null {
+    const { body, before } = moment;
+    if (before.appliedIndex >= index) return null;
+    if (!isApplying) previousAppliedIndex = before.appliedIndex;
+    if (body.kind === "applied") isApplying = before.commitIndex >= index;
+    if (body.kind === "node-view" || body.kind === "restored") isApplying = false;
+    return applyDecision(moment, index, previousAppliedIndex);
+  }
   return {
     take(moment) {
       // A follower may apply entries before its disk has them and it replies.
       if ((moment.request?.atUs ?? moment.timeUs) > toUs) return [];
-      const applied = moment.nodeId === followerId ? applyDecision(moment, index) : null;
-      if (applied) previousAppliedIndex = moment.before.appliedIndex;
+      const applied = moment.nodeId === followerId ? takeApply(moment) : null;
       const decision = applied ? { ...applied, isOutcome: true } : repairOf(moment, followerId);
       return decided(moment, decision);
     },

@@ -91,9 +91,10 @@ export class RequestSelector implements Selector {
         rule === "read-index" || rule === "confirm-reads" || messages?.[0]?.isLost;
       if (isConfirmation && view.version < this.#batchVersion) return false;
       const next = all[at + 1];
-      const isPassedOn = next?.code === "ask-read-index" || next?.series === "forward";
+      const forwardsAtOnce = (later: TimedDecision): boolean =>
+        later.atUs === atUs && (later.code === "ask-read-index" || later.series === "forward");
       // A resumed node may find a leader among its queued messages before it gets to the request.
-      if (series === "leaderless" && isPassedOn && next.atUs === atUs) return false;
+      if (series === "leaderless" && all.slice(at + 1).some(forwardsAtOnce)) return false;
       // A node that has not noticed the fault forwards the write in spite of it.
       return (
         series !== "unreachable" || !next?.relayed || reachableFrom(next).has(next.relayed.target)
