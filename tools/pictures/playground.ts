@@ -6,7 +6,6 @@ import { DEFAULT_TIMING } from "@raftarium/faults";
 import type { Browser, Page } from "playwright-core";
 import { waitForAnimations } from "../../test/e2e/browser/recorded-page.ts";
 import { startPlayground, type Playground } from "../../test/e2e/processes/playground.ts";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
 import { ROOT, encodeWebp, openPage, saveScreenshot } from "./screenshot.ts";
 
 /** The cluster time between two frames of the animation. */
@@ -82,10 +81,7 @@ async function injectFaults(playground: Playground, page: Page): Promise<void> {
   await page.getByLabel("Key", { exact: true }).fill("fruit");
   await page.getByLabel("Value", { exact: true }).fill("pear");
   await page.getByRole("button", { name: "Put", exact: true }).click();
-  await eventually("the leader to append the write", async () => {
-    const status = (await playground.nodes()).find(({ id }) => id === leader.id);
-    return Number(status?.lastIndex) > Number(status?.commitIndex);
-  });
+  await page.getByRole("region", { name: "Result" }).getByText("appended it").waitFor();
 }
 
 /** Wins the second challenge as a learner would, and calls `show` after each action. */
