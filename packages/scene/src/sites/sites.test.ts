@@ -15,7 +15,10 @@ import { toSvg } from "../svg.ts";
 import type { Box, NodeMark, Point, SiteMark, Size } from "../types.ts";
 import { pointsAround } from "./polygons.ts";
 
-const LAYOUTS = "2+1 1+1+1 2+2 2+1+1 3+2 2+2+1 3+3 2+2+2 4+3 3+2+2 3+3+1".split(" ");
+/** `pnpm test:slow` multiplies the number of layouts by ten, and so covers them all. */
+const SCALE = Number(process.env["TEST_SCALE"] ?? 1);
+const ALL_LAYOUTS = "2+1 2+2+1 1+1+1 2+2 2+1+1 3+2 3+3 2+2+2 4+3 3+2+2 3+3+1".split(" ");
+const LAYOUTS = ALL_LAYOUTS.slice(0, 2 * SCALE);
 const DESKTOP = { width: 1066, height: 551 };
 const CUT = { cut: true, delayMs: 0, jitterMs: 0, dropRate: 0, duplicateRate: 0, messageKinds: [] };
 
