@@ -91,6 +91,11 @@ test("the simulator injects no copy fault into a single-voter cluster, where the
   expect(faults.map(([kind]) => kind)).not.toContain("copy");
 });
 
+test("an append that a stale rejection's room releases does not count as backtracking", () => {
+  const seed = 110_000_000_008_321;
+  expectNoViolation(simulate({ seed, nodeCount: 5, seconds: SECONDS }), 5, SECONDS);
+});
+
 describe("regression seeds", () => {
   const seeds = readSeeds();
 
