@@ -108,7 +108,7 @@ export function exitCodeTable(): string {
   return table(["command", "code", "meaning"], rows);
 }
 
-/** Returns a section with the options of each command. Only the manual's website has them. */
+/** Returns a section with the options of each command. */
 export function optionSections(): string {
   return COMMANDS.flatMap(({ name }) => {
     const command = definitionOf(name);

@@ -3,8 +3,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { limitsTable, servicesList } from "./api.ts";
-import { overviewTable } from "./commands.ts";
+import { exitCodeTable, optionSections, overviewTable } from "./commands.ts";
 import { configurationTable } from "./configuration.ts";
+import { environmentTable } from "./environment.ts";
 import { exportSections } from "./libraries.ts";
 import { fillPage } from "./markdown.ts";
 import { metricsTables } from "./metrics.ts";
@@ -14,7 +15,12 @@ const root = join(import.meta.dirname, "../..");
 /** Maps each page to its generated parts, by the names in the page's markers. */
 async function generateParts(): Promise<Record<string, Record<string, string>>> {
   return {
-    "commands.md": { commands: overviewTable() },
+    "commands.md": {
+      commands: overviewTable(),
+      environment: environmentTable(root),
+      options: optionSections(),
+      "exit codes": exitCodeTable(),
+    },
     "configuration.md": { keys: configurationTable() },
     "api.md": { services: servicesList(), limits: limitsTable() },
     "metrics.md": await metricsTables(),

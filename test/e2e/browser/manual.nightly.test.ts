@@ -21,7 +21,6 @@ test("the help links to the manual, which has navigation, search and a link back
   await page.getByRole("main").getByRole("link", { name: "etcd v3 API" }).click();
   await page.waitForURL(`${site.url}manual/reference/api.html`);
 
-  // The build adds the options, which commands.md leaves to `--help`.
   await page.getByRole("complementary").getByRole("link", { name: "Commands" }).click();
   await page.getByRole("cell", { name: "--probe-key <key>" }).waitFor();
   expect(await page.getByRole("main").textContent()).not.toContain("<!--");
