@@ -55,7 +55,7 @@ const FAST_RECONNECT_OPTIONS = {
 export const ELECTION_TIMEOUT_MS_MAX = 600;
 
 /**
- * The Node.js flags that `pnpm raft-node` and the playground also use (docs/guides/troubleshooting.md,
+ * The Node.js flags that `pnpm raft-node` and the playground also use (docs/guides/tuning.md,
  * Memory).
  */
 const NODE_FLAGS = ["--max-semi-space-size=16"];

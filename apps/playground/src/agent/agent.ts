@@ -14,7 +14,7 @@ import { startAgentServer } from "./server.ts";
 const START_MS_MAX = 300_000;
 /** The pause keeps a node that cannot start from occupying the host. */
 const RESTART_DELAY_MS = 5000;
-/** Node.js flags for a node process. See "Memory" in docs/guides/troubleshooting.md. */
+/** Node.js flags for a node process. See "Memory" in docs/guides/tuning.md. */
 const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalWarning"];
 
 /** Runs the agent until it receives a signal. `program` is the path of the node program. */
