@@ -3,6 +3,7 @@ import {
   NO_HOST_FAULTS,
   byHostFaultChange,
   hasProcess,
+  isAttached,
   isSetTo,
   type AnyHostFault,
   type FaultParameters,
@@ -69,7 +70,7 @@ function describeHealth({
       return feedEvent(nodeId, richText`${strong("does not respond")}: ${body.cause}`);
     case "stopped":
     case "crashed":
-      if (node?.clockErrorUs !== undefined && health === "crashed") {
+      if (node !== undefined && isAttached(node) && health === "crashed") {
         return feedEvent(nodeId, richText`${strong("has exited")}: ${body.cause}`);
       }
       return feedEvent(nodeId, [strong(formatExit(body))]);

@@ -2,6 +2,7 @@
 import {
   activeHostFaults,
   hasObservedTerm,
+  isAttached,
   voterSetsAt,
   EDITED,
   hasProcess,
@@ -70,7 +71,7 @@ export function formatNodeStatus(node: ClusterNode, view?: ClusterView): string 
 function baseStatusOf(node: ClusterNode): string {
   switch (node.health) {
     case "crashed":
-      if (node.clockErrorUs !== undefined) return "ended";
+      if (isAttached(node)) return "ended";
       if (node.cause === "halted") return "halted";
       if (isDiskErrorExit(node)) return "crashed (disk error)";
       return SIGNALS[node.cause] ?? (node.cause === "" ? "crashed" : `crashed (${node.cause})`);

@@ -8,7 +8,9 @@ import {
   canRoundTrip,
   electionRulesOf,
   hasSameTimeouts,
+  isAttached,
   isParticipating,
+  isSimulated,
   leaderOf,
   linkKey,
   votersOf,
@@ -18,13 +20,6 @@ import {
 } from "@raftarium/observer";
 import { formatDuration } from "./format.ts";
 import { sentences } from "./story/line.ts";
-
-const isAttached = ({ clockErrorUs }: ClusterNode): boolean => clockErrorUs !== undefined;
-
-/** Returns true if the nodes run without a process. */
-function isSimulated({ nodes }: ClusterView): boolean {
-  return nodes.some((node) => node.health === "running" && node.pid === 0 && !isAttached(node));
-}
 
 /** Returns the timeouts that the nodes use for `chosen`. Simulated ones wait for two heartbeats. */
 export function resolveTiming(

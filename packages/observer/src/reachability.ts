@@ -5,6 +5,7 @@
 import type { Configuration, NodeId } from "@raftarium/raft";
 import type { LinkView, MessageKind } from "./observation.ts";
 import {
+  isAttached,
   isExcluded,
   leaderOf,
   linkKey,
@@ -99,7 +100,7 @@ export function unobservedNodeIds(view: ClusterView): readonly NodeId[] {
   const silent = view.nodes.filter(({ health }) => health === "silent").map(({ nodeId }) => nodeId);
   const informed = mostUpToDateNode(view);
   // Only an attached cluster has members that the observer must discover.
-  if (informed?.clockErrorUs === undefined) return silent;
+  if (informed === undefined || !isAttached(informed)) return silent;
   const { voters, votersOutgoing, learners } = informed.configuration;
   const members = new Set([...voters, ...votersOutgoing, ...learners]);
   const undiscovered = [...members].filter((nodeId) => nodeById(view, nodeId) === undefined);

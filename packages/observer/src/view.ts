@@ -389,6 +389,16 @@ export function isExcluded(node: ClusterNode): boolean {
   return hasProcess(node) && (node.exclusion !== undefined || node.expectedAt !== undefined);
 }
 
+/** Returns true if the playground only observes the node, and did not start it. */
+export function isAttached({ clockErrorUs }: Pick<ClusterNode, "clockErrorUs">): boolean {
+  return clockErrorUs !== undefined;
+}
+
+/** Returns true if the nodes run without a process. */
+export function isSimulated({ nodes }: Pick<ClusterView, "nodes">): boolean {
+  return nodes.some((node) => node.health === "running" && node.pid === 0 && !isAttached(node));
+}
+
 /** Returns true if the node is a candidate or a pre-candidate. */
 export function isCampaigning({ role }: Pick<ClusterNode, "role">): boolean {
   return role === "candidate" || role === "pre-candidate";

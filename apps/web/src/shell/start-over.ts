@@ -1,6 +1,6 @@
 /** Replaces the page's cluster with an empty one, after a confirmation. */
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
-import { clientLabel, electionRulesOf, type ClusterView } from "@raftarium/observer";
+import { clientLabel, electionRulesOf, isAttached, type ClusterView } from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "../commands/types.ts";
 import { encodeRunUrl } from "../sources/simulation-url.ts";
@@ -38,14 +38,12 @@ function keptElections(view: ClusterView, startsBasic = false): readonly Cluster
 /** Returns false for attached nodes, recordings and copies, and for lessons and challenges. */
 export function useCanStartOver(): boolean {
   const { simulation, source } = useServices();
-  const isAttached = useTimeline(({ view }) =>
-    view.nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined),
-  );
+  const hasAttachedNodes = useTimeline(({ view }) => view.nodes.some(isAttached));
   const isLesson = useStore(lessonNavigation).shown === "lesson";
   const isChallenge = useStore(challengeNavigation).shown === "challenge";
   const isOwn =
     simulation === null ? source.commands.startOver !== undefined : simulation.origin === null;
-  return isOwn && !isAttached && !isLesson && !isChallenge;
+  return isOwn && !hasAttachedNodes && !isLesson && !isChallenge;
 }
 
 /** Loads the page again afterward, which also ends its requests, its session and the autopilot. */

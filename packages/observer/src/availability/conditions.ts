@@ -4,7 +4,7 @@ import type { HostFaults } from "../host-faults/descriptors.ts";
 import { pickHostFaults } from "../host-faults/generic.ts";
 import type { LinkView, RaftTiming, SitePlacement } from "../observation.ts";
 import { DEFAULT_TIMING, SLOW_MOTION_DELAY_MS, electionRulesOf } from "../settings/timing.ts";
-import type { ClusterView } from "../view.ts";
+import { isSimulated, type ClusterView } from "../view.ts";
 
 export interface FailoverConditions {
   readonly nodes: readonly (HostFaults & { readonly nodeId: NodeId; readonly isDown: boolean })[];
@@ -26,13 +26,13 @@ export function listFaultyLinks({ links }: ClusterView): readonly LinkView[] {
     .toSorted((a, b) => a.source - b.source || a.target - b.target);
 }
 
-/** @param isSimulated true if links have their delay at every speed, and not only in slow motion. */
+/** @param hasSimulatedLinks true if links have their delay at every speed, and not only in slow motion. */
 export function readConditions(
   view: ClusterView,
-  isSimulated = view.nodes.every(({ pid }) => pid === 0),
+  hasSimulatedLinks = isSimulated(view),
 ): FailoverConditions {
   const { sites = null, speed, extraDelayMs = 0, timing = DEFAULT_TIMING } = view;
-  const slowMotionMs = isSimulated || speed < 1 ? SLOW_MOTION_DELAY_MS : 0;
+  const slowMotionMs = hasSimulatedLinks || speed < 1 ? SLOW_MOTION_DELAY_MS : 0;
   return {
     nodes: view.nodes.map((node) => ({
       nodeId: node.nodeId,

@@ -4,7 +4,14 @@ import { activeHostFaults } from "../host-faults/generic.ts";
 import type { BodyOf, Observation, ObservationKind } from "../observation.ts";
 import { partitionGroups, reachesMajority } from "../reachability.ts";
 import { siteOf } from "../settings/sites.ts";
-import { isCampaigning, isUnseenSend, leaderOf, nodeById, type ClusterView } from "../view.ts";
+import {
+  isAttached,
+  isCampaigning,
+  isUnseenSend,
+  leaderOf,
+  nodeById,
+  type ClusterView,
+} from "../view.ts";
 import { conditionsKey, listFaultyLinks, readConditions } from "./conditions.ts";
 import type { FailoverConditions } from "./conditions.ts";
 import type { AvailabilityChange, AvailabilityEvent, Incident, Uncertainty } from "./events.ts";
@@ -260,7 +267,7 @@ function inferCause({ body }: Observation, leaderId: NodeId): Incident {
 
 /** Returns the reason why an outage may not have begun or ended at this observation's time. */
 function doubtBoundary({ body }: Observation, { nodes }: ClusterView): Uncertainty | null {
-  if (nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined)) return "attached";
+  if (nodes.some(isAttached)) return "attached";
   return body.kind === "node-view" ? "unobserved" : null;
 }
 

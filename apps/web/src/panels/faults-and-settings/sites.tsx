@@ -6,7 +6,7 @@ import {
   sitesAction,
   type SiteLayout,
 } from "@raftarium/faults";
-import { commitsWithinSite, type ClusterView } from "@raftarium/observer";
+import { commitsWithinSite, isAttached, type ClusterView } from "@raftarium/observer";
 import { useState } from "react";
 import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { NumberSelect } from "../../ui/number-select.tsx";
@@ -33,9 +33,7 @@ function describeSites(view: ClusterView): string {
 export function Sites() {
   const nodeCount = useTimeline(({ view }) => view.nodes.length);
   const placement = useTimeline(({ view }) => view.sites);
-  const isAttached = useTimeline(({ view }) =>
-    view.nodes.some(({ clockErrorUs }) => clockErrorUs !== undefined),
-  );
+  const hasAttachedNodes = useTimeline(({ view }) => view.nodes.some(isAttached));
   const description = useTimeline(({ view }) => describeSites(view));
   const change = useSettingChange();
   // A cluster with one site has no round trip, so the panel keeps the choice for the next layout.
@@ -53,7 +51,7 @@ export function Sites() {
     });
   };
   // Attached nodes have a real network between them.
-  if (isAttached) return null;
+  if (hasAttachedNodes) return null;
   const current = placement?.groups.map(({ nodeIds }) => nodeIds.length) ?? [];
   const isCurrent = (layout: SiteLayout): boolean => isJsonEqual(layout, current);
   const usual = [[], ...siteLayoutsOf(nodeCount)];

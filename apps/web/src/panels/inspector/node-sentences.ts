@@ -1,6 +1,7 @@
 /** Summarizes a node's state in about three sentences for readers who are new to Raft. */
 import {
   hasProcess,
+  isAttached,
   leaderOf,
   canRoundTrip,
   type ClusterNode,
@@ -67,7 +68,7 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
       .filter(({ term }) => term <= node.term)
       // The playground cannot see partitions between attached hosts, so an attached node counts as
       // reachable only if it reports this node as its leader.
-      .filter(({ clockErrorUs, leaderId }) => clockErrorUs === undefined || leaderId === nodeId)
+      .filter((other) => !isAttached(other) || other.leaderId === nodeId)
       .map((other) => other.nodeId)
       .filter((other) => canRoundTrip(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
