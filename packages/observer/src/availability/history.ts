@@ -139,14 +139,14 @@ function advanceOutage(outage: Outage, event: AvailabilityEvent, now: Instant): 
       return { ...rest, majority: now };
     }
     case "campaigned":
-      if (outage.victory !== undefined) return outage;
-      return { campaign: { ...now, isTimeout: event.isTimeout }, ...outage };
+      if (outage.campaign !== undefined || outage.victory !== undefined) return outage;
+      return { ...outage, campaign: { ...now, isTimeout: event.isTimeout } };
     case "elected":
       return { ...outage, victory: now };
     case "resumed":
       return { ...outage, end: { ...now, term: event.term } };
     case "uncertain":
-      return { uncertainty: event.reason, ...outage };
+      return { ...outage, uncertainty: outage.uncertainty ?? event.reason };
     default:
       return outage;
   }
