@@ -4,11 +4,18 @@ import { codeBlocks } from "../docs/markdown.ts";
 import { stopChildProcess, type RunningProcess } from "../processes/spawn.ts";
 import type { ExternalProject } from "./external-project.ts";
 
-/** @param client runs `raftarium client` on the cluster at `address` */
+/** The elected job prints a line at most every 500 ms. */
+const JOB_LINES_PER_SECOND = 2;
+
+/**
+ * @param client runs `raftarium client` on the cluster at `address`
+ * @param leadSeconds the time for which the elected job must keep its leadership
+ */
 export async function expectClientGuideToWork(
   project: ExternalProject,
   address: string,
   client: (...args: readonly string[]) => string,
+  leadSeconds = 0,
 ): Promise<void> {
   for (const { location, annotations, text } of codeBlocks) {
     if (location.startsWith("docs/guides/use-the-client.md"))
@@ -37,6 +44,9 @@ export async function expectClientGuideToWork(
   await expect.poll(() => leader.output()).toContain("working");
   const standby = start("job.mjs");
   await expect.poll(() => client("get", "job/", "--prefix").match(/job\//g)).toHaveLength(2);
+  const leaderLines = (): string[] => leader.output().trim().split("\n");
+  await expect.poll(() => leaderLines().length).toBeGreaterThan(leadSeconds * JOB_LINES_PER_SECOND);
+  expect(new Set(leaderLines()).size, "the number of fencing tokens").toBe(1);
   expect(standby.output()).toBe("");
   leader.child.kill("SIGTERM");
   expect(await leader.ended).toBe(0);

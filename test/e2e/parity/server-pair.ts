@@ -9,7 +9,13 @@ import { beforeAll } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster } from "../processes/cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { stopChildProcess, startChildProcess, retryOn, NOT_SERVING } from "../processes/spawn.ts";
+import {
+  stopChildProcess,
+  startChildProcess,
+  retryOn,
+  NOT_SERVING,
+  type RunningProcess,
+} from "../processes/spawn.ts";
 
 const missingEtcd = missingCommand("etcd", "--version");
 
@@ -36,7 +42,8 @@ export function useServerPair(): void {
   });
 }
 
-export async function startServerPair(): Promise<ServerPair> {
+/** Starts an etcd with one member, and does not wait for it to listen. */
+export async function startEtcd(): Promise<{ port: number; etcdProcess: RunningProcess }> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-etcd-"));
   const [port = 0, peerPort = 0] = await freePorts(2);
   const address = `http://127.0.0.1:${port}`;
@@ -53,6 +60,11 @@ export async function startServerPair(): Promise<ServerPair> {
     "etcd",
     Object.entries(options).map(([name, value]) => `--${name}=${value}`),
   );
+  return { port, etcdProcess };
+}
+
+export async function startServerPair(): Promise<ServerPair> {
+  const { port, etcdProcess } = await startEtcd();
   const theirs = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
   const cluster = await startCluster(1);
   const ours = (await cluster.leader()).client;

@@ -95,7 +95,9 @@ export function* keepAlive(
   let dueMs = sentMs + intervalMs;
   let latencyMs = 0;
   const leftMs = (): number => renewedMs + ttlMs / speed() - timers.nowMs();
-  const lapse = (): void => lostController.abort("the lease was not renewed within its TTL");
+  let cause = "";
+  const lapse = (): void =>
+    lostController.abort(`the lease was not renewed within its TTL${cause}`);
   // The expiry has a timer of its own, so that no pause or slow call can delay `lost`.
   function* expire(): Coroutine {
     while (!signal.aborted && leftMs() > 0) {
@@ -122,8 +124,12 @@ export function* keepAlive(
     if (signal.aborted || timeoutMs <= 0) break;
     const limits = { timeoutMs, intervalMs: ttlMs / speed() / 6, latencyMs };
     const { renewed, startedMs, channel } = yield* hedge(timers, limits, renew);
-    if (renewed.outcome !== "ok") dueMs = timers.nowMs() + RETRY_DELAY_MS;
-    else if (renewed.value.TTL > 0n) {
+    if (renewed.outcome !== "ok") {
+      dueMs = timers.nowMs() + RETRY_DELAY_MS;
+      // Unlike an outage, a server that cannot renew leases is a mistake that the user must fix.
+      if (renewed.code === "unimplemented") cause = `: ${renewed.message}`;
+    } else if (renewed.value.TTL > 0n) {
+      cause = "";
       [renewedMs, dueMs] = [startedMs, startedMs + intervalMs];
       latencyMs = timers.nowMs() - startedMs;
       onRenewed?.(renewed.endpoint, channel);
