@@ -152,6 +152,31 @@ test.each([
   expect(put).not.toHaveBeenCalled();
 });
 
+test.each(["", "+proto", "-text"])(
+  "a request of the type application/grpc-web%s has no effect, and learns where to go",
+  async (suffix) => {
+    const put = vi.fn<PutHandler>((_call, done) => done(null, {}));
+    const session = openSession((await serve(put)).address);
+    const stream = session.request({ ...PUT, "content-type": `application/grpc-web${suffix}` });
+    expect((await once(stream.end(Buffer.alloc(5)), "response"))[0]).toMatchObject({
+      "content-type": "application/grpc-web+proto",
+      "grpc-status": String(status.UNIMPLEMENTED),
+      "grpc-message": expect.stringContaining("playground"),
+    });
+    expect(put).not.toHaveBeenCalled();
+  },
+);
+
+test.each(["+proto", ";charset=utf-8", " ; charset=utf-8", ", application/grpc"])(
+  "a request of the type application/grpc%s is served",
+  async (suffix) => {
+    const session = openSession((await serve((_call, done) => done(null, {}))).address);
+    const stream = session.request({ ...PUT, "content-type": `application/grpc${suffix}` });
+    const [trailers] = await once(stream.end(Buffer.alloc(5)).resume(), "trailers");
+    expect(trailers).toMatchObject({ "grpc-status": "0" });
+  },
+);
+
 test("the stream of a rejected request is closed even if the client never ends it", async () => {
   const { address, dial } = await serve((_call, done) => done(null, {}), {
     "grpc.max_concurrent_streams": 2,
