@@ -14,6 +14,11 @@ if (!existsSync(new URL("../packages/system/node_modules/commander", import.meta
   );
 } else if (!process.features.typescript) {
   refuse(`Raftarium expects Node.js 24 or newer, found ${process.version}. Install a newer one.`);
+} else if (script === "test" && !existsSync(new URL("../node_modules/vitest", import.meta.url))) {
+  refuse(
+    "The tests need the development dependencies, which `install --prod` omits. " +
+      "This command installs them:\n\n    npx --yes pnpm@12 install\n",
+  );
 }
 
 /** @param {string} message */

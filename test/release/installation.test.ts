@@ -70,6 +70,24 @@ test("pnpm installs a working package from the tarball", async () => {
   await expectPlaygroundWorks(project);
 });
 
+test("`install --prod` suffices for `dev`, and `test` then says what to install", async () => {
+  const project = createProject();
+  const pnpm = ["--yes", "pnpm@12", "--dir", "clone"];
+  project.exec("git", "clone", "--quiet", root, "clone");
+  project.exec("npx", ...pnpm, "install", "--prod");
+  const playground = await playgroundOf(project.start("npx", ...pnpm, "dev", "--port=0"));
+  await using browser = await launchBrowser();
+  try {
+    const page = await browser.newPage();
+    await page.goto(playground.url);
+    await page.getByRole("button", { name: "Put", exact: true }).click();
+    await page.getByRole("region", { name: "Result" }).getByText("Committed").waitFor();
+  } finally {
+    await playground.close();
+  }
+  expect(() => project.exec("npx", ...pnpm, "test")).toThrow("npx --yes pnpm@12 install\n");
+});
+
 test.each(["22.13.1", "22", "20"])(
   "the package works when started with Node.js %s",
   async (version) => {
