@@ -1,4 +1,6 @@
 /** Follows the rest of "Change the algorithm" on real processes, and makes mistakes while editing. */
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startChildProcess } from "../processes/spawn.ts";
 import {
@@ -47,6 +49,36 @@ test.for([CORE, "packages/server/src/process.ts"])(
     await leader().waitFor();
   },
 );
+
+test("an edit is offered if an editor replaces the file, and withdrawn after an undo", async () => {
+  const file = "apps/node/src/main.ts";
+  const offer = button("Start over with your edit");
+  const original = readFileSync(join(checkout, file), "utf8");
+  // A watcher can lose a file once it has been replaced, so replace it twice.
+  for (const text of [`${original}console.log(1);`, `${original}console.log(2);`]) {
+    writeFileSync(join(checkout, `${file}~`), text);
+    renameSync(join(checkout, `${file}~`), join(checkout, file));
+    await offer.waitFor();
+    save(file);
+    await offer.waitFor({ state: "detached" });
+  }
+});
+
+test("an edit without a file event is found when the page regains the focus", async () => {
+  // Vite's watcher ignores folders of this name, as if the file system sent no events.
+  const folder = join(checkout, "apps/node/src/test-results");
+  const offer = button("Start over with your edit");
+  mkdirSync(folder);
+  writeFileSync(join(folder, "unwatched.ts"), "if (true {");
+  save("apps/node/src/main.ts", "", 'import "./test-results/unwatched.ts";\n');
+  await page.locator("vite-error-overlay").waitFor();
+  writeFileSync(join(folder, "unwatched.ts"), "console.log(1);");
+  await page.evaluate('dispatchEvent(new Event("focus"))');
+  await page.locator("vite-error-overlay").waitFor({ state: "detached" });
+  await offer.waitFor();
+  save("apps/node/src/main.ts");
+  await offer.waitFor({ state: "detached" });
+});
 
 test("an exception while the core loads is shown until it is undone", async () => {
   save(CORE, "", "oops;");

@@ -15,6 +15,9 @@ export const editsStore = createStore<Edits>({ isStaleByPid: {}, staleNodeIds: [
 
 import.meta.hot?.on("raftarium:edits", editsStore.set);
 import.meta.hot?.send("raftarium:subscribe");
+// Some file systems, such as /mnt/c under WSL, send no events to Vite's watcher.
+if (import.meta.hot)
+  window.addEventListener("focus", () => import.meta.hot?.send("raftarium:focus"));
 
 /**
  * Returns true if the page's source code is not the code that a node ran.
