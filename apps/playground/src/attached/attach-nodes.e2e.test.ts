@@ -14,6 +14,15 @@ import { createAttachedRun, type ClusterRun } from "../cluster-run.ts";
 const token = "a-token-that-is-long-enough";
 const POLL = { timeout: 60_000 };
 
+/** Fails with the step's name if the step hangs. The test's own timeout would not name it. */
+function step<Result>(name: string, work: Promise<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const error = new Error(`expected to ${name} within ${POLL.timeout} ms, but the step hangs`);
+    const timer = setTimeout(() => reject(error), POLL.timeout);
+    work.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
 async function attach(address: string, user?: AttachOptions["user"]) {
   const lines: string[] = [];
   const replace = vi.fn<(next: ClusterRun) => void>();
@@ -22,7 +31,7 @@ async function attach(address: string, user?: AttachOptions["user"]) {
     (line) => void lines.push(line),
     replace,
   );
-  onTestFinished(() => run.close());
+  onTestFinished(() => step("disconnect attach", run.close()));
   await run.start();
   return { ...run, replace, output: () => lines.join("\n") };
 }
@@ -45,16 +54,19 @@ test("missing or rejected credentials are named, and every member is still obser
 });
 
 test("faults stay off after the host of attach has slept, but a new fault applies", async () => {
-  await using nodes = await startCluster({ nodes: 2, attach: { token, control: true } });
-  const { cluster, output, stream } = await attach(nodes.endpoints[0]!);
+  const settings = { nodes: 2, attach: { token, control: true } };
+  const nodes = await step("start the nodes", startCluster(settings));
+  // These hooks run in reverse order, so attach disconnects first, and cannot keep the nodes frozen.
+  onTestFinished(() => step("stop the nodes", nodes.stop()));
+  const { cluster, output, stream } = await step("attach", attach(nodes.endpoints[0]!));
   await expect.poll(() => cluster.processes(), POLL).toHaveLength(2);
-  await cluster.setFrozen(true);
-  await cluster.partition([[1], [2]]);
+  await step("freeze the cluster", cluster.setFrozen(true));
+  await step("partition the cluster", cluster.partition([[1], [2]]));
   // Only the wall clock advances during sleep.
   vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 60_000 });
   onTestFinished(() => void vi.useRealTimers());
-  await cluster.setSpeed(0.5);
-  await stream.caughtUp();
+  await step("set the speed", cluster.setSpeed(0.5));
+  await step("observe the new speed", stream.caughtUp());
   expect(stream.view()).toMatchObject({ frozen: false, speed: 0.5 });
   expect(stream.view().links.size).toBe(0);
   expect(output()).toContain("The injected faults have expired");
