@@ -3,6 +3,7 @@
  * Raftarium and etcd. Requests go either to all nodes, as client libraries send them, or only to
  * the leader.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Member, TestCluster } from "../../test/e2e/processes/cluster.ts";
 import type { EtcdCluster } from "./etcd.ts";
 import type { LoadClient } from "./go-client.ts";
@@ -29,6 +30,8 @@ export interface ComparisonOptions {
   readonly rounds: number;
   /** The warm-up time for each operation before measurement starts. */
   readonly warmUpSeconds: number;
+  /** If set, all clusters are idle for this long before each round. */
+  readonly pauseSeconds?: number;
 }
 
 export interface Measurement extends LoadResult {
@@ -49,7 +52,11 @@ export interface ComparisonRow extends Workload {
   readonly ratios: Readonly<Record<keyof typeof RATIOS, number>> | null;
   /** The same ratios with their confidence intervals. */
   readonly intervals: Readonly<Record<keyof typeof RATIOS, Ratio>> | null;
+  /** With a pause, the ratio of each cluster's throughput after it to that before it, by name. */
+  readonly ratiosToSteady?: Readonly<Record<string, Ratio>>;
 }
+
+type Rounds = ReadonlyMap<BenchCluster, readonly Measurement[]>;
 
 export function benchClusters(
   ours: TestCluster,
@@ -115,21 +122,52 @@ export async function compare(
     for (const target of options.targets) {
       for (const clients of options.clients) {
         const workload = { operation, target, clients };
-        const results = new Map(clusters.map((cluster) => [cluster, [] as Measurement[]]));
-        for (let round = 0; round < options.rounds; round += 1) {
-          for (const cluster of round % 2 === 0 ? clusters : clusters.toReversed()) {
-            results
-              .get(cluster)!
-              .push(await measureRound(cluster, client, workload, options.seconds));
-          }
-        }
-        const row = rowOf(workload, results);
+        const { results, steady } = await measureRounds(clusters, client, workload, options);
+        const row = {
+          ...rowOf(workload, results),
+          ...(options.pauseSeconds !== undefined && {
+            ratiosToSteady: compareThroughput(results, steady),
+          }),
+        };
         rows.push(row);
         for (const line of [...describeRow(row), ...describeRatios(results)]) log(line);
       }
     }
   }
   return rows;
+}
+
+/** With a pause, each cluster is warmed up again and measured before it, which gives `steady`. */
+async function measureRounds(
+  clusters: readonly BenchCluster[],
+  client: LoadClient,
+  workload: Workload,
+  { rounds, seconds, warmUpSeconds, pauseSeconds }: ComparisonOptions,
+): Promise<{ results: Rounds; steady: Rounds }> {
+  const results = new Map(clusters.map((cluster) => [cluster, [] as Measurement[]]));
+  const steady = new Map(clusters.map((cluster) => [cluster, [] as Measurement[]]));
+  for (let round = 0; round < rounds; round += 1) {
+    const ordered = round % 2 === 0 ? clusters : clusters.toReversed();
+    if (pauseSeconds !== undefined) {
+      for (const cluster of ordered) {
+        await measureRound(cluster, client, workload, warmUpSeconds);
+        steady.get(cluster)!.push(await measureRound(cluster, client, workload, seconds));
+      }
+      await sleep(pauseSeconds * 1000);
+    }
+    for (const cluster of ordered)
+      results.get(cluster)!.push(await measureRound(cluster, client, workload, seconds));
+  }
+  return { results, steady };
+}
+
+function compareThroughput(results: Rounds, steady: Rounds): Record<string, Ratio> {
+  return Object.fromEntries(
+    [...results].map(([cluster, rounds]) => [
+      cluster.name,
+      ratioOf(rounds.map(RATIOS.throughput), steady.get(cluster)!.map(RATIOS.throughput)),
+    ]),
+  );
 }
 
 export async function measureRound(
@@ -158,10 +196,7 @@ export const RATIOS = {
   "processor time": ({ processorUs: each }: Measurement) => sum(each),
 };
 
-function rowOf(
-  workload: Workload,
-  results: ReadonlyMap<BenchCluster, readonly Measurement[]>,
-): ComparisonRow {
+function rowOf(workload: Workload, results: Rounds): ComparisonRow {
   const [ours = [], theirs] = results.values();
   const byFigure = <Value>(pick: (ratio: Ratio) => Value) =>
     theirs === undefined
@@ -196,18 +231,22 @@ function meanOf(rounds: readonly Measurement[]): Measurement {
   };
 }
 
-function describeRow({ operation, target, clients, results }: ComparisonRow): string[] {
+function describeRow(row: ComparisonRow): string[] {
+  const { operation, target, clients, results, ratiosToSteady = {} } = row;
   const where = target === "all" ? "sending to all nodes" : "sending to the leader";
   return [
     `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
     ...Object.entries(results).map(
       ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasurement(measured)}`,
     ),
+    ...Object.entries(ratiosToSteady).map(
+      ([name, ratio]) => `  ratio of ${name} to its rate before the pause: ${formatRatio(ratio)}`,
+    ),
   ];
 }
 
 /** Describes the ratios of the first cluster to each of the others. */
-function describeRatios(results: ReadonlyMap<BenchCluster, readonly Measurement[]>): string[] {
+function describeRatios(results: Rounds): string[] {
   const [ours = []] = results.values();
   return [...results].slice(1).map(([{ name }, theirs]) => {
     const ratios = Object.entries(RATIOS).map(
