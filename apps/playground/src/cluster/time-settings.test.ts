@@ -80,10 +80,13 @@ test.each<[string, (started: ReturnType<typeof start>) => Promise<void>]>([
       expect(started.time.extraDelayMs()).toBe(0);
       await started.time.setSpeed(SLOW, true);
       await started.time.setTiming({ ...DEFAULT_TIMING, preVote: false, checkQuorum: false });
+      await started.time.setTiming({ ...DEFAULT_TIMING, electionTimeoutMaxMs: 900 }, true);
       await started.stream.caughtUp();
       expect(started.stream.view().extraDelayMs).toBe(20);
     }
     await change(started);
+    // The page's panel does not bring the delay back either.
+    await started.time.setTiming(DEFAULT_TIMING, true);
     await expect.poll(() => started.stream.view().extraDelayMs).toBeUndefined();
     expect(started.time.speed()).toBe(SLOW);
   }

@@ -53,10 +53,10 @@ export function withRecording(
 ): ClusterCommands {
   return {
     ...commands,
-    async act(action) {
+    async act(action, options) {
       const nowMs = performance.now();
       recorder.begin();
-      const result = await commands.act(action);
+      const result = await commands.act(action, options);
       if (result.ok) recorder.record(action, nowMs);
       return result;
     },

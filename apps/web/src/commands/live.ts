@@ -61,7 +61,7 @@ export function createLiveCommands(transport: Transport): ClusterCommands {
   const pending = new Map<string, AbortController>();
   const commands: ClusterCommands = {
     unavailable: null,
-    async act(action) {
+    async act(action, options) {
       if (action.kind === "request") {
         const stop = new AbortController();
         pending.set(action.request.requestId, stop);
@@ -74,7 +74,7 @@ export function createLiveCommands(transport: Transport): ClusterCommands {
         pending.get(action.requestId)?.abort();
         return COMMAND_SUCCEEDED;
       }
-      return command(formatAction(action), () => send(action));
+      return command(formatAction(action), () => send({ ...action, ...options }));
     },
     sendRequest,
     readKeys: createKeyReader(transport),

@@ -43,8 +43,10 @@ function HealAll() {
       reason={commands.unavailable ?? (faulty || hasAutopilot ? null : "There is nothing to heal.")}
       onClick={() => {
         uiStore.change({ autopilotSeed: null });
-        const { view } = timeline.getState();
-        return combineResults(resetAllActions(view).map((action) => commands.act(action)));
+        const actions = resetAllActions(timeline.getState().view);
+        return combineResults(
+          actions.map((action) => commands.act(action, { keepExtraDelay: true })),
+        );
       }}
     />
   );

@@ -45,7 +45,8 @@ export function useSettingChange(): (change: SettingChange) => void {
     const { live, view } = timeline.getState();
     const commands = live && shownCommands.unavailable === null ? source.commands : shownCommands;
     const actions = change(live ? present() : view);
-    const { ok, message } = await combineResults(actions.map((action) => commands.act(action)));
+    const results = actions.map((action) => commands.act(action, { keepExtraDelay: true }));
+    const { ok, message } = await combineResults(results);
     if (!ok) return showNotice(message);
     const endMs = performance.now() + REPORT_TIMEOUT_MS;
     while (performance.now() < endMs && !actions.every((action) => isReported(action, present())))
