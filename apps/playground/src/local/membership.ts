@@ -46,7 +46,10 @@ export function createMembershipManager(options: MembershipOptions) {
 
   /** Joins run one at a time, because each allocates an id and an address. */
   const join = (operation: string, preferredAddress?: string): Promise<number> =>
-    enqueue(() => startLearner(options, changes, operation, preferredAddress));
+    enqueue(() => {
+      checks.requireCapacity(operation);
+      return startLearner(options, changes, operation, preferredAddress);
+    });
 
   async function checkAndRemove(
     operation: string,
@@ -76,7 +79,6 @@ export function createMembershipManager(options: MembershipOptions) {
       const operation = "add a node";
       checks.requireNotFrozen(operation);
       checks.requireLeader(operation);
-      checks.requireCapacity(operation);
       const nodeId = await join(operation);
       await promotion.promoteWithTimeout(nodeId);
       return nodeId;
@@ -108,7 +110,6 @@ export function createMembershipManager(options: MembershipOptions) {
     async addAt(address: string): Promise<number> {
       const operation = "add a node";
       checks.requireNotFrozen(operation);
-      checks.requireCapacity(operation);
       const nodeId = await join(operation, address);
       promoteInBackground(nodeId);
       return nodeId;

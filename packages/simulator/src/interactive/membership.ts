@@ -30,7 +30,7 @@ export interface MembershipChangerPorts extends Pick<
 interface NewNodeOptions {
   /** If true, the node gets healthy links and is promoted, as in versions up to 0.8.0. */
   readonly isLegacy: boolean;
-  readonly replacesLearner: boolean;
+  readonly replaces: "voter" | "learner" | null;
 }
 
 export type ActionResultCallback = (result: ActionResult) => void;
@@ -50,10 +50,10 @@ export class MembershipChanger {
 
   add(isLegacy: boolean, done: ActionResultCallback): void {
     if (leaderOf(this.#ports.fleet) === null) rejectWithoutLeader("add a node", done);
-    else this.#add({ isLegacy, replacesLearner: false }, done);
+    else this.#add({ isLegacy, replaces: null }, done);
   }
 
-  #add({ isLegacy, replacesLearner }: NewNodeOptions, done: ActionResultCallback): void {
+  #add({ isLegacy, replaces }: NewNodeOptions, done: ActionResultCallback): void {
     const { fleet, joinLinks, joinSite } = this.#ports;
     const operation = "add a node";
     const count = fleet.all.filter(({ retired }) => !retired).length;
@@ -72,8 +72,11 @@ export class MembershipChanger {
           joinSite(nodeId);
           if (!isLegacy) joinLinks(nodeId);
           fleet.join(nodeId).start();
+        } else if (replaces === null && !isLegacy) {
+          const found = `but node ${nodeId} was being added; try again`;
+          return rejectAction(operation, `expected one new node at a time, ${found}`, done);
         }
-        if (replacesLearner && !isLegacy) done(ACTION_SUCCEEDED);
+        if (replaces === "learner" && !isLegacy) done(ACTION_SUCCEEDED);
         else this.#promote(nodeId, done);
       },
     );
@@ -120,7 +123,7 @@ export class MembershipChanger {
     this.remove(nodeId, (result) => {
       if (!result.ok) return done(result);
       this.#ports.emit(0, wipeReportOf(nodeId));
-      this.#add({ isLegacy, replacesLearner: learners.includes(nodeId) }, done);
+      this.#add({ isLegacy, replaces: learners.includes(nodeId) ? "learner" : "voter" }, done);
     });
   }
 

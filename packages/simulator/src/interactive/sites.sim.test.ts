@@ -117,10 +117,13 @@ test("sites outlast Heal all and membership changes, and end with the action for
   expect(putAt(sim, 8).tookUs).toBeLessThan(35_000);
 });
 
-test("two overlapping requests to add a node place it in only one site", () => {
+test("of two overlapping requests to add a node, one places it in a site and one is refused", () => {
   const sim = clusterIn([2, 2, 1]);
-  for (let count = 0; count < 2; count += 1) sim.cluster.act({ kind: "add-node" });
+  const messages: string[] = [];
+  for (let count = 0; count < 2; count += 1)
+    sim.cluster.act({ kind: "add-node" }, ({ message }) => messages.push(message));
   const { sites } = sim.run(3).view;
+  expect(messages.toSorted()).toEqual(["", expect.stringContaining("node 6 was being added")]);
   expect(sites?.groups.flatMap(({ nodeIds }) => nodeIds)).toEqual([1, 2, 3, 4, 5, 6]);
 });
 
