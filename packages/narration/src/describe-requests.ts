@@ -5,7 +5,7 @@ import { countedEvent, feedEvent } from "./feed-event.ts";
 import type { FeedEvent, ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
 import { isLeaseMaintenance, displayedProgramName } from "./programs.ts";
-import { stripEtcdPrefix, formatDuration } from "./format.ts";
+import { stripEtcdPrefix, formatElapsed } from "./format.ts";
 
 type RequestSummary = Pick<RequestView, "description" | "intent">;
 
@@ -98,7 +98,7 @@ function describeResponse({
     const underLoad = many("does not know the outcome of");
     return feedEvent(nodeId, words, { isBarrier: false, underLoad });
   }
-  const after = `after ${formatDuration(durationUs / 1000)}`;
+  const after = `after ${formatElapsed(durationUs / 1000, request?.steadySpeed)}`;
   const stale = request === undefined ? null : staleReadOf(request, nodeId, view.nodes);
   if (stale === null) {
     const more = { tone: "quiet", isBarrier: false, underLoad: null } as const;

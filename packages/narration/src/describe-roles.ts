@@ -4,7 +4,7 @@ import type { RoleReason, Term } from "@raftarium/raft";
 import { traceOnlyEvent, feedEvent, sharedEvent } from "./feed-event.ts";
 import type { FeedEvent, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, strongTerm } from "./spans.ts";
-import { formatDuration } from "./format.ts";
+import { formatElapsed } from "./format.ts";
 
 type Change = ObservationInContext<"role-changed">;
 
@@ -22,16 +22,14 @@ export function describeRole(change: Change): FeedEvent | null {
 }
 
 /**
- * Formats a tick count in seconds. A leader has no timer, so the tick duration may be taken from
- * another node. In slow motion, the cluster time is added, because the settings use that clock.
+ * Formats a tick count as a duration. A leader has no timer, so the tick duration may be taken from
+ * another node.
  */
 export function formatTicks({ view, node }: Change, ticks: number): string {
   const timed = [node, ...view.nodes].find((other) => (other?.timer?.tickUs ?? 0) > 0);
   const tickUs = timed?.timer?.tickUs ?? 0;
   if (tickUs === 0) return `${ticks} ticks`;
-  const elapsed = formatDuration((ticks * tickUs) / 1000);
-  const clusterMs = Math.round((ticks * tickUs * view.speed) / 1000);
-  return view.speed === 1 ? elapsed : `${elapsed} (${clusterMs} ms of cluster time)`;
+  return formatElapsed((ticks * tickUs) / 1000, view.speed);
 }
 
 /** The role-change reasons whose text has the node itself as its implied subject. */

@@ -135,13 +135,15 @@ test("the feed marks a stale read and shows the committed value", () => {
   };
   applied(5, 6, "9");
   applied(1, 6, "9");
-  expect(read("a", true)).toBe("Node 5 responded to its client after 1 ms");
+  expect(read("a", true)).toBe("Node 5 responded to its client after 0.1 ms (1 ms at 0.05×)");
   applied(1, 7, "10");
-  expect(read("b", true)).toBe("Node 5 answered get x after 1 ms: 9, stale: 10 is committed");
-  expect(read("c", false)).toBe("Node 5 responded to its client after 1 ms");
+  expect(read("b", true)).toBe(
+    "Node 5 answered get x after 0.1 ms (1 ms at 0.05×): 9, stale: 10 is committed",
+  );
+  expect(read("c", false)).toBe("Node 5 responded to its client after 0.1 ms (1 ms at 0.05×)");
   applied(1, 8, null);
   expect(read("d", true)).toBe(
-    "Node 5 answered get x after 1 ms: 9, stale: its deletion is committed",
+    "Node 5 answered get x after 0.1 ms (1 ms at 0.05×): 9, stale: its deletion is committed",
   );
 });
 

@@ -19,7 +19,7 @@ describe("elections", () => {
     emit(5, becameRole("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
     expect(texts()).toEqual([
       "Node 5 sent RequestVote for term 2: a quorum granted its PreVote",
-      "Node 5 timed out after 8.2 s (410 ms of cluster time); started PreVote for term 2",
+      "Node 5 timed out after 410 ms (8.2 s at 0.05×); started PreVote for term 2",
     ]);
   });
 
@@ -114,7 +114,7 @@ describe("elections", () => {
     emit(1, becameRole("follower", 3, { kind: "heard-term", from: 2 }));
     emit(2, becameRole("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
     expect(texts()).toEqual([
-      "Node 2 stepped down: it heard from no quorum for 12.0 s (600 ms of cluster time)",
+      "Node 2 stepped down: it heard from no quorum for 600 ms (12.0 s at 0.05×)",
       "Node 1 stepped down: it discovered term 3 from node 2",
     ]);
   });
@@ -170,7 +170,7 @@ describe("writes", () => {
     const response = { outcome: "ok", detail: "", durationUs: 620_000 } as const;
     emit(2, { kind: "request-finished", requestId: "a", ...response });
     expect(texts().slice(0, -1)).toEqual([
-      "Node 2 responded to its client after 620 ms",
+      "Node 2 responded to its client after 31 ms (620 ms at 0.05×)",
       "Node 3 committed index 15: on 3 of 5 disks",
       "Nodes 1, 3 and 4 stored index 15",
       "A client asked node 2 to put fruit = pear; node 2 forwarded it to node 3",

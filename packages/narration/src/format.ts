@@ -127,6 +127,20 @@ export function formatDuration(ms: number): string {
   return rounded < 1000 ? `${rounded} ms` : `${(ms / 1000).toFixed(1)} s`;
 }
 
+/** Formats how long a viewer waits for some cluster time, as " (3.1 s at 0.05×)", in slow motion. */
+export function formatWait(clusterMs: number, speed = 1): string {
+  return speed === 1 ? "" : ` (${formatDuration(clusterMs / speed)} at ${speedText(speed)})`;
+}
+
+/**
+ * Formats a time on the viewer's clock in cluster time, such as "155 ms (3.1 s at 0.05×)".
+ * @param speed the speed throughout, or undefined if it is unknown, changed or was zero.
+ */
+export function formatElapsed(elapsedMs: number, speed: number | undefined): string {
+  if (speed === undefined) return `${formatDuration(elapsedMs)} on your clock`;
+  return formatDuration(elapsedMs * speed) + formatWait(elapsedMs * speed, speed);
+}
+
 export function capitalized(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }

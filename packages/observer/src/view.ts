@@ -248,10 +248,8 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
   readonly detail: string;
   readonly durationUs: number;
   readonly finishedAtUs: number | null;
-  /** The speed of a cluster with sites. Omitted if it changed or time froze during the request. */
+  /** The cluster's speed. Omitted if it changed or time froze during the request. */
   readonly steadySpeed?: number;
-  /** Set if the links had a delay that only makes messages visible. A simulation always has one. */
-  readonly addedDelay?: "slow-motion" | "simulation";
   /** True if the client had canceled the request, or if its own timeout ended the request. */
   readonly clientGaveUp?: boolean;
   /** Set if the request was a serializable read that returned a stale value. */

@@ -1,10 +1,11 @@
-/** Tests the Outages tab on a simulated cluster, and its writer on real processes. */
-import { describe, expect, test } from "vitest";
+/** Tests the Outages tab on a simulated cluster, and the tutorial's order and the writer on real processes. */
+import { describe, expect, onTestFinished, test } from "vitest";
+import { startPlayground } from "../processes/playground.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { boxesOf, findOverlaps } from "./bounding-boxes.ts";
 import {
   displayedLeaderId,
-  nodeButton,
+  clientResult,
   page,
   playground,
   useLivePage,
@@ -23,9 +24,11 @@ describe("a simulated cluster", () => {
     const link = button(/ without writes$/);
     const duration = (await link.innerText()).replace(" without writes", "");
     await link.press("Enter");
-    await heading(`Writes stopped for ${duration} when node ${leaderId} crashed.`).waitFor();
-    await button("Heal all").click();
-    await nodeButton(leaderId, "running").waitFor();
+    await heading(
+      new RegExp(`^Writes stopped for ${duration} \\(.* at 0.5×\\) when node ${leaderId} crashed`),
+    ).waitFor();
+    await button("Start steady writes").click();
+    await page.locator('[data-put="ok"]').first().waitFor();
     await button("Freeze").click();
     await button("Simulate 200 leader crashes").click();
     await heading(/^Half of 200 runs recovered within \d+ ms/).waitFor();
@@ -41,11 +44,15 @@ describe("a simulated cluster", () => {
   });
 
   test("a click on the plot shows that moment, and the tab fits a phone", async () => {
+    await page.getByText("Other outages (1)").click();
     await button(/^Writes stopped for /).click();
     await page.locator('rect[data-part="timer"]').click();
-    await heading(/^Writes have been stopped for \d+ ms: the nodes wait for an election/).waitFor();
+    await heading(
+      /^Writes have been stopped for \d+ ms .*: the nodes wait for an election/,
+    ).waitFor();
     await page.locator(".plot-playhead").waitFor({ state: "attached" });
     await page.setViewportSize({ width: 320, height: 640 });
+    await page.getByRole("tablist").waitFor({ state: "hidden" });
     const parts = ".outages :is(h2, .button, .plot, table, .plot-caption)";
     expect(findOverlaps(await boxesOf(page, parts))).toEqual([]);
     const overflows = `[...document.querySelectorAll(".outages, .sheet-bar")].map((each) => each.scrollWidth > 320)`;
@@ -79,5 +86,40 @@ describe("real processes", () => {
     expect([...requests.values()]).toEqual([]);
     // The test itself is a client, because it starts the elections.
     expect(clients.filter(({ pid }) => pid !== process.pid)).toEqual([]);
+  });
+
+  test("the tutorial's crash is marked, and a longer random range raises the median", async () => {
+    // The fixture that elects the shared playground's leader would end the extra delay.
+    const fresh = await startPlayground(["--nodes", "3"]);
+    onTestFinished(async () => {
+      await page.goto("about:blank");
+      await fresh.close();
+    });
+    const simulate = async (): Promise<number> => {
+      await button("Simulate 200 leader crashes").click();
+      await button("Stop simulating").waitFor();
+      await button("Stop simulating").waitFor({ state: "detached" });
+      return Number(/(\d+) ms/.exec(await heading(/^Half of 200 runs/).innerText())![1]);
+    };
+    await page.goto(fresh.url);
+    await displayedLeaderId();
+    await button("Put").click();
+    await clientResult()
+      .getByText(/took \d+ ms \(.* at 0\.05×\)/)
+      .waitFor();
+    await button("Crash the leader").click();
+    await page.getByRole("tab", { name: "Outages" }).click();
+    const sentence = await heading(/^Writes stopped for .* at 0\.05×\) when node/).innerText();
+    const medianMs = await simulate();
+    await page.getByText(`Your crash took ${/for (.*) \(/.exec(sentence)![1]}.`).waitFor();
+    expect(await page.locator(".own-crash").count()).toBe(1);
+
+    await button("Faults and settings").click();
+    await page.getByRole("combobox", { name: "Random range" }).selectOption({ label: "600 ms" });
+    await page.getByText("A follower campaigns after 300 to 900 ms").waitFor();
+    expect(await simulate()).toBeGreaterThan(medianMs);
+    await button("Heal all").click();
+    await page.getByText("A follower campaigns after 300 to 600 ms").waitFor();
+    expect(await fresh.view()).toMatchObject({ extraDelayMs: 20 });
   });
 });

@@ -55,7 +55,7 @@ test("a put that its program gives up on in slow motion has a duration, and brin
   await page.getByText("timed out, because the cluster runs in slow motion (0.01×)").waitFor();
   await page
     .getByRole("listitem")
-    .filter({ hasText: /a = b.*took .* with slow motion's delays/ })
+    .filter({ hasText: /a = b.*took .* at 0\.01×\)/ })
     .waitFor();
   await button("Switch to real time").click();
   await expect.poll(() => speed().inputValue()).toBe("1");

@@ -6,6 +6,7 @@ import {
   describeOutage,
   describeWriterWait,
   divideOutage,
+  formatIncident,
   nodeOutcomesOf,
   spansToText,
 } from "@raftarium/narration";
@@ -53,12 +54,12 @@ class Run {
   }
 
   get sentences(): readonly string[] {
-    const now = this.recording.availability.instantAt(this.cluster.nowUs);
+    const { availability } = this.recording;
     return this.outages.map((outage) =>
       spansToText(
         outage.end
-          ? describeOutage(outage)
-          : describeOpenOutage(outage, this.recording.view(), now),
+          ? describeOutage(outage, availability)
+          : describeOpenOutage(outage, this.recording.view(), availability, this.cluster.nowUs),
       ),
     );
   }
@@ -91,6 +92,9 @@ class Run {
 
 const partEnds = (outage: Outage): readonly number[] =>
   divideOutage(outage).map(({ offsetMs, durationMs }) => offsetMs + durationMs);
+
+const listObservations = ({ received }: SessionDriver): readonly Observation[] =>
+  received.flatMap((each) => (each.kind === "observations" ? each.observations : []));
 
 function record(
   observations: readonly Observation[],
@@ -135,8 +139,15 @@ describe("an outage's sentence", () => {
     const run = new Run().act(crash(2), pause(3)).wait(1000);
     run.act({ kind: "resume", nodeId: 3 }, cutOff(4)).wait(1000).act({ kind: "heal" }).wait(500);
     expect(run.sentences).toEqual([]);
-    const faults = run.recording.availability.faults.slice(-3);
-    expect(faults.map(({ kind }) => kind)).toEqual(["crashed", "paused", "links"]);
+    run.act({ kind: "restart", nodeId: 2 }).wait(100).act(cutOff(2, 3)).wait(100);
+    run.act({ kind: "link", link: { ...NO_LINK_FAULT, source: 4, target: 5, cut: true } });
+    expect(run.recording.availability.faults.slice(-5).map(formatIncident)).toEqual([
+      "node 2 crashed",
+      "node 3 was paused",
+      "node 4 was cut off",
+      "nodes 2 and 3 were cut off",
+      "links became faulty",
+    ]);
   });
 
   test("says why an outage lasts, and then separates the wait for a majority", () => {
@@ -238,10 +249,8 @@ test("the summaries of chunks give the same outages and puts as the observations
 });
 
 test("freezes, steps, changes of speed and a reload do not change a simulated outage", () => {
-  const measure = ({ received }: SessionDriver) => {
-    const all = received.flatMap((each) => (each.kind === "observations" ? each.observations : []));
-    return record(all).availability.outages.map(measureOutage);
-  };
+  const measure = (driver: SessionDriver) =>
+    record(listObservations(driver)).availability.outages.map(measureOutage);
   const driver = new SessionDriver().begin({ seed: 5, nodeCount: 5, actions: [] }, 1e6).wait(1);
   driver.send({ kind: "act", id: 1, action: crash(leaderOf(driver.view)!.nodeId) }).wait(2);
   driver.send({ kind: "speed", speed: { speed: 0.5, frozen: false } }).wait(0.1);
@@ -256,6 +265,24 @@ test("freezes, steps, changes of speed and a reload do not change a simulated ou
   const restored = new SessionDriver().send({ kind: "restore", kept: answer }).wait(0.1);
   expect(measure(restored)).toEqual(expected);
 });
+
+test.each([
+  [[], /^Writes stopped for \d+ ms \(\d\.\d s at 0\.1×\) when/],
+  [[{ speed: 0.2, frozen: false }], /^Writes stopped for \d+ ms when/],
+  [[true, false].map((frozen) => ({ speed: 0.1, frozen })), /^Writes stopped for \d+ ms when/],
+])(
+  "an outage's sentence adds the viewer's wait only at a steady speed: %j",
+  (changes, expected) => {
+    const driver = new SessionDriver();
+    driver.begin({ seed: 5, nodeCount: 3, actions: [] }, "leader", { speed: 0.1, frozen: false });
+    driver.wait(2).send({ kind: "act", id: 1, action: crash(leaderOf(driver.view)!.nodeId) });
+    for (const speed of changes) driver.wait(1).send({ kind: "speed", speed });
+    // A change after the outage has no effect on it.
+    driver.wait(9).send({ kind: "speed", speed: { speed: 1, frozen: false } });
+    const { availability } = record(listObservations(driver.wait(0.1)));
+    expect(spansToText(describeOutage(availability.outages[0]!, availability))).toMatch(expected);
+  },
+);
 
 test("an outage keeps its own hop delay after the settings have changed", () => {
   const sites: ClusterAction = { kind: "sites", groups: [[1, 2], [3, 4], [5]], roundTripMs: 30 };

@@ -62,7 +62,7 @@ test("a failover has two lines, and a past moment shows the election as it was t
   ]);
   expect(titlesAt(-5)).toEqual([]);
   expect(story.linesAt(view)[0]?.steps).toEqual([
-    "Node 2 stopped hearing from node 1, and its election timer ran out after 6.4 s (320 ms of cluster time).",
+    "Node 2 stopped hearing from node 1, and its election timer ran out after 320 ms (6.4 s at 0.05×).",
     "A majority granted node 2 a PreVote, so it requested votes for term 2.",
     "Node 3 voted for it, which gave it 2 votes, including its own.",
   ]);

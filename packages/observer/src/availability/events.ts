@@ -20,8 +20,10 @@ export interface Incident {
     | "transfer"
     | "membership"
     | "deposed";
-  /** The affected node, or 0 for a fault of links that cuts no leader off. */
+  /** The affected node, or 0 for a fault of links that cuts no node off. */
   readonly nodeId: NodeId;
+  /** All affected nodes, if several followers were cut off together. */
+  readonly nodeIds?: readonly NodeId[];
   /** The node's site, if it has several nodes and all of them are affected. */
   readonly site?: Site;
 }

@@ -106,6 +106,15 @@ export class AvailabilityHistory {
     return { atUs, clusterMs: Math.min(clusterMs, next?.clusterMs ?? Infinity) };
   }
 
+  /** Returns the speed during a period, or undefined if it changed or time was frozen. */
+  speedBetween(fromUs: number, toUs: number): number | undefined {
+    const [first, ...later] = this.#clock.slice(this.#findSegment(({ atUs }) => atUs <= fromUs));
+    if (first === undefined || first.atUs > fromUs || first.rate === 0) return undefined;
+    return later.some(({ atUs, rate }) => atUs < toUs && rate !== first.rate)
+      ? undefined
+      : first.rate;
+  }
+
   /** Converts a cluster time to a time on the observations' clock. */
   toObservedUs(clusterMs: number): number {
     const segment = this.#clock[this.#findSegment((each) => each.clusterMs <= clusterMs)];

@@ -4,7 +4,7 @@ import { activeHostFaults } from "../host-faults/generic.ts";
 import type { Observation } from "../observation.ts";
 import { partitionGroups, reachesMajority } from "../reachability.ts";
 import { siteOf } from "../settings/sites.ts";
-import { isAttached, nodeById, type ClusterView } from "../view.ts";
+import { isAttached, linksByKey, nodeById, type ClusterView } from "../view.ts";
 import { conditionsKey, listFaultyLinks, type FailoverConditions } from "./conditions.ts";
 import type { Incident, Uncertainty } from "./events.ts";
 
@@ -51,12 +51,30 @@ function detectLinkFault(
   const leader = nodeById(view, leaderId);
   if (leader === undefined || links.every((link) => known.has(conditionsKey({ links: [link] }))))
     return null;
-  if (leader.health !== "running" || reachesMajority(view, leader))
-    return isRepair ? null : { kind: "links", nodeId: 0 };
-  const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
-  const side = partitionGroups(nodeIds, view.links).find((group) => group.includes(leaderId))!;
+  const allIds = view.nodes.map(({ nodeId }) => nodeId);
+  const groups = partitionGroups(allIds, view.links);
+  if (leader.health === "running" && !reachesMajority(view, leader))
+    return cutOff(
+      { nodeId: leaderId },
+      groups.find((group) => group.includes(leaderId))!,
+      view,
+    );
+  if (isRepair) return null;
+  const earlier = new Set(partitionGroups(allIds, linksByKey(before.links)).map(String));
+  const side = groups.find(
+    (group) => group.length < allIds.length / 2 && !earlier.has(String(group)),
+  );
+  if (side === undefined) return { kind: "links", nodeId: 0 };
+  return cutOff({ nodeId: side[0]!, ...(side.length > 1 && { nodeIds: side }) }, side, view);
+}
+
+function cutOff(
+  subject: Omit<Incident, "kind">,
+  side: readonly NodeId[],
+  view: ClusterView,
+): Incident {
   return withSite(
-    { kind: "cut-off", nodeId: leaderId },
+    { kind: "cut-off", ...subject },
     view,
     (members) => members.length === side.length && members.every((id) => side.includes(id)),
   );

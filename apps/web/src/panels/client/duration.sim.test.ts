@@ -50,25 +50,8 @@ test.each([
   expect(detailsOf(driver.wait(3))).toBe("took 7.0 s on your clock");
 });
 
-test("a duration in one site names slow motion's delays, also after a return to real time", () => {
-  const driver = startPut(0.05, []).wait(3);
-  driver.send({ kind: "speed", speed: { speed: 1, frozen: false } });
-  expect(detailsOf(driver.wait(0.1))).toBe("took 7.0 s with slow motion's delays");
-});
-
-test.each([
-  [false, /^\d+ ms with slow motion's delays$/],
-  [true, /^0 ms$/],
-])("a read names those delays unless it is serializable (%s)", (serializable, expected) => {
-  const driver = startPut(0.05, []).wait(3);
-  const { nodeId } = leaderOf(driver.view)!;
-  const get = { operation: "get", key: "k", value: "", timeoutMs: 60_000 } as const;
-  driver.send({
-    kind: "ask",
-    id: 2,
-    request: { ...REQUEST_DEFAULTS, ...get, nodeId, serializable, requestId: "get" },
-  });
-  expect(formatObservedDuration(driver.wait(3).view, "get")).toMatch(expected);
+test("a result is also in cluster time without sites", () => {
+  expect(detailsOf(startPut(0.05, []).wait(3))).toMatch(/^took 2\d ms \(5\d\d ms at 0\.05×\)$/);
 });
 
 test("a request that this tab did not send has the duration that its node measured", () => {

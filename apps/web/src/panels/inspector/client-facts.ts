@@ -1,9 +1,10 @@
 /** Formats what the nodes know about a client, for the inspector. */
 import { fromBinaryString, nameOf, prefixEnd, labelOf } from "@raftarium/bytes";
-import { formatDuration } from "@raftarium/narration";
+import { formatElapsed } from "@raftarium/narration";
 import {
   formatList,
   leaseLeftMs,
+  type AvailabilityHistory,
   type ClientOutage,
   type ClientState,
   type ClusterView,
@@ -67,8 +68,11 @@ function formatCause(cause: OutageCause): string {
   }
 }
 
-export function formatOutage({ cause, fromUs, toUs }: ClientOutage): string {
-  const length =
-    toUs === null ? "ongoing" : formatDuration((toUs - fromUs) / 1000).replace(" ", "\u00A0");
-  return `${formatCause(cause)}, ${length}`;
+export function formatOutage(
+  { cause, fromUs, toUs }: ClientOutage,
+  history: AvailabilityHistory,
+): string {
+  if (toUs === null) return `${formatCause(cause)}, ongoing`;
+  const length = formatElapsed((toUs - fromUs) / 1000, history.speedBetween(fromUs, toUs));
+  return `${formatCause(cause)}, ${length.replace(" ", "\u00A0")}`;
 }

@@ -81,7 +81,7 @@ function Facts({ view, client }: ClientProps) {
       <TextButton title="Show this moment" onClick={() => seekTo(timeline, outage.fromUs)}>
         {formatClock(outage.fromUs - timeline.recording().startUs())}
       </TextButton>{" "}
-      {formatOutage(outage)}
+      {formatOutage(outage, timeline.recording().availability)}
     </>
   ));
   const findings = (view.findings ?? []).filter(isOwn).map((finding) => (

@@ -10,6 +10,8 @@ interface PlotProps {
   readonly label: string;
   /** The range of the horizontal axis, in milliseconds. */
   readonly domainMs: readonly [number, number];
+  /** If set, the axis shows signed times relative to this one. */
+  readonly originMs?: number;
   readonly yMax: number;
   readonly formatY: (value: number) => string;
   /** The room above the plotted area, in pixels. */
@@ -22,8 +24,11 @@ const MARGIN = { left: 48, right: 16, bottom: 19 };
 const PIXELS_PER_TICK = 80;
 
 const formatSeconds = (ms: number): string => `${ms / 1000} s`;
+const formatOffset = (ms: number): string =>
+  `${ms > 0 ? "+" : ms < 0 ? "−" : ""}${formatSeconds(Math.abs(ms))}`;
 
-export function Plot({ label, domainMs, yMax, formatY, top, onPick, children }: PlotProps) {
+export function Plot(props: PlotProps) {
+  const { label, domainMs, originMs, yMax, formatY, top, onPick, children } = props;
   const frame = useRef<HTMLDivElement>(null);
   const xAxis = useRef<SVGGElement>(null);
   const yAxis = useRef<SVGGElement>(null);
@@ -32,9 +37,9 @@ export function Plot({ label, domainMs, yMax, formatY, top, onPick, children }: 
   const x = scaleLinear(domainMs, [MARGIN.left, right]).clamp(true);
   const y = scaleLinear([0, yMax], [bottom, top]);
   useLayoutEffect(() => {
-    const times = axisBottom<number>(x)
+    const times = axisBottom<number>(x.copy().domain(domainMs.map((ms) => ms - (originMs ?? 0))))
       .ticks(width / PIXELS_PER_TICK)
-      .tickFormat(formatSeconds);
+      .tickFormat(originMs === undefined ? formatSeconds : formatOffset);
     const values = axisLeft<number>(y).ticks(2).tickFormat(formatY);
     select(xAxis.current!).call(times.tickSize(4));
     select(yAxis.current!).call(values.tickSize(MARGIN.left - right).tickPadding(6));
