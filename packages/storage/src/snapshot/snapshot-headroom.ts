@@ -20,6 +20,14 @@ const TICKS_TO_SETTLE = knob("headroom.ticksToSettle", 20, [2, 5]);
 const SNAPSHOT_TO_LOG_RATIO_MAX = 8;
 
 /**
+ * Checks of the free space are suspended while a received snapshot is installed and while storage
+ * settles afterward, because the disk then holds both that snapshot and the log that it replaces.
+ */
+type CheckState =
+  | { readonly kind: "active" | "installing" }
+  | { readonly kind: "settling"; readonly ticksLeft: number };
+
+/**
  * Keeps enough disk space free for the next snapshot. A log that filled the disk could never be
  * compacted again, so the disk is reported as full before that happens. The WAL grows by whole
  * segments, so by then the snapshot can lack a little more than one segment, which deletes must free.
@@ -39,13 +47,16 @@ export class SnapshotHeadroom {
   /** Free space is checked again after this many bytes have been written. */
   readonly #bytesPerCheck: number;
   readonly #segmentBytes: number;
-  /** The free and the reclaimable space at the last measurement. */
-  #availableBytes = Number.MAX_SAFE_INTEGER;
+  /**
+   * The free and the reclaimable space at the last measurement, or null if it is unknown. Unknown
+   * space counts as enough, because ENOSPC still reveals a full disk.
+   */
+  #availableBytes: number | null = null;
   /**
    * Is like `#availableBytes`, but never too high. A measurement can count a file twice while it is
    * being replaced or deleted, and misses part of a segment that is being created.
    */
-  #certainBytes = Number.MAX_SAFE_INTEGER;
+  #certainBytes: number | null = null;
   /** The bytes written to the log since the disk became full, or since a later snapshot. */
   #bytesWhileFull = 0;
   /** The last snapshot of each origin that ran out of space, and the size that it had reached. */
@@ -57,18 +68,14 @@ export class SnapshotHeadroom {
    * started.
    */
   #coveredBytes = 0;
-  /**
-   * Bytes written since free space was last checked. Starts at 1 so that the first tick detects a
-   * disk that is already full.
-   */
-  #uncheckedBytes = 1;
+  /** The bytes written since free space was last checked. */
+  #uncheckedBytes = 0;
+  /** False until the first check, which detects a disk that was already full at the start. */
+  #hasChecked = false;
   #ticks = TICKS_PER_CHECK.value;
-  /**
-   * Ticks remaining until free space checks resume. They are suspended because the disk briefly
-   * holds both a received snapshot and the log that it replaces.
-   */
-  #settlingTicks = 0;
-  #reportedBytes = Number.MAX_SAFE_INTEGER;
+  #checks: CheckState = { kind: "active" };
+  /** The state machine's estimate of its snapshot's size, or null if it has reported none. */
+  #reportedBytes: number | null = null;
   /**
    * True if free space beyond the next snapshot is less than that snapshot or two segments, and a
    * snapshot is worth taking now.
@@ -93,21 +100,23 @@ export class SnapshotHeadroom {
     // Require one extra segment of free space before writes resume. Otherwise the disk would be
     // full again after a few writes.
     io.requireForWritable((done) => {
-      if (this.#settlingTicks > 0) done(false);
-      else this.#measure((spareBytes) => done(spareBytes >= segmentBytes));
+      if (this.#checks.kind !== "active") done(false);
+      else this.#measure(() => done(this.#leaves(segmentBytes)));
     });
   }
 
   /** The expected size of the next snapshot. */
   get nextBytes(): number {
-    return Math.min(this.#reportedBytes, this.#snapshots.currentBytes + this.#bytesSinceSnapshot);
+    const bytesMax = this.#snapshots.currentBytes + this.#bytesSinceSnapshot;
+    return this.#reportedBytes === null ? bytesMax : Math.min(this.#reportedBytes, bytesMax);
   }
 
-  /** Implements `StorageSpace.roomBytes`. */
-  get roomBytes(): number {
+  /** Implements `StorageSpace.roomBytes`, or is null if the free space is unknown. */
+  get roomBytes(): number | null {
     // A full follower takes a few more entries, so that it serves reads and learns of deletes.
     if (!this.#io.writable)
       return Math.max(0, Math.floor(this.#segmentBytes / 4) - this.#bytesWhileFull);
+    if (this.#certainBytes === null) return null;
     // The log grows by whole segments, and an entry may enlarge the snapshot as much as the log.
     const spareBytes = this.#certainBytes - this.nextBytes - this.#segmentBytes;
     return Math.max(0, Math.floor((spareBytes - this.#uncheckedBytes) / 2));
@@ -115,13 +124,14 @@ export class SnapshotHeadroom {
 
   /** True if the expected size fits, or if space has returned, because that size may be too high. */
   get snapshotMayFit(): boolean {
-    const failedBytes = this.#failures.get("local")?.bytes ?? Infinity;
-    return this.#availableBytes >= Math.min(this.nextBytes, failedBytes + this.#segmentBytes);
+    if (this.#leaves(0)) return true;
+    const failure = this.#failures.get("local");
+    return failure !== undefined && this.#hasAvailable(failure.bytes + this.#segmentBytes);
   }
 
   /** Returns true if the next snapshot and two segments would fit with `bytes` less of free space. */
   canSpare(bytes: number): boolean {
-    return this.#availableBytes - bytes >= this.nextBytes + 2 * this.#segmentBytes;
+    return this.#leaves(bytes + 2 * this.#segmentBytes);
   }
 
   /** Returns true if the chunk begins a received snapshot that is known to exceed the free space. */
@@ -129,12 +139,15 @@ export class SnapshotHeadroom {
     if (origin !== "received" || offset > 0 || done) return false;
     const failure = this.#failures.get(origin);
     if (failure?.index !== snapshot.index) return false;
-    return this.#availableBytes + this.#io.reserveBytes < failure.bytes;
+    return !this.#hasAvailable(failure.bytes - this.#io.reserveBytes);
   }
 
-  /** Passes `done` the space that is missing for the next snapshot and one more segment. */
-  measureShortfall(done: (bytes: number) => void): void {
-    this.#measure((spareBytes) => done(this.#segmentBytes - spareBytes));
+  /** Passes `done` the space that the next snapshot and one more segment lack, or null if unknown. */
+  measureShortfall(done: (bytes: number | null) => void): void {
+    this.#measure(() => {
+      const neededBytes = this.nextBytes + this.#segmentBytes;
+      done(this.#availableBytes === null ? null : neededBytes - this.#availableBytes);
+    });
   }
 
   onWrite(bytes: number): void {
@@ -146,11 +159,14 @@ export class SnapshotHeadroom {
 
   tick(reportedBytes?: number, count = 1): void {
     this.#reportedBytes = reportedBytes ?? this.#reportedBytes;
-    this.#settlingTicks = Math.max(0, this.#settlingTicks - count);
+    if (this.#checks.kind === "settling") {
+      const ticksLeft = this.#checks.ticksLeft - count;
+      this.#checks = ticksLeft > 0 ? { kind: "settling", ticksLeft } : { kind: "active" };
+    }
     if (this.#io.writable) this.#bytesWhileFull = 0;
     // A node that waits for space may write nothing, but must notice when the space returns.
     const isWaiting = !this.#io.writable || this.#failures.size > 0 || this.roomBytes === 0;
-    if (this.#uncheckedBytes === 0 && !isWaiting) return;
+    if (this.#hasChecked && this.#uncheckedBytes === 0 && !isWaiting) return;
     this.#ticks += count;
     if (this.#ticks >= TICKS_PER_CHECK.value) this.check();
   }
@@ -159,22 +175,20 @@ export class SnapshotHeadroom {
     this.#coveredBytes = this.#bytesSinceSnapshot;
   }
 
-  /**
-   * Suspends free space checks. Called when the last chunk of a received snapshot is about to be
-   * written.
-   */
+  /** Called when the last chunk of a received snapshot is about to be written. */
   onLastChunkReceived(): void {
-    this.#settlingTicks = Number.MAX_SAFE_INTEGER;
+    this.#checks = { kind: "installing" };
   }
 
   /** Records that a snapshot was discarded, because the disk had no space for its first `bytes`. */
   onSnapshotFailed({ origin, snapshot }: SnapshotChunk, bytes: number): void {
-    if (origin === "received") this.#settlingTicks = 0;
+    if (origin === "received") this.#checks = { kind: "active" };
     this.#failures.set(origin, { index: snapshot.index, bytes });
   }
 
   onSnapshotInstalled(origin: SnapshotChunk["origin"]): void {
-    if (origin === "received") this.#settlingTicks = TICKS_TO_SETTLE.value;
+    if (origin === "received")
+      this.#checks = { kind: "settling", ticksLeft: TICKS_TO_SETTLE.value };
     this.#failures.clear();
     // The next check is due at once, because the leader may be waiting for room.
     this.#ticks = TICKS_PER_CHECK.value;
@@ -186,11 +200,12 @@ export class SnapshotHeadroom {
 
   /** Marks the disk as full if the next snapshot would leave less than `spareBytesMin`. */
   check(spareBytesMin = 0): void {
-    if (this.#settlingTicks > 0) return;
+    if (this.#checks.kind !== "active") return;
+    this.#hasChecked = true;
     this.#uncheckedBytes = 0;
     this.#ticks = 0;
-    this.#measure((spareBytes) => {
-      if (spareBytes < spareBytesMin) this.#io.markFull();
+    this.#measure(() => {
+      if (!this.#leaves(spareBytesMin)) this.#io.markFull();
     });
   }
 
@@ -198,38 +213,48 @@ export class SnapshotHeadroom {
     return this.#io.creating || this.#reclaimableBytes() > this.#snapshots.previousBytes;
   }
 
-  /**
-   * Measures the free space and passes `done` the amount that would remain after the next snapshot.
-   */
-  #measure(done: (spareBytes: number) => void): void {
+  #hasAvailable(bytes: number): boolean {
+    return this.#availableBytes === null || this.#availableBytes >= bytes;
+  }
+
+  /** Returns true if at least `spareBytes` would remain after the next snapshot. */
+  #leaves(spareBytes: number): boolean {
+    return this.#hasAvailable(this.nextBytes + spareBytes);
+  }
+
+  /** Measures the free space, if the disk can report it, and then calls `done`. */
+  #measure(done: () => void): void {
     const { disk } = this.#io;
-    if (disk.freeBytes === undefined) {
-      done(Number.MAX_SAFE_INTEGER);
-      return;
-    }
-    const reclaimableBytes = this.#reclaimableBytes();
+    if (disk.freeBytes === undefined) return done();
+    const earlierBytes = this.#reclaimableBytes();
     const wasChanging = this.#areFilesChanging;
     disk.freeBytes((error, freeBytes) => {
       if (this.#io.failed) return;
-      // If free space cannot be measured, assume that there is enough: ENOSPC still reveals a full
-      // disk. Files may have been deleted during the measurement, so use the larger reclaimable
-      // size to avoid a false alarm.
-      const availableBytes =
-        error === null
-          ? freeBytes + Math.max(reclaimableBytes, this.#reclaimableBytes())
-          : Number.MAX_SAFE_INTEGER;
-      this.#availableBytes = availableBytes;
-      this.#certainBytes =
-        wasChanging || this.#areFilesChanging
-          ? Math.min(this.#certainBytes, availableBytes - this.#segmentBytes)
-          : availableBytes;
-      const { nextBytes } = this;
-      // If the next segment would take the snapshot's space, freeing even one segment is worthwhile.
-      const isWorthwhile =
-        SNAPSHOT_TO_LOG_RATIO_MAX * this.#bytesSinceSnapshot >= nextBytes ||
-        (this.#certainBytes < nextBytes + this.#segmentBytes && this.#wal.hasCompleteSegment);
-      this.isLow = isWorthwhile && (availableBytes < 2 * nextBytes || !this.canSpare(0));
-      done(availableBytes - nextBytes);
+      // Files may have been deleted during the measurement, so use the larger reclaimable size to
+      // avoid a false alarm.
+      const reclaimableBytes = Math.max(earlierBytes, this.#reclaimableBytes());
+      const availableBytes = error === null ? freeBytes + reclaimableBytes : null;
+      this.#record(availableBytes, wasChanging || this.#areFilesChanging);
+      done();
     });
+  }
+
+  #record(availableBytes: number | null, wereFilesChanging: boolean): void {
+    this.#availableBytes = availableBytes;
+    if (!wereFilesChanging) this.#certainBytes = availableBytes;
+    else if (availableBytes !== null) {
+      const bytes = availableBytes - this.#segmentBytes;
+      this.#certainBytes = Math.min(this.#certainBytes ?? bytes, bytes);
+    }
+    const isTight = !this.#leaves(this.nextBytes) || !this.canSpare(0);
+    this.isLow = isTight && this.#isSnapshotWorthwhile;
+  }
+
+  get #isSnapshotWorthwhile(): boolean {
+    const { nextBytes } = this;
+    if (SNAPSHOT_TO_LOG_RATIO_MAX * this.#bytesSinceSnapshot >= nextBytes) return true;
+    // If the next segment would take the snapshot's space, freeing even one segment is worthwhile.
+    if (this.#certainBytes === null || !this.#wal.hasCompleteSegment) return false;
+    return this.#certainBytes < nextBytes + this.#segmentBytes;
   }
 }
