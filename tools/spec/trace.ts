@@ -207,7 +207,9 @@ export class CoreTrace {
       case "restore":
         return this.#take("Restore", snapshotOf(effect.snapshot));
       case "compact":
-        return this.#take("Compact", effect.throughIndex);
+        // A leader may keep more entries in memory than in storage, and sends from memory.
+        if (core.log.baseIndex <= this.node.log.base.index) return;
+        return this.#take("Compact", core.log.baseIndex);
       case "read-ready":
         this.#confirm(core.id, effect.id, effect.index);
         return this.#take("Serve", { id: effect.id, index: effect.index });

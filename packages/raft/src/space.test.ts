@@ -214,6 +214,54 @@ describe("a follower's room", () => {
       expect(read).toMatchObject({ to: 2, snapshotIndex: index });
     }
   });
+
+  /** Takes a snapshot beyond the log of the full follower 2, and returns the snapshot's index. */
+  function saveSnapshot(node: Driver, interval = { entries: 0, bytes: 0 }): number {
+    respond(node, 3, false);
+    const index = node.raft.status().appliedIndex;
+    node.step({ kind: "snapshot-saved", index, short: true, interval });
+    return index;
+  }
+
+  test("a full follower's entries stay in memory only, and are sent once it has room", () => {
+    const { node, report, sentCount } = setUp(full);
+    const throughIndex = saveSnapshot(node);
+    expect(node.effects).toContainEqual({ kind: "compact", throughIndex });
+    report();
+    expect(node.raft.status().progress[0]!.state).toBe("snapshot");
+    report({});
+    expect(sentCount()).toBe(5);
+  });
+
+  test.each([
+    ["has refused", 0, "replicate"],
+    ["is accepting", 4, "snapshot"],
+  ])("a needed follower that %s the snapshot at offset %i is in state %s", (_, offset, state) => {
+    const { node, report } = setUp(full);
+    const snapshotIndex = saveSnapshot(node);
+    const data = bytes("abcd");
+    node.step({ kind: "snapshot-chunk", to: 2, snapshotIndex, offset: 0, data, done: false });
+    const { term } = node.raft.status();
+    const type = "install-snapshot-response";
+    node.receive(2, { type, term, snapshotIndex, nextOffset: offset, done: false });
+    respond(node, 3, true);
+    report();
+    expect(node.raft.status().progress[0]!.state).toBe(state);
+  });
+
+  test.each([
+    [{ entries: 20, bytes: 20 }, true],
+    [{ entries: 10, bytes: 20 }, false],
+    [{ entries: 20, bytes: 10 }, false],
+  ])("with the interval %j, early snapshots retain 106 entries: %s", (interval, isRetained) => {
+    const { node } = setUp(full);
+    for (let count = 0; count < 100; count++) rejections(node);
+    saveSnapshot(node, interval);
+    rejections(node);
+    saveSnapshot(node, interval);
+    const { firstIndex, progress } = node.raft.status();
+    expect(firstIndex === progress[0]!.matchIndex + 1).toBe(isRetained);
+  });
 });
 
 describe("incoming snapshots", () => {

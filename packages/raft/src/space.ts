@@ -38,7 +38,19 @@ function isAnyFull(core: Core): boolean {
 
 /** Returns true if the peer has room for entries, or needs a snapshot, which replaces its log. */
 export function maySend(core: Core, peer: Progress): boolean {
-  return sendableBytes(core, peer) > 0 || peer.nextIndex <= core.log.baseIndex;
+  if (sendableBytes(core, peer) > 0) return true;
+  return peer.nextIndex <= core.log.baseIndex || prefersSnapshot(core, peer);
+}
+
+/**
+ * Returns true if a full peer is offered the snapshot in place of the entries that were retained for
+ * it, because deletes may have made the snapshot fit. The peer gets the entries after all if it has
+ * room for them or the quorum needs it, unless it is accepting the snapshot.
+ */
+export function prefersSnapshot(core: Core, peer: Progress): boolean {
+  if (peer.nextIndex > peer.retainedIndex) return false;
+  if (peer.snapshot !== null && peer.snapshot.offset > 0) return true;
+  return peer.diskFull && peer.roomBytes === 0 && !isNeeded(core, peer);
 }
 
 /** Returns the bytes of entries that the peer's disk can take in addition to those in flight. */
