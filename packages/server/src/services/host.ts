@@ -62,6 +62,7 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
         connectMs: timeouts?.connectMs ?? CONNECT_MS_MAX,
         silenceMs: timeouts?.silenceMs,
         secure: secureFor?.(peerId),
+        isReplaced: () => (hosted.node.basicStatus().leaderId ?? peerId) !== peerId,
         onConnectFailed(reason) {
           if (logLimiter.isDue(address, reason))
             log?.warn({ peerId, address, reason }, "cannot connect to a peer to relay requests");
