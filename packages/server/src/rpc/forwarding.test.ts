@@ -42,6 +42,17 @@ test("a follower retries a rejected write on a new connection", async () => {
   expect(new Set(sessions).size).toBe(2);
 });
 
+test("a follower that cannot connect to its leader names the address in its advice", async () => {
+  await using follower = await serveScriptedNode(1, { requestTimeoutMs: () => 200 });
+  follower.leaderId = 2;
+  // A malformed address fails at once, and must not make the header invalid.
+  follower.addresses[2] = "nö host:1";
+  const put = callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") });
+  expect(await rejectionOf(put)).toMatch(
+    /^UNAVAILABLE, failed: etcdserver: no leader; .* its leader, node 2, at n\? host:1;/,
+  );
+});
+
 const failWith = (text: string) => (stream: ServerHttp2Stream) =>
   stream.respond(
     { "content-type": "application/grpc", "grpc-status": "14", "grpc-message": encodeURI(text) },

@@ -49,6 +49,8 @@ export class Forwarder {
   readonly #onAcknowledged: (index: LogIndex) => void;
   /** The connections to other nodes, by address. */
   readonly #connections = new Map<string, PeerChannel>();
+  /** The last failure to connect, which is reused because each retry needs one. */
+  #connectError: RpcError | null = null;
 
   /** @param onAcknowledged receives the log index of each successful write, or 0 if the leader sent none */
   constructor(host: ServiceHost, node: ForwardingNode, onAcknowledged: (index: LogIndex) => void) {
@@ -69,16 +71,30 @@ export class Forwarder {
     if (!ownCall && this.#forwardOnStream(request, leaderId, onFailure)) return;
     const endpoint = this.#endpointOf(leaderId);
     const connection = endpoint === null ? null : this.#connectionTo(leaderId, endpoint);
-    if (connection === null) return onFailure(notSent());
+    if (connection === null) return onFailure(this.#cannotConnect(leaderId));
     const proceed = (isReady: boolean): void => {
       if (request.over) return;
       if (isReady) this.#send(connection, request, leaderId, onFailure);
-      else onFailure(notSent());
+      else onFailure(this.#cannotConnect(leaderId));
     };
     // After a failover, thousands of requests may wait for the same connection.
     connection.whenReady((isReady) =>
       request.requests.scheduler.nowOrLater(() => proceed(isReady)),
     );
+  }
+
+  #cannotConnect(leaderId: NodeId): ForwardFailure<RpcError> {
+    // A header must be printable ASCII, and a member's entry in the log may not be.
+    const address = this.#node.addressOf(leaderId)?.replace(/[^ -~]/g, "?");
+    if (!address) return notSent();
+    const advice =
+      `node ${this.#host.nodeId} cannot connect to its leader, node ${leaderId}, at ${address}; ` +
+      "check that the leader runs, and that no firewall blocks this address";
+    if (this.#connectError === null || adviceOf(this.#connectError) !== advice) {
+      const { code, details } = failureOf("no-leader");
+      this.#connectError = failed(code, details, undefined, advice);
+    }
+    return notSent(this.#connectError);
   }
 
   /** Any server at the leader's address could acknowledge a write, so a handshake must precede it. */
@@ -200,6 +216,6 @@ function indeterminate(failure: RpcError): ForwardFailure<RpcError> {
   return { outcome: "unknown", failure, isRetryable: false };
 }
 
-function notSent(): ForwardFailure<RpcError> {
-  return { outcome: "failed", failure: failureOf("no-leader"), isRetryable: true };
+function notSent(failure = failureOf("no-leader")): ForwardFailure<RpcError> {
+  return { outcome: "failed", failure, isRetryable: true };
 }
