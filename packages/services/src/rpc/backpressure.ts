@@ -91,14 +91,14 @@ export class Backpressure {
 
   /**
    * Counts a response as buffered until it has been sent or its call has ended. Returns false if
-   * the response exceeds the limits and must not be sent.
+   * the response exceeds the limits and must not be sent, unless the caller has already bounded it.
    */
-  add(call: BackpressureCall, bytes: number): boolean {
+  add(call: BackpressureCall, bytes: number, isBounded = false): boolean {
     // Do not count a canceled call, because it holds no memory and would never report that it has
     // closed.
     if (bytes < COUNTED_BYTES_MIN.value || call.cancelled) return true;
     const account = this.#accountOf(call);
-    if (bytes > SMALL_BYTES_MAX.value && !this.#maySend(account)) return false;
+    if (!isBounded && bytes > SMALL_BYTES_MAX.value && !this.#maySend(account)) return false;
     this.#accounts.set(account.peer, account);
     account.bytes += bytes;
     this.bytes += bytes;

@@ -248,7 +248,8 @@ export class Rpc extends OpenRequest<RpcError> {
     } else this.succeed(result);
   }
 
-  succeed(response: unknown): void {
+  /** @param isBounded true if the caller has bounded the response, so that backpressure only counts it */
+  succeed(response: unknown, isBounded = false): void {
     if (this.finished) return;
     if (this.forwardedBy !== null && !(response instanceof Chunks)) {
       setHeaderMemberId(response, this.forwardedBy);
@@ -273,7 +274,7 @@ export class Rpc extends OpenRequest<RpcError> {
       return;
     }
     const { backpressure } = this.requests;
-    if (!backpressure.add(this.call, bytes.length)) {
+    if (!backpressure.add(this.call, bytes.length, isBounded)) {
       const text = backpressure.reason(this.call);
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(
