@@ -8,6 +8,18 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "entries are applied although the snapshot before them was never restored",
     packageName: "node",
+    // A second snapshot must arrive while the first is still being read.
+    overrides: {
+      nodeCount: 3,
+      snapshotEntries: 3,
+      trailingEntries: 0,
+      snapshotReadUsMax: 15_000_000,
+      entriesPerAppendMax: 1,
+      faults: [
+        { kind: "hung disk", intervalUs: 2_000_000, durationUs: 1_500_000 },
+        { kind: "isolate node", intervalUs: 1_500_000, durationUs: 900_000 },
+      ],
+    },
     patches: [
       {
         file: "applier.ts",
@@ -63,6 +75,11 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "leadership is transferred to a follower that has stopped acknowledging entries",
     packageName: "raft",
+    overrides: {
+      nodeCount: 3,
+      priorities: true,
+      faults: [{ kind: "hung disk", intervalUs: 3_000_000, durationUs: 6_000_000 }],
+    },
     patches: [
       {
         file: "replication.ts",
