@@ -5,6 +5,7 @@
  */
 import type { Mutant } from "./mutant.ts";
 import { BLIND_CORE_MUTANTS } from "./blind-core.ts";
+import { CONFLICTING_LOG_MUTANTS } from "./conflicting-logs.ts";
 import { CORNER_CASE_MUTANTS } from "./corner-cases.ts";
 import { ELECTION_AND_REPLICATION_MUTANTS } from "./election-and-replication.ts";
 import { LEADER_MUTANTS } from "./leaders.ts";
@@ -32,4 +33,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...BLIND_CORE_MUTANTS,
   ...REGRESSION_MUTANTS,
   ...SLOW_LINK_MUTANTS,
+  ...CONFLICTING_LOG_MUTANTS,
 ];

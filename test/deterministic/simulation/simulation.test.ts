@@ -24,12 +24,16 @@ describe("deterministic simulation", () => {
     const kinds = new Set<string>();
     const reached = new Set<string>();
     let committed = 0;
+    let revertedCount = 0;
     for (let seed = 1; seed <= FIRST_SEEDS; seed += 1) {
       const nodeCount = nodeCountOf(seed);
       const result = simulate({ seed, nodeCount, seconds: SECONDS });
       expectNoViolation(result, nodeCount, SECONDS);
       for (const [kind] of result.faults) kinds.add(kind);
       for (const [probe] of result.probes) reached.add(probe);
+      if (result.probes.some(([probe]) => probe === "a snapshot reverts a membership change")) {
+        revertedCount += 1;
+      }
       committed += result.committedCount;
       if (seed % 5 === 0) expect(checkLinearizable(result.history).verdict).toBe("ok");
     }
@@ -38,6 +42,7 @@ describe("deterministic simulation", () => {
     expect([...kinds]).toContain("refused: too much is uncommitted");
     expect(reached.size).toBeGreaterThan(0.9 * PROBES.length);
     expect(committed).toBeGreaterThan(4000);
+    expect(revertedCount).toBeGreaterThanOrEqual(FIRST_SEEDS / 10);
   });
 
   test("a seed produces the same trace hash with or without an observer", () => {

@@ -45,10 +45,11 @@ type SimulatorAction = Readonly<
   /** Tries to add a node that has already bootstrapped a cluster of its own. */
   | { kind: "second founder"; nodeId: number }
   /**
-   * Crashes the node during a snapshot or WAL segment operation. The first `step` such operations
-   * complete normally.
+   * Crashes the node during a disk operation of a snapshot, a WAL segment or an installation. The
+   * first `step` such operations complete normally.
    */
   | { kind: `${TrapTarget} interrupted`; nodeId: number; step: number; restartUs: number }
+  | ConflictingLogAction
   /** Changes the membership. New members get an empty disk and an unused ID. */
   | ({ kind: "members" } & MembershipRequest)
   /**
@@ -93,6 +94,19 @@ type SimulatorAction = Readonly<
       afterwards: readonly LinkView[];
     }
 >;
+
+/** Isolates a leader that appends entries, until it needs a snapshot from its successor. */
+export interface ConflictingLogAction {
+  readonly kind: "conflicting log";
+  readonly nodeId: number;
+  readonly links: readonly LinkView[];
+  readonly writeCount: number;
+  /** The number of writes before the outgoing links are cut too. A successor may commit them. */
+  readonly replicatedCount: number;
+  /** The number of writes before the leader starts to remove the voters in `leaving`. */
+  readonly changeAt: number;
+  readonly leaving: readonly number[];
+}
 
 export const FILE_EDITS = [
   "lists only the node itself",

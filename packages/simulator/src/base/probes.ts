@@ -75,6 +75,15 @@ export const PROBES_BY_AREA = {
     "a duplicate command arrives after its response was discarded",
     "a command arrives after its session has ended",
   ],
+  "conflicting logs": [
+    "a leader is deposed with entries that are not durable yet",
+    "a snapshot replaces a longer log",
+    "a snapshot reverts a membership change",
+    "a snapshot ends at the index of a waiting proposal",
+    "a write waits behind the installation of a snapshot",
+    "a node restarts from a snapshot beyond its durable log",
+    "a snapshot arrives for entries that the follower has compacted",
+  ],
 } as const;
 
 export type ProbeArea = keyof typeof PROBES_BY_AREA;
@@ -84,6 +93,14 @@ export type Probe = (typeof PROBES_BY_AREA)[ProbeArea][number] | RetiredProbe;
 type RetiredProbe = "a candidate wins after its election timed out";
 
 export const PROBES: readonly Probe[] = Object.values(PROBES_BY_AREA).flat();
+
+/**
+ * The coverage points that the triggers of any focus may use. The other ones need their own focus to
+ * be reached. A change to this list changes the run of nearly every seed.
+ */
+export const COMMON_PROBES: readonly Probe[] = Object.entries(PROBES_BY_AREA).flatMap(
+  ([area, probes]) => (area === "conflicting logs" ? [] : probes),
+);
 
 /** Called when a coverage point is reached. `nodeId` is null if the state belongs to no single node. */
 export type ProbeListener = (nodeId: number | null) => void;

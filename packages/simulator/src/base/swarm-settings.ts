@@ -38,10 +38,14 @@ export const FAULT_KINDS = [
 ] as const;
 
 /**
- * A kind of fault. "late handover" is used only when lease reads are enabled, because without them
- * it is the same as "transfer".
+ * A kind of fault. Those outside `FAULT_KINDS` need the settings of a focus: "late handover" needs
+ * lease reads, and the other two need frequent snapshots.
  */
-export type FaultKind = (typeof FAULT_KINDS)[number] | "late handover";
+export type FaultKind =
+  | (typeof FAULT_KINDS)[number]
+  | "late handover"
+  | "conflicting log"
+  | "installation interrupted";
 
 export interface FaultPlan {
   readonly kind: FaultKind;

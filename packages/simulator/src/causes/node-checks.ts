@@ -28,6 +28,9 @@ export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMon
     const checkedDone = (outcome: ProposalOutcome<Result>): void => {
       if (isDone) monitor.fail("request outcome", "reports a second outcome for one proposal");
       isDone = true;
+      if (outcome.kind === "unknown" && position?.index === node.status().snapshotIndex) {
+        monitor.reach("a snapshot ends at the index of a waiting proposal");
+      }
       checkOutcome(outcome, position, monitor);
       done(outcome);
     };

@@ -1,10 +1,11 @@
 /**
- * Crashes a process at a chosen disk operation: while it writes, receives or reads a snapshot, or
- * while it preallocates, starts, closes or removes a WAL segment.
+ * Crashes a process at a chosen disk operation: while it writes, receives or reads a snapshot,
+ * while it preallocates, starts, closes or removes a WAL segment, or while it installs a snapshot.
  */
 import type { MemoryDiskOperation } from "@raftarium/storage/testing";
 
-export type TrapTarget = "snapshot" | "segment";
+export const TRAP_TARGETS = ["snapshot", "segment", "installation"] as const;
+export type TrapTarget = (typeof TRAP_TARGETS)[number];
 
 /** Called with a short description of the interrupted operation. */
 export type TrapListener = (operation: string) => void;
@@ -19,6 +20,7 @@ export class DiskTrap {
   readonly #classifiers = {
     snapshot: createSnapshotClassifier(),
     segment: createSegmentClassifier(),
+    installation: classifyInstallationStep,
   };
   readonly #armed = new Map<TrapTarget, { count: number; onTriggered: TrapListener }>();
 
@@ -37,7 +39,11 @@ export class DiskTrap {
    */
   inspect(operation: MemoryDiskOperation): (() => void) | null {
     if (this.#armed.size === 0) return null;
-    return this.#step("snapshot", operation) ?? this.#step("segment", operation);
+    return (
+      this.#step("snapshot", operation) ??
+      this.#step("segment", operation) ??
+      this.#step("installation", operation)
+    );
   }
 
   #step(target: TrapTarget, operation: MemoryDiskOperation): (() => void) | null {
@@ -71,6 +77,12 @@ function createSnapshotClassifier(): StepClassifier {
         : "finished";
     return `${kind} of a snapshot, ${origin}`;
   };
+}
+
+/** The trap is armed when the last chunk arrives, so every change counts, including the WAL's reset. */
+function classifyInstallationStep({ kind, path }: MemoryDiskOperation): string | null {
+  if (kind === "read" || kind === "list") return null;
+  return `${kind} of ${path.startsWith("log-") ? "the WAL" : "a snapshot"}, during an installation`;
 }
 
 function createSegmentClassifier(): StepClassifier {

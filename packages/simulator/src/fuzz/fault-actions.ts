@@ -4,6 +4,7 @@
  */
 import { NO_DISK_FAULT, hostFaultAction, hostFaultOf, isHostFault } from "@raftarium/faults";
 import type { HostFaultKind, LinkView } from "@raftarium/observer";
+import { spawn } from "@raftarium/services/client";
 import type { ConfigurationFileEdits, FaultAction } from "../base/faults.ts";
 import { describeHostFault, injectHostFault } from "../base/host-faults.ts";
 import type { FaultTargets } from "../clients/operator.ts";
@@ -11,6 +12,7 @@ import type { RunContext } from "../clients/run-context.ts";
 import { isTruncation } from "../environment/bit-rot.ts";
 import type { TrapTarget } from "../environment/disk-trap.ts";
 import { leaderOf } from "../environment/fleet.ts";
+import { createConflictingLog } from "./conflicting-log.ts";
 import { faultName } from "./fault-kinds.ts";
 import { normalizeFault, type ScheduledFault } from "./legacy-faults.ts";
 import { applyFileEdit, editConfigurationFiles, moveNodes, updateMember } from "./moves.ts";
@@ -171,6 +173,12 @@ const ACTIONS: {
   },
   "snapshot interrupted": diskTrap("snapshot", "a snapshot"),
   "segment interrupted": diskTrap("segment", "WAL segment rotation"),
+  "installation interrupted": diskTrap("installation", "a snapshot's installation"),
+  "conflicting log": {
+    describe: ({ nodeId, writeCount, leaving }) =>
+      `: leader ${nodeId} is isolated, and appends ${writeCount} writes and the removal of ${leaving.join(" and ")}`,
+    inject: (action, ports) => spawn(createConflictingLog(action, ports, ports.isStopped)),
+  },
   members: {
     describe({ joining, leaving, atOnce }) {
       const changes = [...joining.map((id) => `+${id}`), ...leaving.map((id) => `-${id}`)];

@@ -3,6 +3,7 @@ import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { FaultTargets } from "../clients/operator.ts";
 import type { Rng } from "../base/rng.ts";
 import type { FaultAction } from "../base/faults.ts";
+import type { TrapTarget } from "../environment/disk-trap.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import { chooseLostDirectory, chooseMove } from "./choose-identity-fault.ts";
 import type { FaultKind } from "../base/swarm-settings.ts";
@@ -97,6 +98,8 @@ export const FAULT_KIND_DESCRIPTORS: Readonly<Record<FaultKind, FaultKindDescrip
   },
   "snapshot interrupted": interruption("snapshot interrupted"),
   "segment interrupted": interruption("segment interrupted"),
+  "installation interrupted": interruption("installation interrupted"),
+  "conflicting log": { choose: chooseConflictingLog },
   "bit rot": membershipFault("bit rot"),
   "second founder": { ...membershipFault("second founder"), name: "duplicate bootstrap" },
   "add member": membershipFault("add member"),
@@ -164,7 +167,7 @@ function onNode(action: UntargetedAction, nodeId: number | null): FaultAction | 
   return nodeId === null ? null : { nodeId, ...action };
 }
 
-function interruption(kind: "snapshot interrupted" | "segment interrupted"): FaultKindDescriptor {
+function interruption(kind: `${TrapTarget} interrupted`): FaultKindDescriptor {
   return {
     sample: (rng) => ({ kind, step: rng.integer(0, 9), restartUs: rng.integer(0, RESTART_US_MAX) }),
     crashCount: () => 1,
@@ -195,6 +198,25 @@ function handOverLate({ leaderId, nodeIds, swarm }: Candidates, rng: Rng): Fault
   } as const;
   const afterwards = linksTo(leaderId, nodeIds).map((link) => ({ ...slow, ...ends(link) }));
   return { kind: "late handover", nodeId, handover: [handover], afterwards };
+}
+
+function chooseConflictingLog({ leader, nodeIds }: Candidates, rng: Rng): FaultAction | null {
+  if (leader === undefined) return null;
+  const { voters } = leader.configuration.configuration;
+  if (voters.length < VOTERS_MIN) return null;
+  const { nodeId } = leader;
+  const writeCount = rng.integer(15, 30);
+  const replicatedCount = rng.pick([0, 3]);
+  return {
+    kind: "conflicting log",
+    nodeId,
+    links: isolate(nodeId, nodeIds).map((pair) => ({ ...CUT, ...ends(pair) })),
+    writeCount,
+    replicatedCount,
+    changeAt: rng.integer(replicatedCount, writeCount - 1),
+    // Removing two voters needs joint consensus.
+    leaving: rng.shuffled(voters).slice(0, rng.integer(1, 2)),
+  };
 }
 
 function crash(victims: readonly VirtualProcess[], rng: Rng): FaultAction | null {

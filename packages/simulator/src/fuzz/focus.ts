@@ -11,6 +11,11 @@ export const US_PER_MS = 1000;
 type Timing = Pick<Swarm, "tickUs" | "electionTicksMin">;
 type ApplyFocus = (swarm: Swarm, rng: Rng) => Partial<Swarm>;
 
+export interface Focus {
+  readonly focus: Swarm["focus"];
+  readonly apply: ApplyFocus;
+}
+
 /** Returns the minimum election timeout, which is the unit of the faults' intervals and durations. */
 export function electionTimeoutUsOf({ tickUs, electionTicksMin }: Timing): number {
   return tickUs * electionTicksMin;
@@ -391,6 +396,39 @@ const store: ApplyFocus = (swarm, rng) => {
   };
 };
 
+/** Snapshots replace the longer logs of deposed leaders, and faults hit their installation. */
+const conflictingLogs: ApplyFocus = (swarm, rng) => {
+  const replaced = "a snapshot replaces a longer log";
+  const variations: readonly (readonly FaultTrigger[])[] = [
+    [triggerOf(swarm, replaced, "installation interrupted", 1)],
+    // The deposed leader's own entries are still being written when it rejoins.
+    [triggerOf(swarm, "a leader starts a membership change", "hung disk", 3)],
+    // A new term and its entries arrive during the installation.
+    [triggerOf(swarm, replaced, "hung disk", 1), triggerOf(swarm, replaced, "transfer", 1)],
+  ];
+  const others: FaultKind[] = ["crash", "slow disk", "slow link", "transfer", "add member"];
+  return {
+    // Stale copies of a snapshot arrive after the follower has compacted its log again.
+    network: { ...swarm.network, dropRate: rng.pick([0, 0, 0.05]), staleRate: rng.pick([0, 0.3]) },
+    snapshotEntries: rng.pick([3, 5, 8]),
+    trailingEntries: 0,
+    uncommittedBytesMax: 1 << 22,
+    valueBytesMax: 8,
+    historyRevisionsMax: rng.pick([1, 4]),
+    maintenanceEntries: 8,
+    clientCount: rng.integer(1, 2),
+    recoveryCheckRate: 0.025,
+    triggers: variations.filter(() => rng.happens(0.5)).flat(),
+    faults: [
+      { kind: "conflicting log", intervalUs: 6_000_000, durationUs: 1 },
+      ...sampleFaultPlans(swarm, rng, others, { share: 0.2, every: 8 }),
+    ],
+  };
+};
+
+/** The seed's number selects this focus, which is therefore not among `FOCUSES`. */
+export const CONFLICTING_LOGS: Focus = { focus: "conflicting logs", apply: conflictingLogs };
+
 /** Each focus with its share of the seeds, in percent. */
 const SHARES: readonly (readonly [Swarm["focus"], ApplyFocus, number])[] = [
   ["mixed", () => ({}), 11],
@@ -409,6 +447,6 @@ const SHARES: readonly (readonly [Swarm["focus"], ApplyFocus, number])[] = [
 ];
 
 /** The focuses, each repeated in proportion to its share. */
-export const FOCUSES = SHARES.flatMap(([focus, apply, share]) =>
+export const FOCUSES: readonly Focus[] = SHARES.flatMap(([focus, apply, share]) =>
   Array.from({ length: share }, () => ({ focus, apply })),
 );

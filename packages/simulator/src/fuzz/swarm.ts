@@ -4,7 +4,7 @@
  * (swarm testing: Groce et al., ISSTA 2012). Most seeds then focus on one part of the system.
  */
 import { bytesOf, crc32c, listKnobs, type KnobValues } from "@raftarium/bytes";
-import { PROBES, PROBES_BY_AREA } from "../base/probes.ts";
+import { COMMON_PROBES, PROBES_BY_AREA } from "../base/probes.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
 import type {
@@ -14,7 +14,7 @@ import type {
   NetworkSettings,
   Swarm,
 } from "../base/swarm-settings.ts";
-import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans } from "./focus.ts";
+import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans, type Focus } from "./focus.ts";
 import { FAULT_KIND_DESCRIPTORS } from "./fault-kinds.ts";
 
 /** The faults that a coverage point can trigger. A kind that is listed twice is chosen twice as often. */
@@ -64,8 +64,12 @@ const LOG_HEAVY_OPERATIONS_PER_SECOND_MAX = 4.5;
 const CRASHES_PER_SECOND_MAX = 0.7;
 
 export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
+  return sampleSwarmAmong(FOCUSES, rng, nodeCount);
+}
+
+export function sampleSwarmAmong(focuses: readonly Focus[], rng: Rng, nodeCount: number): Swarm {
   const base = sampleBase(rng, nodeCount);
-  const { focus, apply } = rng.pick(FOCUSES);
+  const { focus, apply } = rng.pick(focuses);
   const focused = { ...base, ...apply(base, rng), focus };
   const { leaseReads } = focused;
   const isAllowed = (fault: { kind: FaultKind }): boolean => !leaseReads || keepsLeases(fault);
@@ -212,11 +216,12 @@ function sampleKnobs(rng: Rng): KnobValues {
 /** Samples the faults that follow coverage points. Most belong to the coverage points of the run's focus. */
 function sampleTriggers(swarm: Swarm, rng: Rng): readonly FaultTrigger[] {
   const { focus, syncUsMin, syncJitterUs, network } = swarm;
-  const favored = Object.entries(PROBES_BY_AREA).find(([area]) => area === focus)?.[1] ?? PROBES;
+  const favored =
+    Object.entries(PROBES_BY_AREA).find(([area]) => area === focus)?.[1] ?? COMMON_PROBES;
   const electionUs = electionTimeoutUsOf(swarm);
   const roundTripUs = 2 * (network.delayUsMin + network.jitterUs);
   return Array.from({ length: rng.pick([0, 2, 4, 8]) }, () => ({
-    probe: rng.pick(rng.happens(0.75) ? favored : PROBES),
+    probe: rng.pick(rng.happens(0.75) ? favored : COMMON_PROBES),
     kind: rng.pick(TRIGGERED_KINDS),
     rate: rng.pick([0.2, 0.5, 1]),
     delayUsMax: rng.pick([1, 2 * (syncUsMin + syncJitterUs), roundTripUs]),
