@@ -65,6 +65,7 @@ export function createClusterTimeCall(
   const call = createCaller({
     endpoints: endpoints.map((endpoint) => toCallEndpoint(endpoint, timers)),
     timers,
+    searchesForLeader: true,
     createController: () => new AbortController(),
   });
   return (method, request, kind, options) => promiseOf(call(method, request, kind, options));

@@ -86,13 +86,19 @@ export const PROBES_BY_AREA = {
   ],
 } as const;
 
+/** Coverage points that are only counted. No trigger is sampled for them. */
+const CLIENT_PROBES = ["a client searches for a node with a leader"] as const;
+
 export type ProbeArea = keyof typeof PROBES_BY_AREA;
-export type Probe = (typeof PROBES_BY_AREA)[ProbeArea][number] | RetiredProbe;
+export type Probe =
+  | (typeof PROBES_BY_AREA)[ProbeArea][number]
+  | (typeof CLIENT_PROBES)[number]
+  | RetiredProbe;
 
 /** Coverage points that no run can reach, but that programs written for a release may name. */
 type RetiredProbe = "a candidate wins after its election timed out";
 
-export const PROBES: readonly Probe[] = Object.values(PROBES_BY_AREA).flat();
+export const PROBES: readonly Probe[] = [...Object.values(PROBES_BY_AREA).flat(), ...CLIENT_PROBES];
 
 /**
  * The coverage points that the triggers of any focus may use. The other ones need their own focus to

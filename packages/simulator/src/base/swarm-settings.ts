@@ -211,6 +211,8 @@ export interface Swarm extends NodeSettings {
   /** Fraction of requests with an unknown outcome that clients retry. */
   readonly retryRate: number;
   readonly requestTimeoutUs: number;
+  /** If true, a write leaves a node without a leader, as in the client library. Defaults to false. */
+  readonly searchesForLeader?: boolean;
   readonly valueBytesMax: number;
   /** Fraction of operations that are forced to be deletes, in addition to the normal mix. */
   readonly deleteShare: number;

@@ -17,14 +17,18 @@ import type {
   UnaryCaller,
 } from "@raftarium/services/client";
 import type { CallRequest, Dial, OpenCall } from "../base/calls.ts";
+import { createController } from "../base/controller.ts";
 import type { Environment } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
+import type { Swarm } from "../base/swarm-settings.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import { dialerOf } from "../server/dial.ts";
 import { responseOf, rpcOf, type KvRequest } from "./kv-requests.ts";
 
 export interface VirtualClientPorts extends Pick<Environment, "timeline" | "sabotage" | "monitor"> {
   readonly fleet: Fleet;
+  /** Without it, a write waits at a node without a leader, as in the runs of released links. */
+  readonly swarm?: Pick<Swarm, "searchesForLeader">;
   /** Samples the latency between the client and a node. Without it, there is no latency. */
   readonly rng?: Rng;
   /** Defaults to direct connections. */
@@ -92,6 +96,7 @@ export class VirtualClient {
   readonly #ports: VirtualClientPorts;
   readonly #peer: string;
   readonly #dial: Dial;
+  readonly #searchesForLeader: boolean;
 
   /** @param peer identifies the client's connections, which have budgets of their own */
   constructor(ports: VirtualClientPorts, peer: string) {
@@ -99,6 +104,7 @@ export class VirtualClient {
     this.#ports = ports;
     this.#peer = peer;
     this.#dial = dial ?? dialerOf(fleet);
+    this.#searchesForLeader = ports.swarm?.searchesForLeader === true;
     this.timers = {
       nowMs: () => timeline.nowUs() / 1000,
       after(ms, task) {
@@ -164,20 +170,20 @@ export class VirtualClient {
    * @param firstId the node to try first, by default a random one
    */
   createCaller(
-    options: RetryOptions & Pick<CallerOptions, "createController"> = {},
+    options: RetryOptions & Partial<Pick<CallerOptions, "searchesForLeader">> = {},
     firstId?: number,
   ): UnaryCaller {
-    const { fleet, rng, sabotage } = this.#ports;
+    const { fleet, rng } = this.#ports;
     const nodes = (rng?.shuffled(fleet.all) ?? fleet.all).toSorted(
       (a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId),
     );
     const endpoints = nodes.map(({ nodeId }) => this.#endpoint(String(nodeId), () => nodeId));
-    return createCaller({ ...options, endpoints, timers: this.timers, Retries: sabotage.Retries });
+    return this.#createCallerOf(endpoints, options);
   }
 
   /** Like `createCaller`, with one address whose load balancer chooses `firstId` only once. */
   createBalancedCaller(options: RetryOptions, firstId: number): UnaryCaller {
-    const { fleet, sabotage } = this.#ports;
+    const { fleet } = this.#ports;
     const others = fleet.all.filter(({ nodeId }) => nodeId !== firstId);
     let replacedCount = 0;
     const connect = (nodeId: number): Channel => ({
@@ -197,11 +203,17 @@ export class VirtualClient {
         return this.#endpoint("", () => Number(node)).unary(method, message, settings);
       },
     };
+    return this.#createCallerOf([endpoint], options);
+  }
+
+  #createCallerOf(endpoints: readonly CallEndpoint[], options: RetryOptions): UnaryCaller {
     return createCaller({
+      searchesForLeader: this.#searchesForLeader,
       ...options,
-      endpoints: [endpoint],
+      endpoints,
+      createController,
       timers: this.timers,
-      Retries: sabotage.Retries,
+      Retries: this.#ports.sabotage.Retries,
     });
   }
 
@@ -252,27 +264,36 @@ export class VirtualClient {
     plan: CallPlan,
     done: (reply: Reply<MessageShape<O>>) => void,
   ): void {
-    const { monitor, sabotage } = this.#ports;
+    const { monitor } = this.#ports;
     const { kind, nodeCount, retryMs, attemptMs: readAttemptMs, headers = {} } = plan;
     let nodeId: number | null = null;
     const errors: AttemptError[] = [];
     const isInDoubt = (): boolean => kind !== "read" && errors.some(mayTakeEffect);
-    const nodeOf = (): number | null => {
+    const nodeOf = (at: number): number | null => {
       if (isInDoubt()) {
         monitor?.probes.reach("a client retries after an unknown outcome");
         if (kind === "write") this.#report("repeats a write without a session");
       }
-      return (nodeId = plan.nodeOf(errors.length + 1));
+      // A search selects any endpoint, so each endpoint then keeps the node of the first round.
+      return (nodeId = plan.nodeOf(1 + (this.#searchesForLeader ? at : errors.length)));
     };
-    const endpoint = this.#endpoint("", nodeOf, (error) => errors.push(error));
-    const endpoints = Array.from({ length: nodeCount }, () => endpoint);
-    const caller = createCaller({
-      endpoints,
-      timers: this.timers,
-      retryMs,
-      readAttemptMs,
-      Retries: sabotage.Retries,
+    const endpoints = Array.from({ length: nodeCount }, (_, at): CallEndpoint => {
+      const attempts = this.#endpoint(
+        String(at),
+        () => nodeOf(at),
+        (error) => errors.push(error),
+      );
+      const searches = this.#endpoint("", () => {
+        monitor?.probes.reach("a client searches for a node with a leader");
+        return plan.nodeOf(1 + at);
+      });
+      return {
+        ...attempts,
+        unary: (sent, ...rest) =>
+          (sent.name === method.name ? attempts : searches).unary(sent, ...rest),
+      };
     });
+    const caller = this.#createCallerOf(endpoints, { retryMs, readAttemptMs });
     spawn(caller(method, message as never, kind, { ...plan, headers }), (reply) => {
       if (reply.outcome !== "ok" && isInDoubt())
         this.#checkGivingUp(kind, errors.at(-1)!, reply.outcome);

@@ -4,7 +4,6 @@ import { STEADY_WRITER } from "@raftarium/observer";
 import { KV } from "@raftarium/protocol/etcd";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { spawn } from "@raftarium/services/client";
-import { createController } from "../base/controller.ts";
 import { VirtualClient, type VirtualClientPorts } from "../clients/virtual-client.ts";
 import type { ClusterServices } from "./options.ts";
 
@@ -20,7 +19,7 @@ export function createSimulatedSteadyWriter(
     timers: client.timers,
     nodeIds: () => ports.fleet.all.map(({ nodeId }) => nodeId),
     connect() {
-      const call = client.createCaller({ createController });
+      const call = client.createCaller({ searchesForLeader: true });
       return (request, done) => spawn(call(KV.method.put, request, "write", settings), done);
     },
     emit: (body) => emit(0, body),
