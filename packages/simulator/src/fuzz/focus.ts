@@ -409,7 +409,7 @@ const conflictingLogs: ApplyFocus = (swarm, rng) => {
   const others: FaultKind[] = ["crash", "slow disk", "slow link", "transfer", "add member"];
   return {
     // Stale copies of a snapshot arrive after the follower has compacted its log again.
-    network: { ...swarm.network, dropRate: rng.pick([0, 0, 0.05]), staleRate: rng.pick([0, 0.3]) },
+    network: { ...swarm.network, dropRate: rng.pick([0, 0, 0.05]), staleRate: rng.pick([0, 0.8]) },
     snapshotEntries: rng.pick([3, 5, 8]),
     trailingEntries: 0,
     uncommittedBytesMax: 1 << 22,
