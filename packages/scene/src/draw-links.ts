@@ -8,7 +8,7 @@ export function drawLink(pen: Pen, mark: LinkMark, palette: Palette): void {
   const { link = palette.muted, lane = palette.hairline } = palette;
   pen.line("link-line", mark.from, mark.to, {
     ...(mark.activeTerm === null
-      ? { stroke: isDotted ? lane : link, strokeWidth: 1, opacity: 0.55 }
+      ? { stroke: isDotted ? lane : link, strokeWidth: 1, opacity: isDotted ? 0.55 : 1 }
       : { stroke: termColor(palette, mark.activeTerm), strokeWidth: 1.8 }),
     ...(isDotted ? { dash: [1, 5], round: true } : {}),
   });

@@ -117,6 +117,12 @@ for (const [theme, palette] of themes) {
       expect(variables.get(name), name).toBe(palette[name]);
     }
     expect(variables.get("line-strong")).toBe(palette.lane);
+    expect(variables.get("line-control")).toBe(palette.link);
+  });
+
+  test(`${theme} theme: field borders and links have a contrast of 3 on both backgrounds`, () => {
+    for (const ground of [palette.ground, palette.raised])
+      expect(contrast(palette.link!, ground), ground).toBeGreaterThanOrEqual(3);
   });
 
   test(`${theme} theme: text colors meet WCAG AA contrast on both backgrounds`, () => {
