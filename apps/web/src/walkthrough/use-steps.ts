@@ -1,5 +1,6 @@
 /** Moves through a walkthrough's steps, by buttons, by keys or on a timer. */
 import { useEffect, useEffectEvent, useState } from "react";
+import { isZoomed } from "../state/framed.ts";
 import { hasModifier } from "../ui/shortcuts.ts";
 
 /** The time for which Play shows a step, which is enough to read its sentence. */
@@ -48,12 +49,10 @@ export function useSteps(count: number, initial: number, onEscape: () => void): 
     // The shortcuts of the hidden page would crash or step the cluster.
     event.stopImmediatePropagation();
     if (key === "Escape") return onEscape();
-    const scrollsCode =
-      target instanceof Element &&
-      target.matches(".listings") &&
-      ["ArrowUp", "ArrowDown"].includes(key);
+    const isInCode = target instanceof Element && target.matches(".listings");
+    const scrolls = (isInCode || isZoomed()) && ["ArrowUp", "ArrowDown"].includes(key);
     const move = MOVES[key];
-    if (move === undefined || hasModifier(event) || scrollsCode) return;
+    if (move === undefined || hasModifier(event) || scrolls) return;
     event.preventDefault();
     goTo(position + move);
   });
