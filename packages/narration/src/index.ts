@@ -10,6 +10,7 @@ export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans
 export { messageName, messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
 export { formatPendingEvent, messageStepName } from "./due-text.ts";
+export { describeNextEvent, StepReport } from "./step-report.ts";
 export { isFromWebUi } from "@raftarium/observer";
 export { formatDiagnosis } from "./format-diagnosis.ts";
 export {

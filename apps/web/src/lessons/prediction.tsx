@@ -55,8 +55,12 @@ export function PredictionPrompt({ question, options, nodeIds, onChoose }: Predi
   );
 }
 
+export function predictionLabel({ isRight }: Pick<PredictionChoice, "isRight">): string {
+  return isRight === null ? "You predict:" : isRight ? "You were right:" : "You predicted:";
+}
+
 export function PredictionFeedback({ text, isRight, misconception }: PredictionChoice) {
-  const label = isRight === null ? "You predict:" : isRight ? "You were right:" : "You predicted:";
+  const label = predictionLabel({ isRight });
   return (
     <span className="choice">
       <b>{label}</b> “<RichText spans={text} />” {isRight === false ? <b>Not quite. </b> : null}

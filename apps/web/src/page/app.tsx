@@ -7,6 +7,7 @@ import { useBriefFirstScreen } from "../panels/first-screen.ts";
 import { Settings } from "./settings.tsx";
 import { SidePanels } from "./side.tsx";
 import { TimelineBar } from "../panels/history/history-bar.tsx";
+import { useStepAnnouncements } from "../panels/pending-events/use-step-announcements.ts";
 import { ErrorBoundary, PageArea } from "../ui/error-boundary.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { directionStore, useDirectedView } from "../state/direction.ts";
@@ -62,6 +63,7 @@ function Playground() {
   const autopilotSeed = useSelector(uiStore, (state) => state.autopilotSeed);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   const isBrief = useBriefFirstScreen();
+  useStepAnnouncements();
   const offersReplay = !isBrief && view === null && !IS_IN_IFRAME;
   useEffect(() => {
     if (offersReplay) void Walkthrough.preload();

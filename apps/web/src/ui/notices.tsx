@@ -1,7 +1,8 @@
-/** Transient notices, mainly for rejected commands. */
+/** Transient notices, mainly for rejected commands, and announcements for screen readers. */
 import type { CommandResult } from "../commands/types.ts";
 import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
-import { useSelector } from "../state/hooks.ts";
+import { announcementStore } from "../state/announcements.ts";
+import { useSelector, useStore } from "../state/hooks.ts";
 import { TextButton } from "./button.tsx";
 
 /**
@@ -17,23 +18,35 @@ export function reportResult(pending: Promise<CommandResult>, successNotice = ""
   });
 }
 
+function Announcement() {
+  const { id, text } = useStore(announcementStore);
+  return (
+    <div className="visually-hidden" role="status">
+      <p key={id}>{text}</p>
+    </div>
+  );
+}
+
 export function Notices() {
   const notices = useSelector(uiStore, (state) => state.notices);
   return (
-    <div className="notices" role="status" aria-live="polite">
-      {notices.map((notice) => (
-        <div key={notice.id} className="notice">
-          <span>{notice.text}</span>
-          {notice.action && (
-            <TextButton onClick={notice.action.run}>
-              <u>{notice.action.label}</u>
-            </TextButton>
-          )}
-          <button type="button" aria-label="Dismiss" onClick={() => dismissNotice(notice.id)}>
-            ×
-          </button>
-        </div>
-      ))}
-    </div>
+    <>
+      <div className="notices" role="status" aria-live="polite">
+        {notices.map((notice) => (
+          <div key={notice.id} className="notice">
+            <span>{notice.text}</span>
+            {notice.action && (
+              <TextButton onClick={notice.action.run}>
+                <u>{notice.action.label}</u>
+              </TextButton>
+            )}
+            <button type="button" aria-label="Dismiss" onClick={() => dismissNotice(notice.id)}>
+              ×
+            </button>
+          </div>
+        ))}
+      </div>
+      <Announcement />
+    </>
   );
 }

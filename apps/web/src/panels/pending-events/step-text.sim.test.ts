@@ -1,0 +1,37 @@
+/** Tests the announcements of the steps of a simulated cluster. */
+import type { ClusterAction } from "@raftarium/faults";
+import { SessionDriver } from "@raftarium/simulator/testing";
+import { expect, test } from "vitest";
+import { createUiRecording } from "../../state/recording.ts";
+import { describeEventsSince } from "./step-text.ts";
+
+test("the steps give the reasons why a stale node gets no vote and rejects an append", () => {
+  const [driver, recording] = [new SessionDriver(), createUiRecording()];
+  const act = (action: ClusterAction, seconds = 0): string => {
+    const { version } = recording.view();
+    driver.send({ kind: "act", id: 1, action });
+    for (const message of driver.wait(seconds).received.splice(0))
+      if (message.kind === "observations")
+        for (const each of message.observations) recording.append(each);
+    return describeEventsSince(recording, version);
+  };
+  driver.begin({ seed: 42, nodeCount: 3, actions: [] }, "leader", { speed: 1, frozen: false });
+  const leaderId = driver.session.cluster!.leaderId!;
+  const [staleId, voterId] = [1, 2, 3].filter((nodeId) => nodeId !== leaderId) as [number, number];
+  act({ kind: "crash", nodeId: staleId }, 1);
+  const put = { key: "k", value: "v", serializable: false, once: false, timeoutMs: 900 };
+  act(
+    { kind: "request", request: { ...put, operation: "put", nodeId: leaderId, requestId: "1" } },
+    1,
+  );
+  act({ kind: "crash", nodeId: leaderId }, 2);
+  driver.send({ kind: "speed", speed: { speed: 1, frozen: true } });
+  act({ kind: "restart", nodeId: staleId });
+  const steps = [act({ kind: "step", step: { what: "fire-timer", nodeId: staleId } })];
+  while (steps.length < 40) steps.push(act({ kind: "step", step: { what: "next" } }));
+  expect(steps.join(" ")).toContain(`node ${voterId} refused, because it had a newer log.`);
+  expect(steps.join(" ")).toContain(
+    `Node ${staleId} rejects: prevLogIndex is 3, but its log ends at index 2.`,
+  );
+  expect(steps).not.toContain("");
+});
