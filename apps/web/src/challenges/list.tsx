@@ -7,11 +7,13 @@ import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { fewestActionsToSolve, formatActionCount } from "./progress.ts";
 import { autoFocus } from "../ui/attention.ts";
+import { useDismiss } from "../ui/escape.ts";
 
 /** @param problem explains why the challenge in the URL cannot be opened, or is empty. */
 export function ChallengeList({ problem }: { readonly problem: string }) {
   const panel = useRef<HTMLElement>(null);
   useEffect(() => autoFocus(panel.current), []);
+  const close = useDismiss(closeChallenges, '[data-control="Challenges"]', problem === "");
   const current = new URLSearchParams(location.search).get("challenge");
   const solvedCount = CHALLENGES.filter(({ name }) => fewestActionsToSolve(name) !== null).length;
   return (
@@ -21,7 +23,7 @@ export function ChallengeList({ problem }: { readonly problem: string }) {
       name="challenges"
       className="lessons challenges"
       title="Challenges"
-      headerExtra={problem === "" ? <TextButton onClick={closeChallenges}>close</TextButton> : null}
+      headerExtra={problem === "" ? <TextButton onClick={close}>close</TextButton> : null}
     >
       {problem === "" ? null : (
         <p className="verdict" role="alert">

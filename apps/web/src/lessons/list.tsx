@@ -8,19 +8,21 @@ import { isLessonFinished } from "./completion.ts";
 import { LessonLink } from "./lesson-link.tsx";
 import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
 import { autoFocus } from "../ui/attention.ts";
+import { useDismiss } from "../ui/escape.ts";
 
 export function LessonList() {
   const { name } = useStore(lessonNavigation);
   const panel = useRef<HTMLElement>(null);
   // Move keyboard focus to the panel when it opens.
   useEffect(() => autoFocus(panel.current), []);
+  const close = useDismiss(toggleLessons, '[data-control="Lessons"]');
   return (
     <Panel
       ref={panel}
       tabIndex={-1}
       name="lessons"
       title="Lessons"
-      headerExtra={<TextButton onClick={toggleLessons}>close</TextButton>}
+      headerExtra={<TextButton onClick={close}>close</TextButton>}
     >
       <ol aria-label="Lessons">
         {LESSONS.map((lesson) => (

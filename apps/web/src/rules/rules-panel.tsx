@@ -13,6 +13,7 @@ import { openPanelsStore } from "../state/open-panels.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { showError, uiStore } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";
+import { useDismiss } from "../ui/escape.ts";
 import { markLiterals } from "../ui/literals.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { changeMissingRule } from "./change-rule.ts";
@@ -143,6 +144,7 @@ export default function RulesPanel() {
   useEffect(() => {
     autoScrollTo(panel.current);
   }, []);
+  const close = useDismiss(() => openPanelsStore.change({ rulesOpen: false }));
   const mainText = main?.text;
   // Scroll only the list, so that a running cluster does not move the page.
   useEffect(() => {
@@ -156,9 +158,7 @@ export default function RulesPanel() {
       ref={panel}
       name="rules"
       title="Rules of Raft"
-      headerExtra={
-        <TextButton onClick={() => openPanelsStore.change({ rulesOpen: false })}>close</TextButton>
-      }
+      headerExtra={<TextButton onClick={close}>close</TextButton>}
     >
       <p className="explanation">{caption}</p>
       <div ref={list} className="scrolls" role="group" aria-label="Rules" tabIndex={0}>

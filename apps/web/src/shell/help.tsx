@@ -1,7 +1,7 @@
 /** The help dialog, which explains the controls and the symbols in the cluster drawing. */
 import { useEffect, useRef } from "react";
-import { uiStore } from "../state/ui.ts";
-import { useServices } from "../state/hooks.ts";
+import { chooseShortcuts, uiStore } from "../state/ui.ts";
+import { useSelector, useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { MessageGlyphList, type GlyphMeaning } from "../stage/glyphs.tsx";
 import { GLOSSARY } from "../ui/glossary.ts";
@@ -60,6 +60,7 @@ const ACTIONS = {
   "click a message": "shows its fields; while time is frozen, delivers or drops it",
   "click the timeline": "shows a past moment; Space pauses or resumes playback",
   "arrow keys": "move through the lines of What happened",
+  Escape: "closes the tooltip, list or panel that you opened last",
   C: "moves the keyboard focus to the first node",
   K: "turns on click to crash: one click crashes a node, and another restarts it",
   N: "runs the next event while time is frozen",
@@ -103,6 +104,7 @@ const close = () => uiStore.change({ helpOpen: false });
 
 export default function Help() {
   const { title, description } = useServices().simulation === null ? REAL : SIMULATED;
+  const hasShortcuts = useSelector(uiStore, (state) => state.hasShortcuts);
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {
     dialog.current?.showModal();
@@ -136,6 +138,14 @@ export default function Help() {
           <section>
             <h3 className="part">What you can do</h3>
             <Meanings of={ACTIONS} />
+            <label>
+              <input
+                type="checkbox"
+                checked={hasShortcuts}
+                onChange={({ target }) => chooseShortcuts(target.checked)}
+              />
+              One-letter shortcuts (C, K, N and ?)
+            </label>
             <h3 className="part">Three ways to stop</h3>
             <Meanings of={PAUSES} />
             <h3 className="part">Glossary</h3>

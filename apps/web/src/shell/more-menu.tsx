@@ -1,8 +1,9 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
 import { EXTRA_DELAY_MS } from "@raftarium/faults";
-import { useServices, useStore } from "../state/hooks.ts";
+import { useSelector, useServices, useStore } from "../state/hooks.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { openHelp, toggleHammer, uiStore } from "../state/ui.ts";
+import { useEscape } from "../ui/escape.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { MenuButton } from "../ui/menu-button.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
@@ -45,10 +46,11 @@ function NewSimulationForm({ simulation }: { readonly simulation: Simulation }) 
 
 export function MoreMenu() {
   const { simulation } = useServices();
+  const hammer = useSelector(uiStore, (state) => state.hammer);
+  useEscape(toggleHammer, hammer);
   useShortcuts(({ key }) => {
     if (key === "?") openHelp();
-    else if (key === "k" || key === "K" || (key === "Escape" && uiStore.get().hammer))
-      toggleHammer();
+    else if (key === "k" || key === "K") toggleHammer();
     else return false;
     return true;
   });

@@ -82,7 +82,8 @@ export function StageSvgLayer(props: DrawingProps) {
   const { marks, groups = [], palette, selectedNodeId, stroke, onOpenLink } = props;
   const { width, height } = marks.layout.size;
   return (
-    <svg viewBox={`0 0 ${width} ${height}`}>
+    // Without a role, this is a document, and Orca is silent when the focus enters or leaves it.
+    <svg role="group" viewBox={`0 0 ${width} ${height}`}>
       <title>Nodes on a ring, the links between them, and what is cut</title>
       {marks.sites.map((mark) => (
         <SceneMark key={mark.name} mark={mark} palette={palette} draw={drawSiteOutline} />

@@ -5,6 +5,7 @@ import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
 import { useSettingChange } from "../ui/use-setting-change.ts";
 import { NumberSelect, formatDelay, formatRate } from "../ui/number-select.tsx";
+import { announce } from "../state/announcements.ts";
 import { useTimeline } from "../state/hooks.ts";
 import { FloatingBox, type AnchorRect } from "../ui/floating.tsx";
 
@@ -65,7 +66,8 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
 export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
   const change = useSettingChange();
   const links = useTimeline((state) => state.view.links);
-  const body = useRef<HTMLDivElement>(null);
+  const frozen = useTimeline((state) => state.view.frozen);
+  const body = useRef<HTMLElement>(null);
   useEffect(() => body.current?.querySelector("button")?.focus(), []);
   const directions = [
     { source: a, target: b },
@@ -84,6 +86,18 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
         return { kind: "link", link: { ...fault, ...update, source, target } };
       }),
     );
+  const cuts = directions
+    .map(
+      ({ source, target, fault }) =>
+        `Link ${source} to ${target} is ${fault.cut ? "cut" : "connected"}.`,
+    )
+    .join(" ");
+  const announced = useRef(cuts);
+  useEffect(() => {
+    // A frozen cluster announces all its events itself.
+    if (cuts !== announced.current && !frozen) announce(cuts);
+    announced.current = cuts;
+  }, [cuts, frozen]);
   const bothCut = directions.every(({ fault }) => fault.cut);
   return (
     <FloatingBox
@@ -93,7 +107,8 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
       label={`Link between ${a} and ${b}`}
       onClose={onClose}
     >
-      <div ref={body}>
+      {/* Outside a section, Orca would read each new selection instead of the focused button. */}
+      <section ref={body}>
         <header>
           <h2>
             Link {a} – {b}
@@ -116,7 +131,7 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
             onChange={(changed) => set([{ source, target }], changed)}
           />
         ))}
-      </div>
+      </section>
     </FloatingBox>
   );
 }

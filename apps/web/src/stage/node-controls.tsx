@@ -1,8 +1,14 @@
 /** A node's two buttons: one opens its menu, and the other crashes or restarts it. */
 import { nodeLabel } from "@raftarium/narration";
 import { hasProcess, nodeById } from "@raftarium/observer";
-import { useRef, type CSSProperties } from "react";
-import { isJsonEqual, useCommands, useMediaQuery, useTimeline } from "../state/hooks.ts";
+import { useId, useRef, type CSSProperties } from "react";
+import {
+  isJsonEqual,
+  useCommands,
+  useMediaQuery,
+  useSelector,
+  useTimeline,
+} from "../state/hooks.ts";
 import { uiStore } from "../state/ui.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { reportResult } from "../ui/notices.tsx";
@@ -29,6 +35,8 @@ export function NodeControls({ nodeId, popup, style, isCrowded = false }: NodeCo
   // A touch screen shows all power buttons at once. The menu has the same action.
   const hidesPower = useMediaQuery("(any-pointer: coarse)") && isCrowded;
   const button = useRef<HTMLButtonElement>(null);
+  const hammer = useSelector(uiStore, (state) => state.hammer);
+  const hintId = useId();
   const state = useTimeline(({ view }) => {
     const node = nodeById(view, nodeId);
     return (
@@ -52,7 +60,7 @@ export function NodeControls({ nodeId, popup, style, isCrowded = false }: NodeCo
   const press = (element: HTMLElement) => {
     // An inspector that is already open follows the clicks.
     if (uiStore.get().selectedNodeId !== null) uiStore.change({ selectedNodeId: nodeId });
-    if (uiStore.get().hammer) return toggle();
+    if (hammer) return toggle();
     const anchor = element.getBoundingClientRect();
     popup.show(
       <NodeMenu key={nodeId} nodeId={nodeId} anchor={anchor} onClose={popup.close} />,
@@ -68,11 +76,11 @@ export function NodeControls({ nodeId, popup, style, isCrowded = false }: NodeCo
         className="node-button"
         data-control={`Node ${nodeId}`}
         aria-label={state.label}
-        aria-describedby={descriptionElementId(nodeId)}
-        aria-haspopup="menu"
+        aria-describedby={`${hammer ? `${hintId} ` : ""}${descriptionElementId(nodeId)}`}
+        aria-haspopup={hammer ? undefined : "menu"}
         onPointerEnter={prefetchMenu}
         onFocus={prefetchMenu}
-        aria-expanded={popup.open?.owner === nodeId}
+        aria-expanded={hammer ? undefined : popup.open?.owner === nodeId}
         onClick={(event) => press(event.currentTarget)}
       />
       {commands.unavailable === null && !hidesPower ? (
@@ -89,6 +97,9 @@ export function NodeControls({ nodeId, popup, style, isCrowded = false }: NodeCo
             <path d="M6 1v5M3.2 3a4.4 4.4 0 1 0 5.6 0" />
           </svg>
         </button>
+      ) : null}
+      {hammer ? (
+        <span id={hintId} hidden>{`Enter ${state.isUp ? "crashes" : "restarts"} it.`}</span>
       ) : null}
     </div>
   );

@@ -21,13 +21,10 @@ function Term({ definition: { term, meaning, source }, isTabStop, children }: Te
   const [isOpen, setOpen] = useState(false);
   useEffect(() => {
     if (!isOpen) return undefined;
-    const listening = new AbortController();
-    const options = { signal: listening.signal, capture: true };
     const closeOutside = ({ target }: Event) =>
       !element.current?.contains(target as Node) && setOpen(false);
-    addEventListener("keydown", ({ key }) => key === "Escape" && setOpen(false), options);
-    addEventListener("pointerdown", closeOutside, options);
-    return () => listening.abort();
+    addEventListener("pointerdown", closeOutside, true);
+    return () => removeEventListener("pointerdown", closeOutside, true);
   }, [isOpen]);
   const open = () => {
     clearTimeout(closing.current);
@@ -63,6 +60,7 @@ function Term({ definition: { term, meaning, source }, isTabStop, children }: Te
           className="definition"
           lines={[term, meaning, source]}
           positionFor={positionFor}
+          onClose={() => setOpen(false)}
         />
       ) : null}
     </dfn>

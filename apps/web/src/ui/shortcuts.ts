@@ -1,5 +1,6 @@
-/** Global keyboard shortcuts, which are ignored while the user types in a form field. */
+/** Global one-letter shortcuts, which are ignored in a form field and can be turned off. */
 import { useEffect, useEffectEvent } from "react";
+import { uiStore } from "../state/ui.ts";
 
 export function isTyping(target: EventTarget | null): boolean {
   return (
@@ -19,8 +20,8 @@ export function hasModifier(event: Pick<KeyboardEvent, "ctrlKey" | "metaKey" | "
  */
 export function useShortcuts(onKey: (event: KeyboardEvent) => boolean): void {
   const press = useEffectEvent((event: KeyboardEvent) => {
-    if (hasModifier(event) || isTyping(event.target) || !onKey(event)) return;
-    event.preventDefault();
+    if (!uiStore.get().hasShortcuts || hasModifier(event) || isTyping(event.target)) return;
+    if (onKey(event)) event.preventDefault();
   });
   useEffect(() => {
     const onPress = (event: KeyboardEvent) => press(event);

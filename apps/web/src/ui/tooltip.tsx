@@ -1,5 +1,5 @@
-/** A multi-line tooltip. */
-import { useLayoutEffect, useRef } from "react";
+/** A multi-line tooltip, which Escape dismisses wherever the focus is. */
+import { useEffect, useEffectEvent, useLayoutEffect, useRef } from "react";
 import { createPortal } from "react-dom";
 import { markLiterals } from "./literals.tsx";
 
@@ -12,13 +12,25 @@ interface TooltipProps {
    * unpositioned.
    */
   readonly positionFor: (size: DOMRect) => { readonly left: number; readonly top: number } | null;
+  readonly onClose: () => void;
 }
 
 /** Minimum distance between a tooltip and the edge of the window, in pixels. */
 const MARGIN = 8;
 
-export function Tooltip({ id, className = "", lines, positionFor }: TooltipProps) {
+export function Tooltip({ id, className = "", lines, positionFor, onClose }: TooltipProps) {
   const box = useRef<HTMLDivElement>(null);
+  const close = useEffectEvent(onClose);
+  useEffect(() => {
+    const onKeyDown = (event: KeyboardEvent): void => {
+      if (event.key !== "Escape") return;
+      // The key must not also close the panel below the tooltip.
+      event.preventDefault();
+      close();
+    };
+    addEventListener("keydown", onKeyDown, true);
+    return () => removeEventListener("keydown", onKeyDown, true);
+  }, []);
   useLayoutEffect(() => {
     // The top layer puts the tooltip above other popovers.
     box.current?.togglePopover(true);

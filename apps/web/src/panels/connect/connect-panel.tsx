@@ -5,6 +5,7 @@ import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
 import { CrashLeaderButton } from "../../ui/crash-leader.tsx";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
+import { useDismiss } from "../../ui/escape.ts";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { RealClusterLink } from "../../ui/real-cluster-link.tsx";
@@ -137,18 +138,12 @@ export default function ConnectPanel() {
   const nodes = useTimeline(({ view }) => clientAddresses(view.nodes, []).join(" "));
   const members = useMembers(!isSimulated && !isRecorded, nodes);
   const addresses = useTimeline(({ view }) => clientAddresses(view.nodes, members).join(" "));
+  const close = useDismiss(() => openPanelsStore.change({ connectOpen: false }), "#connect-button");
   return (
     <Panel
       name="connect"
       title="Connect your program"
-      headerExtra={
-        <CloseButton
-          onClick={() => {
-            openPanelsStore.change({ connectOpen: false });
-            document.querySelector<HTMLElement>("#connect-button")?.focus();
-          }}
-        />
-      }
+      headerExtra={<CloseButton onClick={close} />}
     >
       {isSimulated || isRecorded ? (
         <p>

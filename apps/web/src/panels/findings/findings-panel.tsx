@@ -3,6 +3,7 @@ import { formatDuration } from "@raftarium/narration";
 import { clientById, clientLabel, type ClientFinding } from "@raftarium/observer";
 import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { Button, CloseButton } from "../../ui/button.tsx";
+import { useDismiss } from "../../ui/escape.ts";
 import { formatClock } from "../../ui/format.ts";
 import { Panel } from "../../ui/panel.tsx";
 import { openPanelsStore } from "../../state/open-panels.ts";
@@ -59,12 +60,9 @@ export default function FindingsPanel() {
   );
   const open =
     findings.find((finding) => clientFindingKey(finding) === chosenKey) ?? findings.at(-1);
+  const close = useDismiss(() => openPanelsStore.change({ findingsOpen: false }));
   return (
-    <Panel
-      name="findings"
-      title="Findings"
-      headerExtra={<CloseButton onClick={() => openPanelsStore.change({ findingsOpen: false })} />}
-    >
+    <Panel name="findings" title="Findings" headerExtra={<CloseButton onClick={close} />}>
       {findings.length === 0 ? <p className="empty">There are no findings.</p> : null}
       <ol>
         {findings.map((finding) => (

@@ -2,7 +2,7 @@
  * The timeline bar ("tape" in the code), a scrubber that summarizes the recording and seeks within
  * it.
  */
-import { useRef, type KeyboardEvent, type PointerEvent } from "react";
+import { useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
 import { uiStore } from "../../state/ui.ts";
 import { Button } from "../../ui/button.tsx";
 import { useSize } from "../../stage/measure.ts";
@@ -97,13 +97,13 @@ function PlayButton({ live, playing, startUs, toggle }: Tape) {
   );
 }
 
-function LiveButton({ live, timeline }: Tape) {
+function LiveButton({ live, onClick }: { readonly live: boolean; readonly onClick: () => void }) {
   // A simulated copy of a live cluster is not labeled "Live", to avoid confusing the two.
   const now = useServices().simulation?.origin == null ? "live" : "now";
   const lost = useTimeline((state) => state.connection.state === "lost");
   if (live) return <span className="live muted">{lost ? "offline" : now}</span>;
   return (
-    <Button className="primary live" onClick={() => timeline.goLive()}>
+    <Button className="primary live" onClick={onClick}>
       Back to {now}
     </Button>
   );
@@ -139,6 +139,14 @@ export function TimelineBar() {
     const box = event.currentTarget.getBoundingClientRect();
     show(scale.timeAt((event.clientX - box.left) / box.width));
   };
+  const goLive = () => {
+    tape.timeline.goLive();
+    // The button disappears, and would take the focus with it.
+    track.current?.focus();
+  };
+  // A screen reader repeats a focused slider whenever its value changes, so a live one stands still.
+  const [focusedAtUs, setFocusedAtUs] = useState<number | null>(null);
+  const heldUs = tape.live ? focusedAtUs : null;
   const seconds = (us: number) => Math.max(0, Math.round((us - scale.fromUs) / 1_000_000));
   return (
     <div className="tape">
@@ -154,10 +162,12 @@ export function TimelineBar() {
           tabIndex={0}
           aria-label="Moment shown"
           aria-valuemin={0}
-          aria-valuemax={seconds(scale.nowUs)}
-          aria-valuenow={seconds(shownUs)}
+          aria-valuemax={seconds(heldUs ?? scale.nowUs)}
+          aria-valuenow={seconds(heldUs ?? shownUs)}
           aria-valuetext={formatMoment(tape)}
           onKeyDown={onKeyDown}
+          onFocus={() => setFocusedAtUs(scale.nowUs)}
+          onBlur={() => setFocusedAtUs(null)}
           onPointerDown={(event) => {
             if (startUs === 0) return;
             event.currentTarget.setPointerCapture(event.pointerId);
@@ -178,7 +188,7 @@ export function TimelineBar() {
         {recorded ? (
           <time className="tape-clock">{formatClock(scale.nowUs - startUs)}</time>
         ) : (
-          <LiveButton {...tape} />
+          <LiveButton live={tape.live} onClick={goLive} />
         )}
       </div>
       {hasBranches ? <Branches x={scale.x} width={width} nowUs={scale.nowUs} /> : null}

@@ -8,6 +8,7 @@ import { useCommands, useServices, useThrottledView } from "../../state/hooks.ts
 import { seekTo } from "../../state/seek.ts";
 import { uiStore } from "../../state/ui.ts";
 import { Button, TextButton } from "../../ui/button.tsx";
+import { useDismiss } from "../../ui/escape.ts";
 import { formatClock } from "../../ui/format.ts";
 import { MenuButton } from "../../ui/menu-button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
@@ -55,7 +56,9 @@ function NameField({ client }: Pick<ClientProps, "client">) {
       onBlur={save}
       onKeyDown={(event) => {
         if (isSubmitKey(event)) save();
-        else if (event.key === "Escape") setDraft(null);
+        if (event.key !== "Escape" || draft === null) return;
+        event.preventDefault();
+        setDraft(null);
       }}
     />
   );
@@ -129,6 +132,10 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
   useEffect(() => {
     autoScrollTo(panel.current);
   }, []);
+  const close = useDismiss(
+    () => uiStore.change({ selectedClientId: null }),
+    ".client-button.selected",
+  );
   const client = clientById(view, clientId);
   if (client === undefined) return null;
   const { fault } = client;
@@ -137,10 +144,7 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
   const header = (
     <>
       <ClientPicker view={view} client={client} />
-      <TextButton
-        aria-label="Close the inspector"
-        onClick={() => uiStore.change({ selectedClientId: null })}
-      >
+      <TextButton aria-label="Close the inspector" onClick={close}>
         close
       </TextButton>
     </>

@@ -1,6 +1,7 @@
 /**
  * A virtualized table of all nodes' logs, aligned by index. Only the visible columns are rendered.
  */
+import { sentences } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import {
   useEffect,
@@ -13,18 +14,13 @@ import {
   type RefObject,
 } from "react";
 import { Button } from "../../ui/button.tsx";
+import { announce } from "../../state/announcements.ts";
 import { isSlide } from "../../state/framed.ts";
 import { Tooltip } from "../../ui/tooltip.tsx";
 import { uiStore, type EntryRef } from "../../state/ui.ts";
 import { useThrottledView, useMediaQuery, useSelector } from "../../state/hooks.ts";
 import { describeEntry, logTableOf, SNAPSHOT_COLUMNS, type LogTable } from "./log-model.ts";
-import {
-  ACTIVE_CELL_ID,
-  HeaderRow,
-  LogTableRow,
-  CELL_TOOLTIP_ID,
-  type VisibleRange,
-} from "./log-row.tsx";
+import { ACTIVE_CELL_ID, HeaderRow, LogTableRow, type VisibleRange } from "./log-row.tsx";
 import { cellWidthFor, logSizesFor, type LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useEarlierEntries } from "./use-earlier-entries.ts";
@@ -76,13 +72,14 @@ interface EntryTipProps {
   readonly view: ClusterView;
   readonly entry: EntryRef;
   readonly scroller: RefObject<HTMLElement | null>;
+  readonly onClose: () => void;
 }
 
 /**
  * Shows a log entry's tooltip above its cell in the log table, or below the cell if there is no
  * space.
  */
-function EntryTip({ view, entry: { nodeId, index }, scroller }: EntryTipProps) {
+function EntryTip({ view, entry: { nodeId, index }, scroller, onClose }: EntryTipProps) {
   const positionFor = ({ height }: DOMRect) => {
     const row = scroller.current?.querySelector(`[data-node="${nodeId}"]`);
     const cell = row?.querySelector(`[data-index="${index}"]`)?.getBoundingClientRect();
@@ -92,7 +89,7 @@ function EntryTip({ view, entry: { nodeId, index }, scroller }: EntryTipProps) {
   };
   const lines = describeEntry(view, nodeId, index);
   return lines.length === 0 ? null : (
-    <Tooltip id={CELL_TOOLTIP_ID} lines={lines} positionFor={positionFor} />
+    <Tooltip className="entry" lines={lines} positionFor={positionFor} onClose={onClose} />
   );
 }
 
@@ -156,7 +153,7 @@ function printLayout({ firstIndex, lastIndex }: LogTable) {
 }
 
 /** Tracks which cell of the log table is selected by keyboard, and which one shows its tooltip. */
-function useCellSelection(table: LogTable, reveal: (index: number) => void) {
+function useCellSelection(view: ClusterView, table: LogTable, reveal: (index: number) => void) {
   // Start with the entry that was selected in the time diagram, if any.
   const [active, setActive] = useState(() => uiStore.get().selectedEntry);
   const [hovered, setHovered] = useState(active);
@@ -177,7 +174,10 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
     hovered,
     handlers: {
       onKeyDown(event: KeyboardEvent) {
-        if (event.key === "Escape") hover(null);
+        if (event.key === "Enter" && active !== null) {
+          hover(active);
+          announce(sentences(...describeEntry(view, active.nodeId, active.index)).join(" "));
+        }
         const next = active === null ? null : moveSelection(table, active, event.key);
         if (next === null) return;
         event.preventDefault();
@@ -185,7 +185,9 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
         if (event.key === "Home") reveal(Math.max(table.firstIndex, next.index - SNAPSHOT_COLUMNS));
         uiStore.change({ selectedEntry: next });
       },
-      onPointerOver: (event: PointerEvent) => hover(entryRefOf(event.target)),
+      onPointerOver: ({ target }: PointerEvent) => {
+        if (!(target instanceof Element && target.closest(".tip"))) hover(entryRefOf(target));
+      },
       onPointerLeave: () => hover(null),
       onPointerDown: (event: PointerEvent) => {
         const cell = entryRefOf(event.target);
@@ -216,7 +218,7 @@ export function LogGrid() {
   const { following, height } = scrolled;
   const { visibleRange, columns, cellWidth, nameWidth } = printing ? printLayout(table) : scrolled;
   const shown = useEarlierEntries(view, visibleRange);
-  const { active, hovered, handlers } = useCellSelection(table, reveal);
+  const { active, hovered, handlers } = useCellSelection(shown, table, reveal);
   const rowCount = table.rows.length;
   const isSheet = useIsSheet();
   const availableHeight = isSheet || printing ? null : height;
@@ -241,6 +243,7 @@ export function LogGrid() {
         role="grid"
         tabIndex={0}
         aria-label="Logs of all nodes"
+        aria-description="Enter reads the details of an entry."
         aria-rowcount={table.rows.length + 1}
         aria-colcount={firstIndex + columns}
         aria-activedescendant={isActiveVisible ? ACTIVE_CELL_ID : undefined}
@@ -276,13 +279,16 @@ export function LogGrid() {
             />
           ))}
         </div>
+        {/* As a child in React's tree, the tooltip stays open while the pointer is on it. */}
+        {hovered === null ? null : (
+          <EntryTip view={shown} entry={hovered} scroller={scroller} onClose={handlers.onBlur} />
+        )}
       </div>
       {following ? null : (
         <Button className="newest" onClick={goNewest}>
           Newest
         </Button>
       )}
-      {hovered === null ? null : <EntryTip view={shown} entry={hovered} scroller={scroller} />}
     </>
   );
 }

@@ -1,7 +1,8 @@
 /** The Step button and its N key, which process the earliest pending event of a frozen cluster. */
 import { useRef } from "react";
-import { useCommands, useTimeline } from "../../state/hooks.ts";
+import { useCommands, useSelector, useTimeline } from "../../state/hooks.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { uiStore } from "../../state/ui.ts";
 import { createStore } from "../../base/store.ts";
 import { ActionButton } from "../../ui/action-button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
@@ -15,6 +16,7 @@ export const activeRunUntilStore = createStore<{ readonly run: AbortController |
 export function StepButton() {
   const commands = useCommands();
   const frozen = useTimeline((state) => state.view.frozen);
+  const hasShortcuts = useSelector(uiStore, (state) => state.hasShortcuts);
   const isBusy = useRef(false);
   /** The number of completed lesson steps when the N key was first pressed. */
   const completedAtKeyDown = useRef(0);
@@ -38,8 +40,8 @@ export function StepButton() {
   return (
     <ActionButton
       label="Step"
-      aria-keyshortcuts="N"
-      title="Runs the next message or timer (N; hold the key to repeat)"
+      aria-keyshortcuts={hasShortcuts ? "N" : undefined}
+      title={`Runs the next message or timer${hasShortcuts ? " (N; hold the key to repeat)" : ""}`}
       reason={
         commands.unavailable ??
         (frozen ? null : "Freeze the cluster first, then step through its events.")

@@ -82,8 +82,6 @@ export function handleTimeDiagramKey(
     case "End":
       seekTo(timeline, timeline.getState().nowUs);
       return NO_EFFECT;
-    case "Escape":
-      return { flight: null };
     default:
       return null;
   }

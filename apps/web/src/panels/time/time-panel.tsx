@@ -124,6 +124,7 @@ export default function TimePanel() {
         <Tooltip
           lines={describeFlight(hovered.flight)}
           positionFor={(size) => tooltipPosition(hovered, size)}
+          onClose={handlers.onPointerLeave}
         />
       )}
     </div>
