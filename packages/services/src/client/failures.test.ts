@@ -1,9 +1,11 @@
 /** Tests how the client library interprets the failures that no simulated node sends. */
 import { create } from "@bufbuild/protobuf";
-import { WatchResponseSchema } from "@raftarium/protocol/etcd";
-import { Status } from "@raftarium/protocol/rpc";
+import { KV, WatchResponseSchema } from "@raftarium/protocol/etcd";
+import { RpcError, Status } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
 import { spawn, waitFor } from "../base/coroutine.ts";
+import { failed } from "../base/errors.ts";
+import { createCaller } from "./calls.ts";
 import { grantLease } from "./lease.ts";
 import { outcomeOfAttempt } from "./outcome.ts";
 import { STALE_TOKEN_ERRORS, resumeRevision } from "./watch.ts";
@@ -20,6 +22,32 @@ test.each(STALE_TOKEN_ERRORS)("a watch that is canceled with '%s' may resume", (
   expect(() => resumeRevision(response, 5n)).toThrow(
     expect.objectContaining({ code: Status.UNAVAILABLE }),
   );
+});
+
+test("a call whose last attempt times out keeps the advice of the attempt before it", () => {
+  const errors = [
+    failed(Status.UNAVAILABLE, "etcdserver: no leader", undefined, "check the firewall"),
+    new RpcError(Status.DEADLINE_EXCEEDED, "the operation timed out"),
+  ];
+  const endpoint = {
+    name: "follower",
+    ready: () => waitFor((resolve) => resolve()),
+    unary: () => waitFor<never>((_resolve, reject) => reject(errors.shift())),
+  };
+  const call = createCaller({
+    endpoints: [endpoint],
+    timers: { nowMs: () => 0 },
+    retryMs: 0,
+  } as never);
+  const onOutcome = vi.fn();
+  spawn(
+    (function* () {
+      onOutcome(yield* call(KV.method.put, {}, "write"));
+    })(),
+  );
+  expect(onOutcome.mock.calls).toMatchObject([
+    [{ code: "deadline exceeded", advice: "check the firewall" }],
+  ]);
 });
 
 test("a lease is lost as soon as a renewal finds it revoked", () => {
