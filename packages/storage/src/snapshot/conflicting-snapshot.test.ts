@@ -46,8 +46,11 @@ test("a delayed older snapshot leaves a compacted log unchanged", () => {
   for (const entry of entries(5, 12, 2, 1500)) rig.persist(storage, { entries: [entry] });
   rig.snapshot(storage, 10, 2, { origin: "local" });
   storage.compact(10);
-  rig.snapshot(storage, 4, 2, { origin: "received" });
-  const { recovered } = rig.copy().open();
+  rig.run();
+  // After a restart, the WAL no longer knows the terms of the deleted segments.
+  const restarted = rig.copy();
+  restarted.snapshot(restarted.open(), 4, 2, { origin: "received" });
+  const { recovered } = restarted.copy().open();
   expect(recovered.snapshot).toEqual(metadata(10, 2));
   expect(recovered.entries.map(({ index }) => index)).toEqual([11, 12]);
 });
