@@ -9,6 +9,7 @@ import {
   formatIncident,
   nodeOutcomesOf,
   spansToText,
+  summarizePuts,
 } from "@raftarium/narration";
 import { leaderOf, measureOutage, type Observation, type Outage } from "@raftarium/observer";
 import { createRecording } from "@raftarium/recording";
@@ -200,6 +201,14 @@ describe("the steady writer", () => {
     ]);
     expect(describeWriterWait(run.outages[0]!, availability, Infinity)).toMatch(
       new RegExp(`^The writer waited 2\\.\\d s, because its put had gone ${route} and timed out`),
+    );
+  });
+
+  test("is said to have timed out at a paused follower, although there was no outage", () => {
+    const run = new Run(3, START_WRITER).act(pause(1)).wait(2500);
+    expect(run.outages).toEqual([]);
+    expect(summarizePuts(run.recording.availability.puts)).toMatch(
+      /^● \d+ committed \(median \d+ ms, longest \d+ ms\), ○ 1 timed out at node 1$/,
     );
   });
 
