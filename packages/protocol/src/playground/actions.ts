@@ -39,6 +39,8 @@ function fieldsOf(action: RpcAction): object {
       return { ...action, groups: action.groups.map((nodeIds) => ({ nodeIds })) };
     case "client":
       return { ...action.client, nodeId: action.client.nodeId ?? 0 };
+    case "timing":
+      return { keepExtraDelay: false, ...action };
     case "step":
       return { nodeId: 0, ...action.step, action: action.step.what };
     default: {

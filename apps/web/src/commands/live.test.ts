@@ -1,0 +1,23 @@
+/** Tests what the commands of a live cluster send. */
+import { createRouterTransport } from "@connectrpc/connect";
+import { DEFAULT_TIMING } from "@raftarium/faults";
+import { PlaygroundService } from "@raftarium/protocol/playground";
+import { expect, test } from "vitest";
+import { actionRecorder } from "./action-recorder.ts";
+import { createLiveCommands } from "./live.ts";
+
+test("new timeouts keep the extra delay only on request, and not when they are replayed", async () => {
+  const sent: boolean[] = [];
+  const transport = createRouterTransport((router) =>
+    router.service(PlaygroundService, {
+      setTiming({ keepExtraDelay }) {
+        sent.push(keepExtraDelay);
+        return {};
+      },
+    }),
+  );
+  const commands = createLiveCommands(transport);
+  await commands.act({ kind: "timing", timing: DEFAULT_TIMING }, { keepExtraDelay: true });
+  await commands.act(actionRecorder.actions.get().at(-1)!.action);
+  expect(sent).toEqual([true, false]);
+});
