@@ -96,7 +96,7 @@ export class EventTranslator {
       case "got":
         return this.#takeMessage(node, event);
       case "stop":
-        this.#stop(node);
+        this.#stop(node, event["crashed"] === true ? "crashed" : "stopped");
         return null;
       case "applied":
         return this.#takeApplied(node, event);
@@ -141,11 +141,11 @@ export class EventTranslator {
     return node;
   }
 
-  #stop(node: NodeState): void {
+  #stop(node: NodeState, health: "stopped" | "crashed" = "stopped"): void {
     if (node.isStopped) return;
     node.isStopped = true;
     node.requestsSinceStop = 0;
-    this.#emit(node, { kind: "health-changed", health: "stopped", ...NO_PROCESS });
+    this.#emit(node, { kind: "health-changed", health, ...NO_PROCESS });
   }
 
   #resume(node: NodeState): void {

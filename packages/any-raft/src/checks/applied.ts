@@ -19,6 +19,8 @@ export interface AppliedCommand {
   /** The class of the command, if printed. */
   readonly commandType: string | null;
   readonly isSnapshot: boolean;
+  /** True if another send on applyCh overlapped this one, so that their order is unknown. */
+  readonly isConcurrent: boolean;
   readonly source: Finding["source"];
 }
 
@@ -48,12 +50,18 @@ function problemOf(
   return { kind: "promise", nodeIds: [nodeId], promise, source, sentence, steps: [], ...CAUSE };
 }
 
+function asSuspicion(problem: ApplyProblem): ApplyProblem {
+  const doubt = richText` This is only a suspicion: several goroutines were sending on applyCh at once, so your service may have received the entries in another order.`;
+  return { ...problem, kind: "trouble", sentence: [...problem.sentence, ...doubt] };
+}
+
 export class AppliedCommands {
   readonly #byIndex = new Map<LogIndex, AppliedCommand>();
   readonly #last = new Map<NodeId, AppliedCommand & { readonly highest: LogIndex }>();
   /** The unexpected indexes that the events alone do not prove wrong. */
   readonly #suspicions = new Map<LogIndex, ApplyProblem>();
   #hasTypeDoubt = false;
+  #hasOrderProblem = false;
 
   /** Returns the violation that a line of the tester's output confirms, or null. */
   confirm(text: string): ApplyProblem | null {
@@ -67,8 +75,13 @@ export class AppliedCommands {
    * Records an applied command or snapshot. Returns the problem that it shows, or null.
    *
    * @param isTraced true if every message on applyCh is printed. Otherwise entries may be left out.
+   * @param maySkip true if a traced Raft may keep its no-op entries from the service.
    */
-  take(applied: AppliedCommand, isTraced: boolean, naming: NodeFormatter): ApplyProblem | null {
+  take(
+    applied: AppliedCommand,
+    { isTraced, maySkip }: { readonly isTraced: boolean; readonly maySkip: boolean },
+    naming: NodeFormatter,
+  ): ApplyProblem | null {
     const { nodeId, incarnation, index, isSnapshot } = applied;
     const known = this.#last.get(nodeId);
     // Compare only within one incarnation, because a restarted state machine may replay the log.
@@ -86,7 +99,13 @@ export class AppliedCommands {
     );
     // In the lab of 2021, CondInstallSnapshot may refuse a snapshot that was sent on applyCh.
     const isOld = index < expected && !(isTraced && last?.isSnapshot === true);
-    if (last !== undefined && (isOld || (isTraced && index > last.highest + 1))) return problem;
+    if (last !== undefined && (isOld || (isTraced && !maySkip && index > last.highest + 1))) {
+      const isProven = !applied.isConcurrent && !(isOld && last.isConcurrent);
+      // A correct Raft may cause many suspicions, and they add nothing to a violation.
+      const suspicion = this.#hasOrderProblem ? null : asSuspicion(problem);
+      this.#hasOrderProblem = true;
+      return isProven ? problem : (conflict ?? suspicion);
+    }
     this.#suspicions.set(index, problem);
     dropOldest(this.#suspicions, REMEMBERED_MAX);
     const skipsCommand = !isTraced && last !== undefined && this.#byIndex.has(expected);

@@ -80,3 +80,23 @@ test("an old entry that the tester of 2021 ignores does not make the next one a 
   for (const index of [9, 8, 10]) cluster.print("applied", 0, { index, snapshot: index === 9 });
   expect(findings(cluster)).toEqual([]);
 });
+
+test.each([
+  { concurrent: [2, 3], kinds: ["trouble"] },
+  { concurrent: [], kinds: ["promise", "promise"] },
+])("sends on applyCh prove an order only if they do not overlap: %j", ({ concurrent, kinds }) => {
+  const cluster = new PrintedCluster();
+  cluster.print("tick", 0, { service: true, applies: true });
+  for (const index of [1, 3, 2, 4])
+    cluster.print("applied", 0, { index, concurrent: concurrent.includes(index) });
+  expect(cluster.runs[0]?.findings.map(({ kind }) => kind)).toEqual(kinds);
+});
+
+test("a Raft whose leaders append no-op entries may keep them from its service", () => {
+  const cluster = new PrintedCluster();
+  cluster.print("tick", 0, { service: true, applies: true });
+  cluster.state(0, { role: "Candidate", term: 1, vote: 0 });
+  cluster.state(0, { role: "Leader", log: [[1, ""]] });
+  for (const index of [2, 4]) cluster.print("applied", 0, { index });
+  expect(findings(cluster)).toEqual([]);
+});

@@ -3,11 +3,13 @@ import { spansToText } from "@raftarium/narration";
 import { describe, expect, test } from "vitest";
 import type { LivenessProblem, Run } from "../run.ts";
 import { PrintedCluster, runsOf } from "../testing/cluster.ts";
+import { verdictOf } from "../verdict.ts";
 
 /** Prints one round of a run. Rounds count from 1. */
 type Round = (cluster: PrintedCluster, round: number) => void;
 
 const ROUND_US = 250_000;
+const SERVICE = { service: true, applies: true };
 const ENTRY = [1, "x"] as const;
 
 function print(each: Round, { rounds = 16, lateUs = 0 } = {}): string {
@@ -137,6 +139,11 @@ const STALLS: Readonly<Record<LivenessProblem, Round>> = {
   "commit not propagated": led([1, 1], (cluster) => {
     cluster.state(0, { commit: 1 });
     append(cluster, 1, true, { LeaderCommit: 1 });
+  }),
+  "unread applyCh": led([1, 1], (cluster) => {
+    append(cluster, 1, true, { LeaderCommit: 1 });
+    for (const node of [0, 1]) cluster.state(node, { commit: 1 });
+    cluster.print("tick", 1, { ...SERVICE, received: 0, sending: true });
   }),
   "missing apply": led([1, 1], (cluster) => {
     append(cluster, 1, true, { LeaderCommit: 1 });
@@ -272,6 +279,33 @@ test.each([
   expect(namesIn(print(STALLS[name]) + applied)).not.toContain(name);
 });
 
+describe("under a service", () => {
+  const ticks = (fields: (round: number) => object): string =>
+    print(
+      led([], (cluster, round) => {
+        append(cluster, 0, true);
+        cluster.print("tick", 1, { ...SERVICE, ...fields(round) });
+      }),
+    );
+
+  test.each([
+    [{ sending: true }, "Raft waits to send"],
+    [{ queued: 2 }, "Raft has put 2 messages into the buffer of applyCh"],
+  ])("applyCh is unread only if the service receives nothing: %o", (backlog, text) => {
+    const [finding] = runOf(ticks(() => ({ ...backlog, received: 0 }))).findings;
+    expect(spansToText(finding!.sentence)).toContain(`${text}, but your service does not receive.`);
+    expect(namesIn(ticks((received) => ({ ...backlog, received })))).toEqual([]);
+  });
+
+  test("a failure without a finding names what was not checked, unless output was skipped", () => {
+    const text = ticks(() => ({}));
+    expect(runOf(text).ending).toContain(
+      "No checked rule of Raft was broken in this run. Not checked: your service, and whether your Raft keeps its snapshots intact and is fast enough.",
+    );
+    expect(runOf(`${text}{"raft":"doubt","node":1}\n`).ending).not.toContain("No checked rule");
+  });
+});
+
 describe("a panic", () => {
   const failure = "--- FAIL: TestOne (4s)";
   const stack = `
@@ -296,6 +330,51 @@ lab/raft.(*Raft).AppendEntries(0x1)
     expect(findings.map(({ sentence }) => spansToText(sentence))).toEqual([
       `The program panicked at raft.go:93 (called from raft.go:210): ${message}.`,
     ]);
+  });
+
+  test.each([
+    [[1], "Node 1 panicked at raft.go:93 (called from raft.go:210): no entry."],
+    [[1, 0], "no entry. The processes of nodes 0 and 1 crashed."],
+  ])("names the nodes whose processes have crashed: %j", (nodes, text) => {
+    const stops = nodes.map((node) => `{"raft":"stop","node":${node},"crashed":true}\n`).join("");
+    const end = `panic: no entry${stack}${stops}{"raft":"stop","node":2}\n${failure}`;
+    const [finding] = runOf(new PrintedCluster().text, end).findings;
+    expect(spansToText(finding!.sentence)).toContain(text);
+  });
+
+  test("shows its node as crashed", () => {
+    const healths: string[] = [];
+    runsOf(`${new PrintedCluster().text}{"raft":"stop","node":1,"crashed":true}\n`, {
+      onObservation: ({ body }) => body.kind === "health-changed" && healths.push(body.health),
+    });
+    expect(healths).toEqual(["crashed"]);
+  });
+
+  test.each([
+    ["lab/raft.raftariumDescribe(0x1)", "nil map", "inconclusive"],
+    ["lab/raft.(*raftariumNode).handle.func2()", "nil map", "inconclusive"],
+    ["lab/raft.raftariumDescribe(0x1)", "stack overflow", "no violation"],
+    [
+      "lab/labrpc.(*ClientEnd).Call(0x0)\n\t/labrpc.go:9\nlab/raft.raftariumEnd.Call()",
+      "nil",
+      "no violation",
+    ],
+  ])("is our defect only if it arises in the tracer's own logic: %#", (call, message, verdict) => {
+    const end = `panic: ${message}${stack.replace("lab/raft.raftariumLock.Unlock(...)", call)}`;
+    const run = runOf(new PrintedCluster().text, end);
+    expect(verdictOf([run])).toBe(verdict);
+    expect(run.findings).toHaveLength(verdict === "inconclusive" ? 0 : 1);
+  });
+
+  test.each([
+    `panic: nil map${stack.replace("raftariumLock.Unlock", "raftariumDescribe")}`,
+    '{"raft":"doubt","node":0,"about":"tracer","reason":"nil map"}',
+  ])("of the tracer leaves earlier violations standing: %#", (end) => {
+    const cluster = new PrintedCluster();
+    for (const node of [0, 1]) cluster.state(node, { role: "Leader", term: 1, vote: node });
+    const run = runOf(cluster.text, end);
+    expect(verdictOf([run])).toBe("violation");
+    expect(run.skipped).toMatchObject([{ reason: "Raftarium's tracer panicked: nil map" }]);
   });
 
   test.each([

@@ -8,7 +8,7 @@ import { failedElections, tenures } from "./elections.ts";
 import { deposedLeaders } from "./heartbeats.ts";
 import { Period } from "./period.ts";
 import type { ProgressRecorder, StateRecord } from "./recorder.ts";
-import { missingApplies, stalledReplication } from "./replication.ts";
+import { missingApplies, stalledReplication, unreadApplies } from "./replication.ts";
 import { heldLocks, ignoredTerms, silentNodes } from "./responses.ts";
 import { formatDuration, type Stall } from "./stall.ts";
 
@@ -49,6 +49,7 @@ function* brokenLinks(period: Period): Generator<Stall> {
     const leader = led.connected.find((state) => state.nodeId === nodeId && state.term === term);
     if (leader !== undefined) yield* stalledReplication(led, leader);
   }
+  yield* unreadApplies(period);
   yield* missingApplies(period);
   // This evidence is the weakest, because the test may have killed the node.
   yield* silentNodes(period, "was sent");

@@ -41,6 +41,14 @@ export interface LockHold extends Interval {
   readonly event: JsonObject;
 }
 
+/** The messages that wait for a service, which has received none since `sinceUs`. */
+export interface Backlog {
+  readonly sinceUs: number;
+  readonly receivedCount: number | null;
+  /** The number of messages in the buffer of applyCh. */
+  readonly queuedCount: number;
+}
+
 /** The records of the current incarnation of a node. */
 export interface NodeRecords {
   readonly node: NodeState;
@@ -48,6 +56,7 @@ export interface NodeRecords {
   readonly states: StateRecord[];
   readonly holds: LockHold[];
   applied: { readonly index: LogIndex; readonly command: string | null; readonly atUs: number };
+  backlog: Backlog | null;
   stopUs: number;
 }
 
@@ -56,6 +65,14 @@ const RECORDS_MAX = 50_000;
 const PAUSE_US_MIN = 100_000;
 /** The tracer ticks at least every 500 ms, so a longer silence means that the host paused it. */
 const TICK_GAP_US_MAX = 700_000;
+
+function nextBacklog(before: Backlog | null, tick: JsonObject, atUs: number): Backlog | null {
+  const receivedCount = integerOf(tick["received"]);
+  const queuedCount = integerOf(tick["queued"]) ?? 0;
+  if (tick["applies"] !== true || (queuedCount === 0 && tick["sending"] !== true)) return null;
+  const sinceUs = before?.receivedCount === receivedCount ? before.sinceUs : atUs;
+  return { sinceUs, receivedCount, queuedCount };
+}
 
 export class ProgressRecorder {
   readonly nodes = new Map<NodeId, NodeRecords>();
@@ -67,6 +84,8 @@ export class ProgressRecorder {
   /** True if the lab's tracer printed the run, so that no event is missing and pauses are known. */
   isTraced = false;
   tracesApplies = false;
+  /** True if the student's service reads applyCh, rather than the lab's tester. */
+  hasService = false;
   hasTime = false;
   printsCommit = false;
   /** True if leaders append an entry when they are elected, which may never be applied. */
@@ -129,6 +148,8 @@ export class ProgressRecorder {
     } else if (raft === "tick") {
       this.isTraced = true;
       this.tracesApplies ||= applies === true;
+      this.hasService ||= event["service"] === true;
+      if (!node.isStopped) records.backlog = nextBacklog(records.backlog, event, atUs);
       this.#tickUs = atUs;
       this.#addDelay(atUs - (integerOf(lateUs) ?? 0), atUs);
     }
@@ -160,7 +181,15 @@ export class ProgressRecorder {
     const known = this.nodes.get(node.nodeId);
     if (known?.node === node) return known;
     const applied = { index: 0, command: null, atUs: 0 };
-    const records = { node, startUs, states: [], holds: [], applied, stopUs: Infinity };
+    const records = {
+      node,
+      startUs,
+      states: [],
+      holds: [],
+      applied,
+      backlog: null,
+      stopUs: Infinity,
+    };
     this.nodes.set(node.nodeId, records);
     return records;
   }

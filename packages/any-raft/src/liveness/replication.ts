@@ -202,6 +202,27 @@ function* laggingCommit(
   yield { name: "commit not propagated", sentence, evidence };
 }
 
+export function* unreadApplies(period: Period): Generator<Stall> {
+  for (const { nodeId, commitIndex } of period.running) {
+    const { backlog, applied } = period.recorder.nodes.get(nodeId)!;
+    if (backlog === null || !period.isOverdue(backlog.sinceUs)) continue;
+    const { queuedCount, sinceUs } = backlog;
+    const duration = formatDuration(period.toUs - sinceUs);
+    const problem =
+      queuedCount === 0
+        ? `has applied ${formatLastApplied(applied.index)} for ${duration}. Raft waits to send`
+        : `has applied nothing for ${duration}. Raft has put ${queuedCount} ${queuedCount === 1 ? "message" : "messages"} into the buffer of applyCh`;
+    const sentence = `${period.naming.Node(nodeId)} has committed index ${commitIndex}, but ${problem}, but your service does not receive.`;
+    const latest = period.since(nodeId, (state) => state.commitIndex === commitIndex);
+    // The line that changed the commit index is not at fault.
+    yield { name: "unread applyCh", sentence, evidence: [latest && { ...latest, source: null }] };
+  }
+}
+
+function formatLastApplied(index: number): string {
+  return index === 0 ? "nothing" : `nothing after index ${index}`;
+}
+
 export function* missingApplies(period: Period): Generator<Stall> {
   const { nodes, tracesApplies, hasNoOps } = period.recorder;
   const highest = Math.max(...[...nodes.values()].map(({ applied }) => applied.index));
@@ -216,7 +237,7 @@ export function* missingApplies(period: Period): Generator<Stall> {
     const sinceUs = Math.max(committed?.atUs ?? period.toUs, applied.atUs);
     const latest = period.since(nodeId, (state) => state.commitIndex === commitIndex)!;
     if (!period.isOverdue(Math.max(sinceUs, latest.atUs))) continue;
-    const last = applied.index === 0 ? "nothing" : `nothing after index ${applied.index}`;
+    const last = formatLastApplied(applied.index);
     const sentence = `${period.naming.Node(nodeId)} has committed index ${commitIndex}, but has applied ${last} for ${formatDuration(period.toUs - sinceUs)}.`;
     yield { name: "missing apply", sentence, evidence: [committed, latest] };
   }

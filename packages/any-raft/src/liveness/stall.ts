@@ -56,6 +56,10 @@ const PROBLEMS: Readonly<Record<LivenessProblem, readonly [Link, string]>> = {
   "unsent entries": [REPAIR, "Does every AppendEntries carry all entries from nextIndex on?"],
   "missing commit": [COMMIT, "Does each success update matchIndex? Does the leader count itself?"],
   "commit not propagated": [COMMIT, "Is leaderCommit sent and adopted, also in heartbeats?"],
+  "unread applyCh": [
+    COMMIT,
+    "Does the goroutine that reads applyCh wait for the service's lock, a reply channel or an RPC, or has it returned?",
+  ],
   "missing apply": [
     COMMIT,
     "Does each new commitIndex wake the applier, and does it get that far? In an MIT lab, is CommandValid set?",

@@ -26,7 +26,10 @@ export class InstrumentationWarnings {
       const bare = { ...position, text: "" };
       if (about === "lock")
         this.#lock ??= { skip: skipReasonOfWarning("lock", text), position: bare };
-      else this.#mapping ??= { skip: skipReasonOfWarning("mapping", text), position: bare };
+      else {
+        const skip = skipReasonOfWarning(about === "binding" ? about : "mapping", text);
+        this.#mapping ??= { skip, position: bare };
+      }
     } else if (raft === "send") this.#hasMessageToSelf ||= nodeNameOf(to) === nodeNameOf(node);
     else if (raft === "start") this.#takeStart(nodeNameOf(node) ?? "", peers, position);
     else this.#hasMembershipChanges ||= Array.isArray(peers);

@@ -36,7 +36,7 @@ export class DowntimeTracker {
     if (body.kind === "message-received")
       this.#printsHeartbeats ||= body.message.kind === "heartbeat";
     node.downFromUs = this.#printsHeartbeats ? timeUs + 1 : Infinity;
-    if (body.kind === "health-changed") node.isStopped = body.health === "stopped";
+    if (body.kind === "health-changed") node.isStopped = body.health !== "running";
     if (body.kind !== "role-changed" && body.kind !== "node-view") return;
     const { role, term } = body.kind === "node-view" ? body.view : body;
     node.leaderTerm = role === "leader" ? term : Infinity;

@@ -103,3 +103,42 @@ test("a cluster that is stopped before its first election may restart with empty
   for (const node of [0, 1, 2]) cluster.start(node);
   expect(resultOf(...cluster.lines)).toBe("no violation; 1");
 });
+
+/** Returns the lines of `linesOf` as the lab's tracer prints them. */
+function tracedLinesOf(winner: number, service: boolean): readonly string[] {
+  const tick = JSON.stringify({ raft: "tick", node: 0, life: winner, service, applies: true });
+  return linesOf(winner).toSpliced(1, 0, tick);
+}
+
+/** Returns the requests that show that node 1 of the first cluster is still running. */
+function requestsToFirstCluster(): readonly string[] {
+  const message = { Term: 1, PrevLogIndex: 1, PrevLogTerm: 1, Entries: [], LeaderCommit: 1 };
+  const event = JSON.stringify({ raft: "got", node: 1, life: 0, from: 0, message });
+  return Array.from({ length: 30 }, () => event);
+}
+
+test("a failed test that starts a second group of services is not read as a loss of state", () => {
+  const groups = [...tracedLinesOf(0, true), ...tracedLinesOf(1, true)];
+  expect(resultOf("=== RUN   TestJoin", ...groups, "--- FAIL: TestJoin (1s)")).toBe(
+    "inconclusive; 1; this test runs several Raft groups, which are not checked",
+  );
+});
+
+test.each([
+  ["", "several Raft groups"],
+  ["=== PAUSE TestJoin", "tests ran in parallel"],
+])(
+  "two live clusters of a lab are groups, unless Go runs tests in parallel: %#",
+  (pause, reason) => {
+    const lines = [...tracedLinesOf(0, false), ...tracedLinesOf(1, false)];
+    expect(resultOf("=== RUN   TestJoin", pause, ...lines, ...requestsToFirstCluster())).toContain(
+      reason,
+    );
+  },
+);
+
+test.each(["10m0s", "1.5s"])("only a lab's nodes may outlive a timeout of %s", (timeout) => {
+  const end = [`panic: test timed out after ${timeout}`, ...requestsToFirstCluster()];
+  expect(resultOf("=== RUN   TestOne", ...tracedLinesOf(0, false), ...end)).toBe("no violation; 1");
+  expect(resultOf("=== RUN   TestOne", ...linesOf(0), ...end)).toContain("a run that has ended");
+});

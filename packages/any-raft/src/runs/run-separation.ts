@@ -68,6 +68,7 @@ export function instanceKey({ node, life }: JsonObject): string | null {
 
 export class RunSeparation {
   readonly #vocabulary: ProgramVocabulary;
+  readonly #hasParallelTests: boolean;
   readonly #current = new Map<string, Instance>();
   readonly #replaced = new Map<string, Instance>();
   readonly #members = new Set<string>();
@@ -75,9 +76,13 @@ export class RunSeparation {
   /** The first time that all nodes restarted with empty state. */
   #wipe: BlankRestarts | null = null;
   #ambiguity: Ambiguity | null = null;
+  /** The reason why two instances of one node can be running at once. */
+  #overlap: SkipReason = SKIP_REASONS.parallelRuns;
+  #hasService = false;
 
-  constructor(vocabulary: ProgramVocabulary) {
+  constructor(vocabulary: ProgramVocabulary, hasParallelTests: boolean) {
     this.#vocabulary = vocabulary;
+    this.#hasParallelTests = hasParallelTests;
   }
 
   /** Returns where two instances of one node were first running at once, or null. */
@@ -95,7 +100,7 @@ export class RunSeparation {
     if (isNamed && (outcome === "failed" || (outcome === null && wasStopped)))
       return this.#ambiguity;
     const { skip, position } = this.#ambiguity ?? { skip: SKIP_REASONS.secondCluster, ...wipe };
-    return { skip, position: position.order < wipe.position.order ? position : wipe.position };
+    return { skip, position: position.order <= wipe.position.order ? position : wipe.position };
   }
 
   #completeRestarts(): BlankRestarts | null {
@@ -111,11 +116,16 @@ export class RunSeparation {
   take(event: JsonObject, position: InputPosition, atUs: number): boolean {
     const name = nodeNameOf(event["node"]);
     if (name === null) return true;
+    // Only the lab's tracer prints ticks, and each Raft group of a lab numbers its nodes from 0.
+    if (event["raft"] === "tick" && !this.#hasParallelTests) {
+      this.#overlap = SKIP_REASONS.severalGroups;
+      this.#hasService = event["service"] === true;
+    }
     const life = nodeNameOf(event["life"]);
     const replaced = this.#replaced.get(instanceKey(event) ?? "");
     if (replaced !== undefined && event["raft"] !== "start") {
       if (this.#isLive(replaced, event, atUs)) {
-        this.#mark(SKIP_REASONS.parallelRuns, replaced.replacedAt ?? position);
+        this.#mark(this.#overlap, replaced.replacedAt ?? position);
       }
       return false;
     }
@@ -154,7 +164,8 @@ export class RunSeparation {
 
   #mark(skip: SkipReason, position: InputPosition): void {
     if (position.order < (this.#ambiguity?.position.order ?? Infinity)) {
-      this.#ambiguity = { skip, position };
+      const text = skip === SKIP_REASONS.severalGroups ? "" : position.text;
+      this.#ambiguity = { skip, position: { ...position, text } };
     }
   }
 
@@ -226,7 +237,12 @@ export class RunSeparation {
     const old = restarts.replaced.get(name);
     if (old === undefined) this.#endRestarts();
     else if (isFirst && !isBlank(instance, old, event)) this.#restarts = null;
-    else restarts.hasState = true;
+    else {
+      restarts.hasState = true;
+      // The tester kills a service before it restarts it, so this node belongs to another group.
+      if (isFirst && this.#hasService && old?.isStopped === false)
+        this.#mark(this.#overlap, restarts.position);
+    }
   }
 }
 

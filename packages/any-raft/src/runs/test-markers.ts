@@ -106,10 +106,14 @@ export function parseTestMarker(text: string): TestMarker | null {
   return does === "end" ? { does, name: name ?? null, outcome } : { does, outcome };
 }
 
-/** Returns the timeout that Go reports when it ends a test binary, or null for another line. */
+/**
+ * Returns the timeout that Go reports when it ends a test binary, or null for another line. A timeout
+ * that is not given in whole minutes and seconds counts as 0.
+ */
 export function parseTimeoutUs(line: string): number | null {
-  const found = /^panic: test timed out after (?:(\d+)m)?(\d+)s/.exec(line);
-  return found === null ? null : (Number(found[1] ?? 0) * 60 + Number(found[2])) * 1_000_000;
+  const found = /^panic: test timed out after (?:(?:(\d+)m)?(\d+)s)?/.exec(line);
+  if (found === null) return null;
+  return (Number(found[1] ?? 0) * 60 + Number(found[2] ?? 0)) * 1_000_000;
 }
 
 /** Returns true if a line is Maven's result for a class with several tests. */
