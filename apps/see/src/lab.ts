@@ -1,8 +1,7 @@
 /** Finds a solution of MIT's Raft lab, and prepares the Go overlay that instruments it. */
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
 import { readFile, readdir } from "node:fs/promises";
-import { basename, delimiter, join } from "node:path";
+import { basename, delimiter, join, relative } from "node:path";
 import { UnreadableInputError } from "./input.ts";
 
 /** Maps a name from Figure 2 of the Raft paper to its expression in the student's solution. */
@@ -45,26 +44,47 @@ export interface InstrumentedLab {
  * is named `raft1`.
  */
 const PACKAGE_FOLDERS = [".", "raft1", "raft", "src/raft1", "src/raft"];
+/** Matches the imports through which a later lab uses Raft. Until 2024, it imports `raft` itself. */
+const RAFT_IMPORT = /["/](raft|raft1|raftapi|rsm|shardgrp)"/;
+/** The programs in `src/main` that the labs of 2026 run as nodes, and the paths of their tests. */
+const DAEMONS: Readonly<Record<string, RegExp>> = {
+  raft1d: /\braft1\b/,
+  kvraft1d: /\bkvraft1\b(?!\/rsm)/,
+  rsm1d: /\brsm\b|\bkvraft1\/\.{3}/,
+  kvsrv1d: /\bshardkv1\b/,
+  shardgrp1d: /\bshardkv1\b/,
+};
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
-async function goFilesIn(folder: string): Promise<readonly string[]> {
+async function goFilesIn(folder: string, pattern = /(?<!_test)\.go$/): Promise<readonly string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   return entries
-    .filter((entry) => !entry.isDirectory() && /(?<!_test)\.go$/.test(entry.name))
+    .filter((entry) => !entry.isDirectory() && pattern.test(entry.name))
     .map(({ name }) => join(folder, name));
 }
 
+async function readAll(files: readonly string[]): Promise<string> {
+  const texts = await Promise.all(files.map((file) => readFile(file, "utf8").catch(() => "")));
+  return texts.join("\n");
+}
+
+/** Returns the folders in which a later lab in the current folder may have its Raft package. */
+async function neighborFolders(): Promise<readonly string[]> {
+  const imported = RAFT_IMPORT.exec(await readAll(await goFilesIn(".", /\.go$/)))?.[1];
+  if (imported === undefined) return [];
+  const names = imported === "raft" ? ["raft"] : ["raft1", "raft"];
+  return ["..", "../.."].flatMap((parent) => names.map((name) => join(parent, name)));
+}
+
 async function findPackage(): Promise<{ readonly folder: string; readonly source: string }> {
-  for (const relative of PACKAGE_FOLDERS) {
-    const folder = join(process.cwd(), relative);
-    const files = await goFilesIn(folder);
-    const texts = await Promise.all(files.map((file) => readFile(file, "utf8").catch(() => "")));
-    const source = texts.join("\n");
+  for (const path of [...PACKAGE_FOLDERS, ...(await neighborFolders())]) {
+    const folder = join(process.cwd(), path);
+    const source = await readAll(await goFilesIn(folder));
     if (/^func Make\(/m.test(source) && source.includes('labrpc"')) return { folder, source };
   }
   throw new UnreadableInputError(
     `expected the folder of an MIT Raft lab, found no Go package with func Make and labrpc in ${process.cwd()}. ` +
-      "Change to src/raft or src/raft1. For another program, add the code that 'raftarium see --helper go' prints.",
+      "Change to the folder of its tests, such as src/raft1 or src/kvraft1. For another program, add the code that 'raftarium see --helper go' prints.",
   );
 }
 
@@ -121,20 +141,32 @@ export async function instrumentLab(options: LabOptions): Promise<InstrumentedLa
   const GOFLAGS = [flags.trim(), ...added].join(" ").trim();
   const env = { ...plain.env, GOFLAGS, RAFTARIUM_LAB: workFolder };
   const isGoTest = /^go(?:\.exe)?$/.test(basename(command[0] ?? "")) && command[1] === "test";
-  const daemon = join(folder, "../main/raft1d.go");
-  // `make` builds the daemon itself, but `go test` would run whichever one was built last.
-  const target =
-    hasDaemons && isGoTest && existsSync(daemon)
-      ? ["-o", join(workFolder, "bin/raft1d"), daemon]
-      : ["."];
+  const build = ["build", ...command.filter((arg) => arg === "-race")];
   await go(
-    ["build", ...command.filter((arg) => arg === "-race"), ...target],
+    [...build, "."],
     { ...plain, env },
     "expected the instrumented lab to compile, got these errors. Correct the expression that they " +
       "name with --bind, or add the helper instead (raftarium see --helper go)",
   );
+  const src = join(folder, "..");
+  // `make` builds the daemons itself, but `go test` would run whichever ones were built last.
+  for (const name of hasDaemons && isGoTest ? selectDaemons(src, command) : []) {
+    const target = ["-o", join(workFolder, "bin", name), join(src, "main", `${name}.go`)];
+    // An unfinished lab must not block the others, and `go test` prints its compile errors anyway.
+    await go([...build, ...target], { ...plain, env }, "").catch(() => signal.throwIfAborted());
+  }
   const verbose = isGoTest ? command.toSpliced(2, 0, "-v") : command;
   return { mapping, tests: { command: verbose, env } };
+}
+
+/** Returns the daemons of the labs that a command's paths name, or else of the current folder's lab. */
+function selectDaemons(src: string, command: readonly string[]): readonly string[] {
+  for (const paths of [command.filter((arg) => /^\.|\//.test(arg)), ["."]]) {
+    const text = paths.map((path) => relative(src, path)).join(" ");
+    const names = Object.keys(DAEMONS).filter((name) => DAEMONS[name]!.test(text));
+    if (names.length > 0) return names;
+  }
+  return Object.keys(DAEMONS);
 }
 
 /** Formats the mapping, with one line for the fields of each RPC unless one needs attention. */

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { missingCommand } from "../../support/requirements.ts";
 
@@ -42,8 +42,8 @@ export function see(cwd: string, args: readonly string[], env = process.env) {
   return { code: status, out: stdout.replaceAll(/\s+/g, " "), err: stderr };
 }
 
-/** Returns the position of the line of raft.go that ends with `// line: NAME`. */
-export function lineOf(name: string): string {
-  const lines = readFileSync(join(LAB, "raft/raft.go"), "utf8").split("\n");
-  return `raft.go:${lines.findIndex((line) => line.endsWith(`// line: ${name}`)) + 1}`;
+/** Returns the position of the line of a file that ends with `// line: NAME`. */
+export function lineOf(name: string, file = join(LAB, "raft/raft.go")): string {
+  const lines = readFileSync(file, "utf8").split("\n");
+  return `${basename(file)}:${lines.findIndex((line) => line.endsWith(`// line: ${name}`)) + 1}`;
 }

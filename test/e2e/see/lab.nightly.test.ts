@@ -37,6 +37,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     ]);
     expect(out).toContain("offset 0 given with --bind");
     expect(out).toContain("TestCorrect passed inconclusive skipped: node 0 trimmed its log");
+    expect(out).toContain("the contradiction is a bug in your code");
     expect(code).toBe(2);
   });
 
@@ -57,6 +58,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "BlindVote"]);
     expect(out).toContain("RequestVote.success reply.Flag UNCERTAIN");
     expect(out).toContain("TestBlindVote passed inconclusive");
+    expect(out).not.toContain("a bug in your code");
     expect(code).toBe(2);
   });
 
@@ -121,6 +123,53 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
       );
     },
   );
+
+  test("requests are passed by value or through two pointers, and a reply may be discarded", () => {
+    const src = copyLab();
+    const file = join(src, "raft/raft.go");
+    edit(file, "RequestVote(args *Ballot", "RequestVote(args Ballot");
+    edit(file, "args := &Ballot{", "args := Ballot{");
+    edit(
+      file,
+      '"Raft.AppendEntries", args, &reply) && reply.Yes',
+      '"Raft.AppendEntries", &args, nil) && !reply.Yes',
+    );
+    const labrpc = join(src, "labrpc/labrpc.go");
+    const adapt = `if reply == nil {
+      args = reflect.ValueOf(args).Elem().Interface()
+      reply = reflect.New(handler.Type().In(1).Elem()).Interface()
+    }`;
+    edit(labrpc, "handler.Call(", `${adapt}\nhandler.Call(`);
+    const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Correct"]);
+    expect(out).toContain(
+      "TestCorrect passed Some rules were not checked, because the output lacks the received replies of AppendEntries.",
+    );
+    expect(code).toBe(0);
+  });
+
+  test("a panic in the tracer is reported as our defect, and the test goes on", () => {
+    const src = copyLab();
+    // The tracer expects this field beside CommandValid.
+    for (const file of ["raft.go", "config.go"])
+      edit(join(src, "raft", file), "CommandIndex", "At");
+    const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Correct"]);
+    expect(out).toContain("TestCorrect passed inconclusive skipped: Raftarium's tracer panicked");
+    expect(code).toBe(2);
+  });
+
+  test("a log that was not found makes only the tests that call Start inconclusive", () => {
+    const src = copyLab();
+    const file = join(src, "raft/raft.go");
+    edit(file, "records       []record", "hidden interface{}");
+    edit(file, "rf.journal.records = ", "rf.journal.hidden = ");
+    edit(file, /(j|journal)\.records/g, "$1.all()");
+    appendFileSync(
+      file,
+      "func (j *journal) all() []record { all, _ := j.hidden.([]record); return all }\n",
+    );
+    const { out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Correct|Election"]);
+    expect(out).toContain("TestCorrect passed inconclusive TestElection passed skipped:");
+  });
 
   test("coverage is rejected with the reason", () => {
     const { code, err } = see(join(LAB, "raft"), ["--", "go", "test", "-coverprofile=c.out"]);

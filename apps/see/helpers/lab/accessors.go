@@ -53,6 +53,9 @@ func generateAccessors(m *mapping) []byte {
 				function = each.Name[:dot]
 			} else if each.Name == "offset" {
 				function = "Snapshot"
+			} else if each.Expression == "" && (each.Name == "log" || each.Name == "commit") {
+				// A solution of the election lab may declare the fields of AppendEntries before it has a log.
+				function = "Start"
 			}
 			uncertain[function] = append(uncertain[function], each.Name)
 		}

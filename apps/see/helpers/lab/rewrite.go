@@ -55,11 +55,15 @@ type rewriter struct {
 	*editor
 	// traced holds the fields whose assignments are recorded with their line.
 	traced objectSet
+	// applyMsg is the type of the messages on applyCh, or nil if it is not the lab's.
+	applyMsg types.Type
+	// The deliveries to a service are checked only if all sends of that type are traced.
+	sends, tracedSends int
 }
 
 // writeOverlay writes overlay.json and its files. It reports whether nodes run as processes.
 func writeOverlay(m *mapping, folder, tracerFolder string) bool {
-	r := &rewriter{m, &editor{m.fset, map[string][]edit{}}, objectSet{}}
+	r := &rewriter{mapping: m, editor: &editor{m.fset, map[string][]edit{}}, traced: objectSet{}}
 	for _, names := range tracedBindings {
 		for _, name := range names {
 			r.traced[m.objectFor(name)] = true
@@ -70,7 +74,9 @@ func writeOverlay(m *mapping, folder, tracerFolder string) bool {
 	}
 	delete(r.traced, nil)
 	r.hookFunctions()
+	r.declareApplyMsg()
 	m.inspect(r.hookNode)
+	r.insert(r.constructor().End(), fmt.Sprint(";const raftariumTracesSends = ", r.sends > 0 && r.sends == r.tracedSends))
 	own := filepath.Dir(m.fset.File(m.files[0].Pos()).Name())
 	files := map[string][]byte{filepath.Join(own, "raftarium_accessors.go"): generateAccessors(m)}
 	tracerFiles, err := os.ReadDir(tracerFolder)
@@ -128,6 +134,9 @@ func (r *rewriter) hookFunctions() {
 	if decl := r.method("Kill"); decl != nil {
 		prepend(decl, "%s.stop()", node(decl))
 	}
+	if decl := r.method("Start"); decl != nil {
+		prepend(decl, `%s.dependOn("Start")`, node(decl))
+	}
 	if decl := r.method("Snapshot"); decl != nil && decl.Type.Params.NumFields() == 2 {
 		prepend(decl, "%s.snapshot(int(%s))", node(decl), r.names(decl.Type.Params, "Param")[0])
 	}
@@ -164,6 +173,10 @@ func (r *rewriter) hookNode(node ast.Node) {
 			r.insert(n.Colon+1, "raftariumWrites("+types.ExprString(send.Chan)+");")
 		}
 		r.hookStatements(n.Body)
+	case *ast.SendStmt:
+		if r.maySendApplyMsg(n) {
+			r.sends++
+		}
 	case *ast.CallExpr:
 		r.hookCall(n)
 	case *ast.RangeStmt:
@@ -234,6 +247,9 @@ func (r *rewriter) hookStatements(statements []ast.Stmt) {
 			if r.isApplyChannel(s.Chan) {
 				r.insert(s.Pos(), "raftariumWrites("+types.ExprString(s.Chan)+");")
 			}
+			r.hookSend(s)
+		case *ast.SelectStmt:
+			r.hookSelect(s)
 		case *ast.RangeStmt:
 			if r.isApplyChannel(s.X) {
 				r.insert(s.Pos(), "raftariumReads();")

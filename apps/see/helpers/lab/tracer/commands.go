@@ -52,19 +52,25 @@ func raftariumFormat(value reflect.Value, depth int) string {
 func raftariumReads() { atomic.StoreInt32(&raftariumHasReader, 1) }
 
 func raftariumApplied(channel, message interface{}) {
-	site := raftariumSiteOf(channel)
-	if site == nil {
-		return
+	if site := raftariumSiteOf(channel); site != nil && !site.node.hasService {
+		site.node.locally(func() {
+			if event := raftariumAppliedEvent(message, site.callers...); event != nil {
+				site.node.print("applied", event)
+			}
+		})
 	}
+}
+
+// raftariumAppliedEvent returns nil for a message that is neither a command nor a snapshot.
+func raftariumAppliedEvent(message interface{}, callers ...[2]uintptr) raftariumFields {
 	field := reflect.Indirect(reflect.ValueOf(message)).FieldByName
-	event := raftariumFields{}
+	event := raftariumFields{"at": raftariumLines(callers...)}
 	if valid := field("SnapshotValid"); valid.IsValid() && valid.Bool() && field("SnapshotIndex").IsValid() {
 		event["index"], event["snapshot"] = field("SnapshotIndex").Interface(), true
 	} else if valid := field("CommandValid"); valid.IsValid() && valid.Bool() {
 		event["index"], event["command"] = field("CommandIndex").Interface(), raftariumDescribe(field("Command").Interface())
 	} else {
-		return
+		return nil
 	}
-	site.node.locally(func() { event["at"] = raftariumLines(site.callers...) })
-	site.node.print("applied", event)
+	return event
 }

@@ -33,6 +33,20 @@ func raftariumTarget(value interface{}) reflect.Value {
 	return target
 }
 
+// raftariumWrap puts a request behind the same pointers and interfaces as the caller's original,
+// because labrpc passes that type on to the handler.
+func raftariumWrap(request, original reflect.Value) reflect.Value {
+	switch original.Kind() {
+	case reflect.Interface:
+		return raftariumWrap(request, original.Elem())
+	case reflect.Ptr:
+		pointer := reflect.New(original.Type().Elem())
+		pointer.Elem().Set(raftariumWrap(request, original.Elem()))
+		return pointer.Convert(original.Type())
+	}
+	return request
+}
+
 // raftariumBuilt encodes the line that builds a request, because another goroutine may send it.
 func raftariumBuilt() int { return -int(raftariumCallers()[0]) }
 
@@ -57,11 +71,15 @@ func (e raftariumEnd) Call(method string, args, reply interface{}) bool {
 	*m.sender = e.node.id + 1
 	e.node.print("send", raftariumFields{"to": e.peer, "message": m.printedRequest(), "at": lines})
 	e.node.claim(func() string { return e.node.checkRequest(m) })
-	if !e.caller.Call(method, request.Interface(), reply) {
+	if !e.caller.Call(method, raftariumWrap(request.Elem(), reflect.ValueOf(args)).Interface(), reply) {
 		return false
 	}
-	answered := raftariumDecode(name, request.Interface(), raftariumTarget(reply).Interface())
-	e.node.print("got", raftariumFields{"from": e.peer, "message": answered.printedReply()})
+	// The caller may discard the reply with nil, or decode it into another type than the handler's.
+	if target := raftariumTarget(reply); target.IsValid() {
+		if answered := raftariumDecode(name, request.Interface(), target.Interface()); len(answered.reply) > 0 {
+			e.node.print("got", raftariumFields{"from": e.peer, "message": answered.printedReply()})
+		}
+	}
 	return true
 }
 

@@ -7,7 +7,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path"
 	"reflect"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -47,6 +49,9 @@ type raftariumNode struct {
 	id   int
 	life string
 	rf   *Raft
+	// hasService is true if another package called Make. That package reads applyCh, not the tester.
+	hasService bool
+	applyCh    reflect.Value
 	// mu guards the remaining fields.
 	mu                                   sync.Mutex
 	isPrinted, isLocked, isDirty, isDead bool
@@ -72,6 +77,10 @@ type raftariumNode struct {
 	lockChanged time.Time
 	// readers holds the lines at which goroutines took the read lock that they still hold.
 	readers map[string][2]uintptr
+	// senders counts the sends to a service that are in progress.
+	senders, sendsBegun, delivered int
+	// refusedAt is when a select last gave up on a send, or zero if a later send was delivered.
+	refusedAt time.Time
 }
 
 // A raftariumSite records the lines that have assigned to a field.
@@ -99,8 +108,13 @@ func raftariumStart(peers interface{}, id int, applyCh interface{}) *raftariumNo
 		id: id, life: fmt.Sprint(os.Getpid(), "-", atomic.AddInt64(&raftariumStarts, 1)), first: 1,
 		sites: map[string]*raftariumSite{}, snapshotIndexes: map[int]bool{}, ledTerms: map[int]bool{},
 		votes: map[[2]int]bool{}, doubted: map[string]bool{}, waiters: map[string][2]uintptr{}, lockChanged: time.Now(),
-		readers: map[string][2]uintptr{},
+		readers: map[string][2]uintptr{}, applyCh: reflect.ValueOf(applyCh),
 	}
+	_, own, _, _ := runtime.Caller(1)
+	_, caller, _, _ := runtime.Caller(2)
+	n.hasService = path.Dir(own) != path.Dir(caller) && n.applyCh.Kind() == reflect.Chan
+	// A tester that runs nodes as processes looks up which node a process was.
+	raftariumMeasure(fmt.Sprint("process-", os.Getpid()), [2]int{id})
 	ends := reflect.ValueOf(peers)
 	for peer := 0; peer < ends.Len(); peer++ {
 		end := ends.Index(peer).Interface()
@@ -119,7 +133,7 @@ func raftariumStart(peers interface{}, id int, applyCh interface{}) *raftariumNo
 // dependOn doubts the run if the mapping is uncertain about a function that the test uses.
 func (n *raftariumNode) dependOn(function string) {
 	if names := raftariumUncertain[function]; names != nil {
-		n.locally(func() { n.doubt("mapping", "the mapping is uncertain about "+strings.Join(names, ", ")) })
+		n.locally(func() { n.doubt("binding", "the mapping is uncertain about "+strings.Join(names, ", ")) })
 	}
 }
 
@@ -146,12 +160,20 @@ func raftariumNodeOf(key interface{}) *raftariumNode {
 	return n
 }
 
-// locally runs a function with the tracer's own mutex.
+// locally runs a function with the tracer's own mutex. A panic in it does not reach the program.
 func (n *raftariumNode) locally(action func()) {
 	if n != nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
+		defer n.doubtOnPanic("tracer", "")
 		action()
+	}
+}
+
+// doubtOnPanic must be deferred directly, so that it can recover.
+func (n *raftariumNode) doubtOnPanic(about, prefix string) {
+	if problem := recover(); problem != nil {
+		n.doubt(about, fmt.Sprint(prefix, problem))
 	}
 }
 
@@ -162,8 +184,9 @@ func (n *raftariumNode) print(kind string, event raftariumFields) {
 }
 
 // doubt says that the printed state may not be the node's, which withdraws the run's findings.
+// A doubt about the tracer keeps the earlier findings, and makes all later doubts meaningless.
 func (n *raftariumNode) doubt(about, reason string) {
-	if !n.doubted[about] && !n.isDead {
+	if !n.doubted[about] && !n.doubted["tracer"] && !n.isDead {
 		n.doubted[about] = true
 		n.print("doubt", raftariumFields{"about": about, "reason": reason})
 	}

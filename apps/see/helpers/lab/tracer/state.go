@@ -12,13 +12,18 @@ import (
 	"unsafe"
 )
 
+// read evaluates the mapping's expressions, which may panic if they are wrong.
+func (n *raftariumNode) read() (now raftariumState, all []raftariumEntry, ok bool) {
+	defer n.doubtOnPanic("binding", "reading the state failed: ")
+	now, all = raftariumRead(n.rf, n.buffer[:0])
+	return now, all, true
+}
+
 func (n *raftariumNode) printState() {
-	defer func() {
-		if problem := recover(); problem != nil {
-			n.doubt("mapping", fmt.Sprint("reading the state failed: ", problem))
-		}
-	}()
-	now, all := raftariumRead(n.rf, n.buffer[:0])
+	now, all, ok := n.read()
+	if !ok {
+		return
+	}
 	n.buffer = all
 	first, entries := n.locate(now, all)
 	same, dropped := 0, first-n.first
@@ -130,17 +135,22 @@ func (n *raftariumNode) locate(now raftariumState, all []raftariumEntry) (int, [
 	return base + 1, all
 }
 
-// hasSnapshot reports whether the offset has left its initial value. That may be 0 or 1, unless the
-// offset counts from 0 and was seen to start at -1.
+// hasSnapshot reports whether the offset has left its initial value, which may be -1, 0 or 1. The
+// first snapshot with such a low index reveals that value.
 func (n *raftariumNode) hasSnapshot(offset int) bool {
 	if offset < 0 || offset > 1 {
 		return offset > 1
 	}
-	if n.state.offset < 0 && n.snapshotIndexes[offset+1] {
-		raftariumMeasured.Store("zeroBased", true)
+	// Fast path: looking for a measurement that does not exist reads a file.
+	if n.isPrinted && offset == n.state.offset {
+		return n.first > 1
 	}
-	_, isZeroBased := raftariumMeasured.Load("zeroBased")
-	return isZeroBased
+	initial, isMeasured := raftariumMeasurement("initial")
+	if !isMeasured && n.isPrinted && offset > n.state.offset && (n.snapshotIndexes[offset] || n.snapshotIndexes[offset+1]) {
+		initial[0], isMeasured = n.state.offset, true
+		raftariumMeasure("initial", initial)
+	}
+	return isMeasured && offset > initial[0]
 }
 
 // snapshotLayout returns the index of log[0] minus the offset, and 1 if log[0] is a placeholder.

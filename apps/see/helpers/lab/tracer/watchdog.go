@@ -20,7 +20,11 @@ const (
 )
 
 func (n *raftariumNode) printTick(late time.Duration) {
-	n.print("tick", raftariumFields{"lateUs": late.Microseconds(), "applies": atomic.LoadInt32(&raftariumHasReader) == 1})
+	tick := raftariumFields{"lateUs": late.Microseconds(), "applies": atomic.LoadInt32(&raftariumHasReader) == 1}
+	if n.hasService {
+		n.addBacklog(tick)
+	}
+	n.print("tick", tick)
 }
 
 func (n *raftariumNode) watchdog() {
