@@ -4,6 +4,11 @@
 export interface SearchBounds {
   /** The highest term in which an election may start. */
   readonly terms: number;
+  /**
+   * The maximum number of election timeouts. A search with reads and PreVote may need this bound,
+   * because a pre-vote uses up a ReadIndex request id, but no term.
+   */
+  readonly timeouts: number;
   /** The maximum number of client commands. */
   readonly requests: number;
   /** The maximum number of linearizable reads. A read may go to any node that knows a leader. */
@@ -15,6 +20,11 @@ export interface SearchBounds {
   readonly crashes: number;
   /** The maximum number of dropped messages. */
   readonly drops: number;
+  /**
+   * The maximum number of steps whose messages do not fit beside those in flight. Such a step drops
+   * the excess as it sends, so that the rest of a broadcast can overtake a delayed message.
+   */
+  readonly overflows: number;
   /** The maximum number of duplicated messages. */
   readonly duplicates: number;
   /** The maximum number of heartbeat rounds. */
@@ -47,10 +57,12 @@ export interface SearchBounds {
  * counters.
  */
 export const COUNTED_EVENTS = [
+  "timeouts",
   "requests",
   "reads",
   "crashes",
   "drops",
+  "overflows",
   "duplicates",
   "heartbeats",
   "changes",
@@ -67,10 +79,12 @@ export const COUNTER_MAX = 31;
 /** Bounds that allow no events other than elections. */
 export const ELECTIONS_ONLY: SearchBounds = {
   terms: 1,
+  timeouts: Number.POSITIVE_INFINITY,
   requests: 0,
   reads: 0,
   crashes: 0,
   drops: 0,
+  overflows: 0,
   duplicates: 0,
   heartbeats: 0,
   changes: 0,
@@ -86,7 +100,9 @@ export const ELECTIONS_ONLY: SearchBounds = {
  */
 export function describeBounds(bounds: SearchBounds): string {
   const parts = [count(bounds.terms, "terms")];
-  for (const name of COUNTED_EVENTS) if (bounds[name] > 0) parts.push(count(bounds[name], name));
+  for (const name of COUNTED_EVENTS) {
+    if (bounds[name] !== ELECTIONS_ONLY[name]) parts.push(count(bounds[name], name));
+  }
   parts.push(`${count(bounds.inFlight, "messages")} in flight`);
   parts.push(bounds.slowDisks ? "slow disks" : "instant disks");
   return parts.join(", ");

@@ -25,7 +25,7 @@ const create = await loadInspectableCore();
  * The smallest search bounds that reach the scenario in Figure 8 of the Raft paper, which needs
  * seven dropped messages.
  */
-const FIGURE_8: SearchBounds = { ...ELECTIONS_PRESET.bounds, drops: 7 };
+const FIGURE_8: SearchBounds = { ...ELECTIONS_PRESET.bounds, drops: 7, overflows: 0 };
 
 describe("model checking of the correct core", () => {
   test("an exhaustive search with enough elections for Figure 8 finds no violation", () => {
@@ -121,7 +121,9 @@ describe("model checking of the other presets with an injected bug", () => {
     async (bug, { bounds, start }, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
       const broken = await loadInspectableCore(mutant.patches);
-      const { found, trace } = explore(broken, bounds, {
+      // These bugs need no overflow, which would only lengthen the search.
+      const within = { ...bounds, overflows: 0 };
+      const { found, trace } = explore(broken, within, {
         statesMax: 400_000,
         start,
         outcomesOnly: true,
@@ -137,7 +139,7 @@ describe("model checking of the other presets with an injected bug", () => {
     const to = "leaseClock(core) - reads.leaseTick < options.electionTicksMin";
     const broken = await loadInspectableCore([{ file: "reads.ts", from, to }]);
     const { start } = LEASES_PRESET;
-    const bounds = { ...LEASES_PRESET.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
+    const bounds = { ...ELECTIONS_ONLY, terms: 2, reads: 1, drops: ALL, ticks: 9, inFlight: 2 };
     const { found } = explore(broken, bounds, { statesMax: 400_000, start, outcomesOnly: true });
     expect(found?.violation.invariant).toBe("linearizability");
   });
@@ -148,6 +150,7 @@ describe("the search algorithm", () => {
     { ...ELECTIONS_ONLY, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
     { ...ELECTIONS_ONLY, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
     { ...ELECTIONS_ONLY, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
+    { ...ELECTIONS_ONLY, terms: 1, reads: 1, drops: 2, overflows: 1, inFlight: 2 },
   ];
 
   test.each(small)("symmetry reduction skips only equivalent states: %o", (bounds) => {

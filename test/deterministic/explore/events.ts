@@ -27,10 +27,13 @@ export class EventGenerator {
 
   of(state: Int32Array): ClusterEvent[] {
     const events: ClusterEvent[] = [];
-    for (let position = 0; position < this.#layout.history; position += 1) {
-      for (const step of this.#ownSteps(state, position)) {
-        events.push({ kind: "step", position, step, keep: false });
+    const addStep = (position: number, step: NodeStep, keep: boolean): void => {
+      for (const lost of this.#losses(state, position, step, keep)) {
+        events.push({ kind: "step", position, step, keep, lost });
       }
+    };
+    for (let position = 0; position < this.#layout.history; position += 1) {
+      for (const step of this.#ownSteps(state, position)) addStep(position, step, false);
     }
     const count = state[this.#layout.messageCount]!;
     for (let position = 0; position < count; position += 1) {
@@ -39,13 +42,37 @@ export class EventGenerator {
       if (position > 0 && state[this.#layout.messages + position - 1] === message) continue;
       const to = this.#nodes.messages[message]!.to - 1;
       const step: NodeStep = { kind: "deliver", message };
-      events.push({ kind: "step", position: to, step, keep: false });
-      if (this.#isBelowBound(state, "duplicates")) {
-        events.push({ kind: "step", position: to, step, keep: true });
-      }
+      addStep(to, step, false);
+      if (this.#isBelowBound(state, "duplicates")) addStep(to, step, true);
       if (this.#isBelowBound(state, "drops")) events.push({ kind: "drop", message });
     }
     return events;
+  }
+
+  /**
+   * Returns each way to lose just enough of a step's messages that the others fit into the network.
+   * If the bounds allow no such loss, the step loses nothing, and the search discards it.
+   */
+  #losses(state: Int32Array, position: number, step: NodeStep, keep: boolean): number[][] {
+    if (!this.#isBelowBound(state, "overflows")) return [[]];
+    const { to, sent, violation } = this.#nodes.transition(state[position]!, step);
+    const { states } = this.#nodes;
+    const deliveredCount = step.kind === "deliver" && !keep ? 1 : 0;
+    const withheldChange = states[to]!.withheldCount - states[state[position]!]!.withheldCount;
+    const inFlight = this.countInFlight(state) - deliveredCount + withheldChange + sent.length;
+    const excess = inFlight - this.#bounds.inFlight;
+    const dropsLeft = this.#bounds.drops - counterOf(this.#layout, state, "drops");
+    if (violation !== null || excess <= 0 || excess > Math.min(sent.length, dropsLeft)) return [[]];
+    return listSubsets(sent.length, excess);
+  }
+
+  /** Counts the messages of a state as the bound `inFlight` does. */
+  countInFlight(state: Int32Array): number {
+    let count = state[this.#layout.messageCount]!;
+    for (let position = 0; position < this.#layout.history; position += 1) {
+      count += this.#nodes.states[state[position]!]!.withheldCount;
+    }
+    return count;
   }
 
   #ownSteps(state: Int32Array, position: number): NodeStep[] {
@@ -69,7 +96,7 @@ export class EventGenerator {
         }
       }
     } else if (term < this.#bounds.terms && this.#nodes.start.candidates.includes(position + 1)) {
-      steps.push({ kind: "time-out" });
+      if (this.#isBelowBound(state, "timeouts")) steps.push({ kind: "time-out" });
     }
     const isNextToTick =
       counterOf(this.#layout, state, "ticks") % this.#nodes.start.nodeIds.length === position;
@@ -89,4 +116,12 @@ export class EventGenerator {
   #isBelowBound(state: Int32Array, name: CountedEvent): boolean {
     return counterOf(this.#layout, state, name) < this.#bounds[name];
   }
+}
+
+/** Returns every set of `size` numbers below `end`. */
+function listSubsets(end: number, size: number): number[][] {
+  if (size === 0) return [[]];
+  if (size > end) return [];
+  const withLast = listSubsets(end - 1, size - 1).map((rest) => rest.concat(end - 1));
+  return [...listSubsets(end - 1, size), ...withLast];
 }

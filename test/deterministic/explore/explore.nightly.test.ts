@@ -23,8 +23,12 @@ import {
   CHECK_QUORUM_PRESET,
   FIVE_VOTERS_PRESET,
   PRE_VOTE_PRESET,
+  READS_MEMBERS_PRESET,
+  READS_PRE_VOTE_PRESET,
   READS_PRESET,
+  READS_SNAPSHOT_PRESET,
   SNAPSHOTS_PRESET,
+  TIE_BREAK_PRESET,
 } from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
@@ -33,8 +37,8 @@ const ALL = Number.POSITIVE_INFINITY;
 const create = await loadInspectableCore();
 
 /**
- * Reduced search bounds, with which each search takes a few seconds. `pnpm explore` uses the full
- * bounds of each preset.
+ * The bounds that are reduced, if any, so that each search takes seconds. `pnpm explore` uses the
+ * full bounds of each preset.
  */
 const SMALLER: readonly (readonly [
   preset: Preset,
@@ -52,6 +56,10 @@ const SMALLER: readonly (readonly [
   [FIVE_VOTERS_PRESET, { inFlight: 4 }, 40_000],
   [SNAPSHOTS_PRESET, { duplicates: 0, drops: 1 }, 8_000],
   [CHECK_QUORUM_PRESET, { requests: 0, crashes: 0 }, 4_000],
+  [TIE_BREAK_PRESET, {}, 80_000],
+  [READS_PRE_VOTE_PRESET, {}, 25_000],
+  [READS_SNAPSHOT_PRESET, {}, 180_000],
+  [READS_MEMBERS_PRESET, {}, 10_000],
 ];
 
 describe("model checking of the other presets", () => {
@@ -103,6 +111,68 @@ describe("model checking of PreVote, five voters, snapshots and CheckQuorum", ()
       { statesMax: 100_000, start, outcomesOnly: true },
     );
     expect(found?.violation.invariant).toBe("election safety");
+  });
+});
+
+/** A stale read like that of etcd-io/raft#397. */
+const ANY_RESPONSE_CONFIRMS: Patch = {
+  file: "replication.ts",
+  from: "Math.max(progress.readRound, message.readRound)",
+  to: "core.reads.round",
+};
+
+test("an overflow lets a broadcast overtake a response, although only two messages fit", async () => {
+  const broken = await loadInspectableCore([ANY_RESPONSE_CONFIRMS]);
+  const bounds = { ...READS_PRESET.bounds, terms: 1, requests: 0 };
+  const without = explore(broken, { ...bounds, overflows: 0 }, { statesMax: ALL });
+  expect(without).toMatchObject({ found: null, isExhausted: true });
+  const { found, trace } = explore(broken, bounds, { statesMax: ALL });
+  expect(found?.violation.explanation).toMatch(/confirms a read .* complete no quorum/);
+  expect(trace.filter((line) => line.endsWith("(lost)"))).toHaveLength(1);
+});
+
+describe("model checking of the tie-break, and of reads with other features", () => {
+  test.each<[string, readonly Patch[], Preset, RegExp]>([
+    [
+      "a pre-candidate that withdraws forgets its vote",
+      [
+        {
+          file: "election.ts",
+          from: "core.withdrawnTerm = core.term + 1;",
+          to: "core.withdrawnTerm = core.term + 1;\n  core.votedFor = null;",
+        },
+      ],
+      TIE_BREAK_PRESET,
+      /voted for 1 in term 1, then for nobody/,
+    ],
+    [
+      "any response confirms the current read round",
+      [ANY_RESPONSE_CONFIRMS],
+      READS_PRE_VOTE_PRESET,
+      /confirms a read .* complete no quorum/,
+    ],
+    [
+      "a read is served from a snapshot that is still being written",
+      [
+        {
+          file: "reads.ts",
+          from: "if (index <= core.appliedIndex) core",
+          to: "if (index <= Math.max(core.appliedIndex, core.log.baseIndex)) core",
+        },
+      ],
+      READS_SNAPSHOT_PRESET,
+      /releases a read at index 2, but has applied only 0/,
+    ],
+    [
+      "a learner's ReadIndex request confirms the leader",
+      MUTANTS.find(({ bug }) => bug.includes("any ReadIndex request counts as a quorum"))!.patches,
+      READS_MEMBERS_PRESET,
+      /confirms a read of node 3 without a lease/,
+    ],
+  ])("the model checker finds that %s", async (_bug, patches, { bounds, start }, explanation) => {
+    const broken = await loadInspectableCore(patches);
+    const { found } = explore(broken, bounds, { statesMax: ALL, start });
+    expect(found?.violation.explanation).toMatch(explanation);
   });
 });
 

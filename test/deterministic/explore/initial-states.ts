@@ -15,6 +15,8 @@ export interface InitialState {
   /** The membership changes that the search may request from a leader. */
   readonly changes: readonly ConfigurationChange[];
   readonly preVote: boolean;
+  /** The tie-break compares node ids, so it rules out all permutations but the identity. */
+  readonly preVoteTieBreak: boolean;
   /** The timing of a cluster with CheckQuorum. Null disables it, along with clock ticks. */
   readonly clock: {
     /** The duration of a leader lease. */
@@ -37,6 +39,7 @@ export const THREE_NEW_NODES: InitialState = {
   configuration: configurationOf([1, 2, 3]),
   changes: [],
   preVote: false,
+  preVoteTieBreak: false,
   clock: null,
   setupSteps: [],
   candidates: [1, 2, 3],
@@ -44,6 +47,22 @@ export const THREE_NEW_NODES: InitialState = {
 };
 
 export const THREE_WITH_PRE_VOTE: InitialState = { ...THREE_NEW_NODES, preVote: true };
+
+/** An initial state with two rivals whose pre-votes are subject to the tie-break. */
+export const TWO_RIVALS: InitialState = {
+  ...THREE_WITH_PRE_VOTE,
+  preVoteTieBreak: true,
+  candidates: [1, 2],
+  permutations: [IDENTITY_PERMUTATION],
+};
+
+/** An initial state in which node 1 leads with PreVote, and only node 2 may replace it. */
+export const LEADER_WITH_PRE_VOTE: InitialState = {
+  ...THREE_WITH_PRE_VOTE,
+  setupSteps: [{ nodeId: 1, step: { kind: "time-out" }, among: [1, 2, 3] }],
+  candidates: [2],
+  permutations: [IDENTITY_PERMUTATION],
+};
 
 /** An initial state with five new voters, so that one vote besides its own does not elect a node. */
 export const FIVE_VOTERS: InitialState = {
@@ -69,11 +88,18 @@ export const FOLLOWER_NEEDS_SNAPSHOT: InitialState = {
 
 /** An initial state in which node 1 leads with a server's defaults: PreVote and CheckQuorum. */
 export const DEFAULT_LEADER: InitialState = {
-  ...THREE_WITH_PRE_VOTE,
+  ...LEADER_WITH_PRE_VOTE,
   clock: { electionTicksMin: 2, electionTicksMax: 2, leaseReads: false },
-  setupSteps: [{ nodeId: 1, step: { kind: "time-out" }, among: [1, 2, 3] }],
-  candidates: [2],
-  permutations: [IDENTITY_PERMUTATION],
+};
+
+/** An initial state in which the leader of two voters may promote a learner or remove itself. */
+export const TWO_AND_A_LEARNER: InitialState = {
+  ...LEADER_WITH_PRE_VOTE,
+  configuration: configurationOf([1, 2], [3]),
+  changes: [
+    { kind: "promote", nodeId: 3 },
+    { kind: "remove", nodeId: 1 },
+  ],
 };
 
 const ALL = [1, 2, 3, 4];

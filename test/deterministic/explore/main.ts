@@ -18,7 +18,7 @@ async function main(options: Options): Promise<number> {
   if (options.list) {
     for (const preset of PRESETS) {
       const { name, description: about } = preset;
-      print(`${name.padEnd(14)}${about}\n${" ".repeat(14)}${describePreset(preset)}`);
+      print(`${name.padEnd(16)}${about}\n${" ".repeat(16)}${describePreset(preset)}`);
     }
     return 0;
   }

@@ -385,7 +385,7 @@ export function raftOptionsOf(
   nodeId: number,
   disk: Disk,
   settings: CoreSettings,
-  { configuration, clock }: InitialState = THREE_NEW_NODES,
+  { configuration, clock, preVoteTieBreak }: InitialState = THREE_NEW_NODES,
 ): RaftOptions {
   return {
     id: nodeId,
@@ -399,6 +399,7 @@ export function raftOptionsOf(
     electionTicksMax: clock?.electionTicksMax ?? UNREACHABLE_TICKS,
     heartbeatTicks: 1,
     preVote: settings.preVote,
+    preVoteTieBreak,
     checkQuorum: clock !== null,
     leaseReads: clock?.leaseReads === true,
     priority: 0,

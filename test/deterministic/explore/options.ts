@@ -28,10 +28,12 @@ Custom bounds apply to three new nodes, where counts default to 0. With --world,
 bounds of that preset. Where shown, "any" removes the bound.
 
   --terms N           highest election term (default: 1)
+  --timeouts N|any    election timeouts (default: any)
   --requests N        client commands
   --reads N           linearizable reads
   --crashes N         crashes, each followed by a restart
   --drops N|any       dropped messages
+  --overflows N|any   steps that drop the messages that exceed --in-flight, counted in --drops
   --duplicates N|any  duplicated messages
   --heartbeats N|any  heartbeat rounds
   --changes N         membership changes (for example with --world members)
@@ -73,10 +75,12 @@ export function readOptions(args: readonly string[]): Options {
       json: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
       terms: { type: "string" },
+      timeouts: { type: "string" },
       requests: { type: "string" },
       reads: { type: "string" },
       crashes: { type: "string" },
       drops: { type: "string" },
+      overflows: { type: "string" },
       duplicates: { type: "string" },
       heartbeats: { type: "string" },
       changes: { type: "string" },
@@ -140,7 +144,13 @@ function presetsOf(values: Values): readonly Preset[] {
   return [{ name: "own", description: "custom bounds", bounds, start: THREE_NEW_NODES }];
 }
 
-const UNBOUNDABLE: readonly CountedEvent[] = ["drops", "duplicates", "heartbeats"];
+const UNBOUNDABLE: readonly CountedEvent[] = [
+  "timeouts",
+  "drops",
+  "overflows",
+  "duplicates",
+  "heartbeats",
+];
 
 /** Returns a copy of the bounds in `rest`, overridden by any bounds given on the command line. */
 function customBounds(values: Values, rest: SearchBounds): SearchBounds {

@@ -1,7 +1,4 @@
-/**
- * The presets of `pnpm explore`, selected with `--world`. Each is small enough to be searched
- * exhaustively.
- */
+/** The presets of `pnpm explore`, selected with `--world`. docs/internals/testing.md has their sizes. */
 import { describeBounds, ELECTIONS_ONLY } from "./bounds.ts";
 import type { SearchBounds } from "./bounds.ts";
 import {
@@ -10,11 +7,14 @@ import {
   FIVE_VOTERS,
   REMOVAL_UNREPLICATED,
   LEADER_WITH_LEASE,
+  LEADER_WITH_PRE_VOTE,
   REMOVAL_REPLACED,
   THREE_NEW_NODES,
   THREE_AND_A_LEARNER,
   THREE_WITH_PRE_VOTE,
   REPLACING_TWO_VOTERS,
+  TWO_AND_A_LEARNER,
+  TWO_RIVALS,
 } from "./initial-states.ts";
 import type { InitialState } from "./initial-states.ts";
 
@@ -29,19 +29,25 @@ export interface Preset {
 /** Formats a preset's bounds, and lists the candidates if only some nodes may campaign. */
 export function describePreset({ bounds, start }: Preset): string {
   const { candidates, nodeIds } = start;
-  const options = [start.preVote && "PreVote", start.clock !== null && "CheckQuorum"];
+  const options = [
+    start.preVote && "PreVote",
+    start.preVoteTieBreak && "tie-break",
+    start.clock !== null && "CheckQuorum",
+  ];
   const all = [describeBounds(bounds), ...options.filter((name) => name !== false)].join(", ");
   if (candidates.length === nodeIds.length) return all;
   return `${all}; of ${nodeIds.length} nodes, only ${candidates.join(", ")} may campaign`;
 }
 
 const ANY = Number.POSITIVE_INFINITY;
+/** Without an overflow, most presets could start a broadcast only in an empty network. */
+const BASE: SearchBounds = { ...ELECTIONS_ONLY, overflows: 1 };
 
 export const EVERYTHING_PRESET: Preset = {
   name: "everything",
   description: "commands, crashes that lose writes, dropped and duplicated messages, slow disks",
   bounds: {
-    ...ELECTIONS_ONLY,
+    ...BASE,
     terms: 2,
     requests: 2,
     crashes: 1,
@@ -57,21 +63,21 @@ export const EVERYTHING_PRESET: Preset = {
 export const ELECTIONS_PRESET: Preset = {
   name: "elections",
   description: "successive leaders that leave uncommitted entries behind (Figure 8)",
-  bounds: { ...ELECTIONS_ONLY, terms: 4, drops: ANY, inFlight: 2 },
+  bounds: { ...BASE, terms: 4, drops: ANY, inFlight: 2 },
   start: THREE_NEW_NODES,
 };
 
 export const READS_PRESET: Preset = {
   name: "reads",
   description: "a read and a command during leader changes",
-  bounds: { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },
+  bounds: { ...BASE, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },
   start: THREE_NEW_NODES,
 };
 
 export const MEMBERS_PRESET: Preset = {
   name: "members",
   description: "membership changes among three voters and a learner during a leader change",
-  bounds: { ...ELECTIONS_ONLY, terms: 2, changes: 2, drops: 2, inFlight: 3 },
+  bounds: { ...BASE, terms: 2, changes: 2, drops: 2, inFlight: 3 },
   start: THREE_AND_A_LEARNER,
 };
 
@@ -79,7 +85,7 @@ export const REMOVALS_PRESET: Preset = {
   name: "removals",
   description:
     "two leaders each remove one of four voters, and the first removal is not replicated",
-  bounds: { ...ELECTIONS_ONLY, terms: 3, changes: 1, drops: ANY, inFlight: 3 },
+  bounds: { ...BASE, terms: 3, changes: 1, drops: ANY, inFlight: 3 },
   start: REMOVAL_UNREPLICATED,
 };
 
@@ -94,7 +100,7 @@ export const JOINT_PRESET: Preset = {
   name: "joint",
   description:
     "two of three voters are replaced by joint consensus while the old voters elect a leader",
-  bounds: { ...ELECTIONS_ONLY, terms: 2, drops: ANY, inFlight: 4 },
+  bounds: { ...BASE, terms: 2, drops: ANY, inFlight: 4 },
   start: REPLACING_TWO_VOTERS,
 };
 
@@ -103,7 +109,7 @@ export const LEASES_PRESET: Preset = {
   description:
     "a lease read while the voter that granted the lease restarts, campaigns or takes over",
   bounds: {
-    ...ELECTIONS_ONLY,
+    ...BASE,
     terms: 2,
     reads: 1,
     crashes: 1,
@@ -118,14 +124,14 @@ export const LEASES_PRESET: Preset = {
 export const PRE_VOTE_PRESET: Preset = {
   name: "pre-vote",
   description: "pre-votes that arrive during a later election",
-  bounds: { ...ELECTIONS_ONLY, terms: 2, drops: ANY, inFlight: 3 },
+  bounds: { ...BASE, terms: 2, drops: ANY, inFlight: 3 },
   start: THREE_WITH_PRE_VOTE,
 };
 
 export const FIVE_VOTERS_PRESET: Preset = {
   name: "five",
   description: "two candidates compete for the votes of five voters",
-  bounds: { ...ELECTIONS_ONLY, terms: 1, drops: ANY, inFlight: 5 },
+  bounds: { ...BASE, terms: 1, drops: ANY, inFlight: 5 },
   start: FIVE_VOTERS,
 };
 
@@ -133,7 +139,7 @@ export const SNAPSHOTS_PRESET: Preset = {
   name: "snapshots",
   description: "a follower receives a snapshot while nodes crash, compact and elect a new leader",
   bounds: {
-    ...ELECTIONS_ONLY,
+    ...BASE,
     terms: 2,
     crashes: 1,
     drops: 2,
@@ -151,7 +157,7 @@ export const CHECK_QUORUM_PRESET: Preset = {
   description:
     "a leader that hears no quorum steps down, while followers ignore or elect a candidate",
   bounds: {
-    ...ELECTIONS_ONLY,
+    ...BASE,
     terms: 2,
     requests: 1,
     crashes: 1,
@@ -160,6 +166,36 @@ export const CHECK_QUORUM_PRESET: Preset = {
     inFlight: 2,
   },
   start: DEFAULT_LEADER,
+};
+
+export const TIE_BREAK_PRESET: Preset = {
+  name: "tie-break",
+  description: "a pre-candidate withdraws for a rival with a lower id or a longer log",
+  bounds: { ...BASE, terms: 2, drops: ANY, inFlight: 2 },
+  start: TWO_RIVALS,
+};
+
+const ONE_READ: SearchBounds = { ...BASE, terms: 2, reads: 1, drops: ANY, inFlight: 2 };
+
+export const READS_PRE_VOTE_PRESET: Preset = {
+  name: "reads-pre-vote",
+  description: "a read while a pre-candidate replaces the leader",
+  bounds: { ...ONE_READ, timeouts: 2 },
+  start: LEADER_WITH_PRE_VOTE,
+};
+
+export const READS_SNAPSHOT_PRESET: Preset = {
+  name: "reads-snapshot",
+  description: "a read while a follower receives a snapshot and writes it",
+  bounds: { ...ONE_READ, drops: 3, heartbeats: 1, slowDisks: true },
+  start: FOLLOWER_NEEDS_SNAPSHOT,
+};
+
+export const READS_MEMBERS_PRESET: Preset = {
+  name: "reads-members",
+  description: "a read while a learner is promoted or the leader is removed",
+  bounds: { ...ONE_READ, terms: 1, changes: 1 },
+  start: TWO_AND_A_LEARNER,
 };
 
 export const PRESETS: readonly Preset[] = [
@@ -175,4 +211,8 @@ export const PRESETS: readonly Preset[] = [
   FIVE_VOTERS_PRESET,
   SNAPSHOTS_PRESET,
   CHECK_QUORUM_PRESET,
+  TIE_BREAK_PRESET,
+  READS_PRE_VOTE_PRESET,
+  READS_SNAPSHOT_PRESET,
+  READS_MEMBERS_PRESET,
 ];

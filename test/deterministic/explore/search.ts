@@ -223,11 +223,12 @@ export class Search {
     return true;
   }
 
-  #applyStep({ position, step, keep }: ClusterEvent & { readonly kind: "step" }): boolean {
+  #applyStep({ position, step, keep, lost }: ClusterEvent & { readonly kind: "step" }): boolean {
     if (step.kind === "deliver") {
       if (keep) this.#count("duplicates");
       else this.#removeMessage(step.message);
     } else if (step.kind === "request") this.#count("requests");
+    else if (step.kind === "time-out") this.#count("timeouts");
     else if (step.kind === "read") this.#count("reads");
     else if (step.kind === "heartbeat") this.#count("heartbeats");
     else if (step.kind === "crash") this.#count("crashes");
@@ -235,6 +236,7 @@ export class Search {
     else if (step.kind === "transfer") this.#count("transfers");
     else if (step.kind === "snapshot") this.#count("snapshots");
     else if (step.kind === "tick") this.#count("ticks");
+    if (lost.length > 0) this.#count("overflows");
     const before = this.#current[position]!;
     const { to, sent, violation } = this.#nodes.transition(before, step);
     if (violation !== null) {
@@ -248,16 +250,11 @@ export class Search {
       this.#nodes.stateFingerprints.addTo(highs, lows, to, 1);
       if (!this.#updateHistory(to)) return false;
     }
-    for (const message of sent) if (!this.#addMessage(message)) return false;
-    return this.#inFlightCount() <= this.#bounds.inFlight;
-  }
-
-  #inFlightCount(): number {
-    let count = this.#next[this.#layout.messageCount]!;
-    for (let position = 0; position < this.#layout.history; position += 1) {
-      count += this.#nodes.states[this.#next[position]!]!.withheldCount;
+    for (const [at, message] of sent.entries()) {
+      if (lost.includes(at)) this.#count("drops");
+      else if (!this.#addMessage(message)) return false;
     }
-    return count;
+    return this.#events.countInFlight(this.#next) <= this.#bounds.inFlight;
   }
 
   #updateHistory(node: number): boolean {

@@ -23,7 +23,7 @@ export function runSetup(nodes: NodeStates): SetupResult {
   let violation: Violation | null = null;
   const take = (position: number, step: NodeStep): void => {
     const transition = nodes.transition(states[position]!, step);
-    events.push({ kind: "step", position, step, keep: false });
+    events.push({ kind: "step", position, step, keep: false, lost: [] });
     states[position] = transition.to;
     visited.push(transition.to);
     inFlight.push(...transition.sent);

@@ -63,6 +63,8 @@ export type ClusterEvent =
       readonly position: number;
       readonly step: NodeStep;
       readonly keep: boolean;
+      /** The positions, among the messages that the step sends, of those that are lost at once. */
+      readonly lost: readonly number[];
     }
   | { readonly kind: "drop"; readonly message: number };
 

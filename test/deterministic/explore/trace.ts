@@ -2,7 +2,7 @@
 import type { ConfigurationChange, Message } from "@raftarium/raft";
 import { invariantName } from "@raftarium/narration";
 import type { NodeStates, SentMessage, Transition } from "./node-states.ts";
-import type { NodeState, NodeStep } from "./steps.ts";
+import type { NodeState } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
 import type { Counterexample } from "./search.ts";
 import { entryText } from "./disk.ts";
@@ -25,7 +25,7 @@ export function formatTrace(nodes: NodeStates, { path, violation }: Counterexamp
     const after = nodes.states[transition.to]!;
     states[position] = after;
     lines.push(`${number}  ${describe(nodes, event, before)}`);
-    for (const result of resultsOf(nodes, step, before, after, transition)) {
+    for (const result of resultsOf(nodes, event, before, after, transition)) {
       lines.push(`      → ${result}`);
     }
   }
@@ -120,7 +120,7 @@ function detailsOf(message: Message): string {
 
 function resultsOf(
   nodes: NodeStates,
-  step: NodeStep,
+  { step, lost }: ClusterEvent & { readonly kind: "step" },
   before: NodeState,
   after: NodeState,
   { sent, servedReads }: Transition,
@@ -139,7 +139,10 @@ function resultsOf(
     results.push(`node ${nodeId} commits up to index ${after.commitIndex}`);
   }
   for (const index of servedReads) results.push(`node ${nodeId} serves a read at index ${index}`);
-  for (const message of sent) results.push(`sends ${describeMessage(nodes.messages[message]!)}`);
+  for (const [at, message] of sent.entries()) {
+    const fate = lost.includes(at) ? " (lost)" : "";
+    results.push(`sends ${describeMessage(nodes.messages[message]!)}${fate}`);
+  }
   return results;
 }
 
