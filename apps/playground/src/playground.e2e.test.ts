@@ -2,10 +2,8 @@
  * Tests the gateway, the RPCs and node configuration, using fake node processes and a stub web UI.
  * The tests with real nodes are in test/.
  */
-import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
 import { fromBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
 import { createGrpcWebTransport } from "@connectrpc/connect-node";
@@ -400,19 +398,4 @@ test("a port conflict is reported with the port and a remedy", async () => {
     `cannot listen on 127.0.0.1:${port} for the web UI: expected a free port, but another ` +
       "program listens there; choose another with --port",
   );
-});
-
-test("the connect-web example in protos/README.md reads the observer stream", async () => {
-  const root = join(import.meta.dirname, "../../..");
-  const example = /```js\n(.*?)```/su
-    .exec(readFileSync(join(root, "protos/README.md"), "utf8"))![1]!
-    .replace("7100", String(port))
-    .replace("./gen", "../../packages/protocol/src/gen");
-  const child = spawn(process.execPath, ["--input-type=module", "--eval", example], {
-    cwd: join(root, "apps/web"),
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  onTestFinished(() => void child.kill());
-  const first = await createInterface(child.stdout)[Symbol.asyncIterator]().next();
-  expect(first.value).toMatch(/^node \d: [a-z]+[A-Z]\w+$/u);
 });

@@ -29,7 +29,7 @@ export interface CodeBlock {
 const FENCED = /^```(\w+)(.*)\n([\s\S]*?)^```$/gm;
 const ANNOTATION = /([a-z]+)(?:=("[^"]*"|\S+))?/g;
 
-function blocksOf(file: string, markdown: string): CodeBlock[] {
+export function blocksOf(file: string, markdown: string): CodeBlock[] {
   return [...markdown.matchAll(FENCED)].map(
     ({ index, 1: language = "", 2: infoString = "", 3: text = "" }) => ({
       location: `${file}:${markdown.slice(0, index).split("\n").length}`,
