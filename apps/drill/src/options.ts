@@ -232,6 +232,8 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
     warnIgnored(command, ["outage"], "without the scenario long-outage or long-no-quorum");
   // Most programs accept the deletion of their key, so that fails a strict drill only on request.
   const tolerated = flags.strict && only === SCENARIOS ? ["key-not-restored"] : [];
+  // A strict drill that passed before this warning existed must still pass.
+  if (flags.strict) tolerated.push("calls-hang-on-frozen-node");
   const allow = [...(flags.allow ?? []), ...tolerated];
   // In Raftarium 0.3.0, `long-outage` was the fault that `long-no-quorum` is now.
   const isNamed = (name: string): boolean => [...only, ...skip].some((each) => each.name === name);

@@ -33,6 +33,7 @@ export const SEVERITIES = {
   "key-not-restored": "warning",
   "stale-on-isolated-node": "warning",
   "stuck-on-frozen-node": "warning",
+  "calls-hang-on-frozen-node": "warning",
   "write-without-lock": "warning",
   "write-repeated": "warning",
   exited: "warning",

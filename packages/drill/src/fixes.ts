@@ -45,6 +45,16 @@ const DUPLICATE_FIX: Fix = {
   Java: "jetcd may resume a watcher or a `keepAlive` after `onError`, until you `close()` it.",
   "Node.js": "A watcher reconnects by itself after `disconnected`, until you `cancel()` it.",
 };
+const FROZEN_NODE_FIX: Fix = {
+  impact: "One unresponsive node stalls the program, although the cluster still works.",
+  general: "Detect a connection that is open but silent, and then use another node.",
+  protocol: "Enable HTTP/2 pings, or give each request and each watch a timeout.",
+  Go: "Set `DialKeepAliveTime` and `DialKeepAliveTimeout` in `clientv3.Config`.",
+  Java: "Set `keepaliveTime` and `keepaliveTimeout` in `Client.builder()`.",
+  Python:
+    "Pass `timeout`. In `grpc_options`, set `grpc.keepalive_time_ms` and `grpc.http2.ping_timeout_ms`, and set `grpc.http2.max_pings_without_data` to 0.",
+  "Node.js": "Set `grpc.keepalive_time_ms` in `grpcOptions`.",
+};
 const LIBRARY_ADVICE =
   "If a library or framework makes these calls, check whether a newer version fixes this.";
 
@@ -147,16 +157,8 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js":
       "etcd3's watches have no option to require a leader, so read the range periodically with a deadline.",
   },
-  "stuck-on-frozen-node": {
-    impact: "One unresponsive node stalls the program, although the cluster still works.",
-    general: "Detect a connection that is open but silent, and then use another node.",
-    protocol: "Enable HTTP/2 pings, or give each request and each watch a timeout.",
-    Go: "Set `DialKeepAliveTime` and `DialKeepAliveTimeout` in `clientv3.Config`.",
-    Java: "Set `keepaliveTime` and `keepaliveTimeout` in `Client.builder()`.",
-    Python:
-      "Pass `timeout`. In `grpc_options`, set `grpc.keepalive_time_ms` and `grpc.http2.ping_timeout_ms`, and set `grpc.http2.max_pings_without_data` to 0.",
-    "Node.js": "Set `grpc.keepalive_time_ms` in `grpcOptions`.",
-  },
+  "stuck-on-frozen-node": FROZEN_NODE_FIX,
+  "calls-hang-on-frozen-node": FROZEN_NODE_FIX,
   "write-without-lock": {
     impact: "A former holder of the lock can overwrite the work of the current one.",
     general:

@@ -23,6 +23,8 @@ export class CallSeries {
   add(now: Moment, disturbedAtUs: number): void {
     const { atUs } = this.last;
     const pauseUs = now.atUs - atUs;
+    // A frozen node reports its last calls when it resumes, and they do not begin a pause.
+    if (pauseUs < 0) return;
     if (Number.isFinite(pauseUs)) {
       this.longestPauseUs = Math.max(this.longestPauseUs, pauseUs);
       if (disturbedAtUs + REACTION_WINDOW_US < atUs)

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { SECOND_US } from "./concern.ts";
 import { singleKey } from "./keys.ts";
 import { SpinDetector } from "./process.ts";
+import { CallSeries } from "./regular-calls.ts";
 import { ScriptedCluster } from "./testing/script.ts";
 
 describe("a busy loop", () => {
@@ -111,4 +112,10 @@ describe("a client whose node is down", () => {
     script.crash(3);
     expect(kindsOnReturn(script, 60, 2)).toEqual([]);
   });
+});
+
+test("a call that a frozen node reports late does not count as the start of a pause", () => {
+  const series = new CallSeries();
+  for (const second of [29, 30, 1, 31]) series.add({ atUs: second * SECOND_US, clockUs: 0 }, 0);
+  expect(series.longestPauseUs).toBe(SECOND_US);
 });

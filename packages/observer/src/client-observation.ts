@@ -210,6 +210,8 @@ export type ClientEvent =
       readonly rejected: readonly RejectedCalls[];
       /** The request that the client repeated most often, if it repeated one several times. */
       readonly repeated?: RepeatedCalls;
+      /** The unary calls that arrived while the node was paused, and that the client still awaited. */
+      readonly backlogCount?: number;
     }
   /**
    * Events of one class exceeded a rate limit and were not reported. The first omission is reported

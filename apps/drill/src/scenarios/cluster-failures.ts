@@ -12,7 +12,7 @@ const NO_QUORUM_US = 12 * SECOND_US;
 const ISOLATION_US_MAX = 25 * SECOND_US;
 
 /** How long to wait for a program that may be replacing its lease or reopening its watch. */
-const RESUME_US = 3 * SECOND_US;
+export const RESUME_US = 3 * SECOND_US;
 
 export async function requireActivity(run: ScenarioRun): Promise<void> {
   const isActive = (): boolean => run.models.some((model) => model.needsCluster(nowUs()));
@@ -27,13 +27,13 @@ export async function requireWatch(run: ScenarioRun): Promise<void> {
   throw new NotExercisedError("the program has no watch");
 }
 
-function requireNodes(run: ScenarioRun, count: number): void {
+export function requireNodes(run: ScenarioRun, count: number): void {
   if (run.nodeIds().length >= count) return;
   throw new NotExercisedError(`the scenario needs at least ${count} nodes`);
 }
 
 /** Returns the nodes that the program depends on, starting with those that serve its watches. */
-function usedNodeIds(run: ScenarioRun): readonly number[] {
+export function usedNodeIds(run: ScenarioRun): readonly number[] {
   const watching = run.subscriptions().map(({ nodeId }) => nodeId);
   const others = run.models.flatMap(({ traffic }) => [
     traffic.lastNodeId,
@@ -100,25 +100,6 @@ export const ISOLATED_NODE_SCENARIO: ScenarioScript = {
     await run.change();
     await run.settle(() => run.has("stale-on-isolated-node"), ISOLATION_US_MAX);
     await run.cluster.heal();
-    await run.recover();
-  },
-};
-
-export const FROZEN_NODE_SCENARIO: ScenarioScript = {
-  name: "frozen-node",
-  title: "its node freezes",
-  description:
-    "Suspends the program's node, whose connections stay open, and changes a watched key.",
-  async play(run) {
-    requireNodes(run, 3);
-    await requireActivity(run);
-    const nodeId = usedNodeIds(run)[0]!;
-    run.beginFault();
-    await run.cluster.pause(nodeId);
-    await run.awaitQuorum();
-    await run.probe();
-    await run.settle(() => run.has("stuck-on-frozen-node"), run.recoveryUs + RESUME_US);
-    await run.cluster.resume(nodeId);
     await run.recover();
   },
 };

@@ -3,7 +3,6 @@ import { nowUs } from "@raftarium/app-playground/base/clock";
 import { TOKEN_EXPIRED_CONNECTED_SCENARIO, TOKEN_EXPIRED_SCENARIO } from "./auth.ts";
 import {
   CLUSTER_RESTART_SCENARIO,
-  FROZEN_NODE_SCENARIO,
   ISOLATED_NODE_SCENARIO,
   LEADER_CRASH_SCENARIO,
   NODE_DOWN_SCENARIO,
@@ -16,6 +15,7 @@ import {
   WRITE_BEFORE_WATCH_SCENARIO,
 } from "./connection-failures.ts";
 import { DOWN_AT_STARTUP_SCENARIO, startupCensusOf } from "./down-at-startup.ts";
+import { FROZEN_NODE_SCENARIO } from "./frozen-node.ts";
 import {
   CUT_OFF_SCENARIO,
   KEY_DELETED_SCENARIO,

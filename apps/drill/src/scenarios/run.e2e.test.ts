@@ -1,4 +1,5 @@
 /** Tests how a scenario's run becomes a result, with a scripted cluster and a virtual clock. */
+import { Code, ConnectError } from "@connectrpc/connect";
 import { agentClientId, processClientId } from "@raftarium/observer";
 import type { ClientEvent, ObservationBody } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
@@ -17,8 +18,8 @@ const [PID, DAEMON_PID, OTHER_PID] = [70, 71, 99];
 const LEASE_ID = "1f";
 const AGENT = "orders/1.0";
 
-/** Returns a drill whose program has registered a key from the process `pid`. */
-function drillOf(pid = PID, load = 0) {
+/** Returns a drill whose program has connected, and by default registered a key, from the process `pid`. */
+function drillOf(pid = PID, load = 0, registers = true) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const view = clusterOf([{ role: "leader", leaderId: 1 }, { leaderId: 1 }, { leaderId: 1 }]);
@@ -27,6 +28,8 @@ function drillOf(pid = PID, load = 0) {
   const cluster = {
     heal: vi.fn(),
     compact: vi.fn(),
+    pause: vi.fn(),
+    resume: vi.fn(),
     setClientFault: vi.fn(),
     revokeLease: vi.fn(async () => {}),
     processes: vi.fn((): object[] => []),
@@ -60,9 +63,9 @@ function drillOf(pid = PID, load = 0) {
     hostLoad: () => load,
   });
   const clientId = processClientId(pid);
-  const report = (event: ClientEvent, id = clientId): void => {
+  const report = (event: ClientEvent, id = clientId, nodeId = 1): void => {
     const body = { kind: "client-event", clientId: id, event } as const;
-    listener!(view, [{ nodeId: 1, incarnation: 1, sequence: 1, timeUs: nowUs(), body }]);
+    listener!(view, [{ nodeId, incarnation: 1, sequence: 1, timeUs: nowUs(), body }]);
   };
   const register = (leaseId: string, id = clientId, key = "services/a"): void => {
     const changes = [{ key, rangeEnd: "", deletes: false, leaseId, valueDigest: "" }];
@@ -79,7 +82,7 @@ function drillOf(pid = PID, load = 0) {
     return id;
   };
   connect(pid);
-  register(LEASE_ID);
+  if (registers) register(LEASE_ID);
 
   const watchRef = { streamId: 1, watchId: "0" };
   const watch = (): void => {
@@ -305,3 +308,48 @@ test.each([
     });
   },
 );
+
+/**
+ * Runs `frozen-node` on a program that reads twice a second at each node that responds.
+ *
+ * @param backlogCount the calls that the frozen node finds waiting when it resumes.
+ */
+async function freeze(backlogCount: number, { hasLease = false, isBlocked = false } = {}) {
+  const { run, report, cluster } = drillOf(PID, 0, hasLease);
+  const range = { key: "config", rangeEnd: "" };
+  const read = { kind: "read", range, revision: 2, serializable: false, partial: false } as const;
+  const calls = { kind: "calls", durationUs: 500_000, okCount: 1, rejected: [] } as const;
+  let frozenId = 0;
+  setInterval(() => {
+    if (isBlocked && frozenId !== 0) return;
+    for (const nodeId of [1, 2, 3].filter((id) => id !== frozenId)) {
+      report(read, undefined, nodeId);
+      report(calls, undefined, nodeId);
+      if (hasLease)
+        report({ kind: "lease-renewed", leaseId: LEASE_ID, ttlSeconds: 60 }, undefined, nodeId);
+    }
+  }, 500);
+  await vi.advanceTimersByTimeAsync(10_000);
+  cluster.processes.mockReturnValue([1, 2, 3].map((nodeId) => ({ nodeId, health: "running" })));
+  cluster.pause.mockImplementation((nodeId: number) => (frozenId = nodeId));
+  cluster.resume.mockImplementation(async (nodeId: number) => {
+    frozenId = 0;
+    setTimeout(() => report({ ...calls, backlogCount }, undefined, nodeId), 1000);
+    if (backlogCount > 50) throw new ConnectError("the node is busy", Code.DeadlineExceeded);
+  });
+  return run("frozen-node");
+}
+
+test.each([
+  ["its share of the calls", 60, {}, "warn", /^$/],
+  ["the one call that blocks it", 1, { isBlocked: true }, "warn", /^$/],
+  ["no call, as with a keepalive", 0, {}, "ok", /^$/],
+  ["only its latest calls, as with a timeout", 6, {}, "ok", /few calls were waiting/],
+  ["calls, but has a lease", 60, { hasLease: true }, "ok", /of \d(\.\d)? s was too short/],
+])("a program that leaves at a frozen node %s", async (_, count, traits, status, reason) => {
+  expect(await freeze(count, traits)).toMatchObject({
+    status,
+    reason: expect.stringMatching(reason),
+    findings: status === "warn" ? [{ kind: "calls-hang-on-frozen-node" }] : [],
+  });
+});

@@ -22,6 +22,7 @@ import type { ClientFault, ClientSettings, ClientView, ObservationBody } from "@
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { clientOf, setClientId } from "@raftarium/services";
 import type { ConnectionGate } from "../rpc/gate-hooks.ts";
+import { Backlog } from "./backlog.ts";
 import { ClientConnection, type IdentifiedClient } from "./connection.ts";
 import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";
 import { scanForProtocolError } from "./protocol-errors.ts";
@@ -46,6 +47,7 @@ type Handler = (call: Call, done: Respond<unknown>) => void;
 export class ClientGate implements ConnectionGate {
   readonly #observe: (body: ObservationBody) => void;
   readonly #lookup = new ProcessLookup(process.ppid);
+  readonly #backlog = new Backlog();
   /** The open connections, by `Caller.peer`. */
   readonly #connections = new Map<string, ClientConnection>();
   readonly #reporters = new Map<string, ClientReporter>();
@@ -68,6 +70,7 @@ export class ClientGate implements ConnectionGate {
    * @param tcp the connection below `socket` if that is a TLS socket.
    */
   accept(socket: Socket, tcp = socket): Duplex {
+    this.#backlog.accepted();
     const connection = new ClientConnection(socket, tcp);
     connection.socket.onResponse = scanForProtocolError(
       () => void this.#reportMalformed(connection),
@@ -124,11 +127,16 @@ export class ClientGate implements ConnectionGate {
     // Count the first call from when the connection was accepted, so that the node's process lookup
     // is not measured as a pause of the client.
     const arrivedMs = connection.client === null ? connection.acceptedMs : performance.now();
+    const isBacklog = this.#backlog.isDraining();
     const serve = (client: IdentifiedClient): void => {
       setClientId(caller, client.identity.id);
       const subject = method.methodKind === "unary" ? requestTargetOf(call.request) : "";
       client.reporter.attempt(method.name, subject, arrivedMs);
-      this.#serve(method, handle, call, done, connection, client);
+      const respond: Respond<unknown> = (error, response) => {
+        if (isBacklog && !call.cancelled && connection.delivers) client.reporter.countBacklog();
+        done(error, response);
+      };
+      this.#serve(method, handle, call, respond, connection, client);
     };
     if (connection.client !== null && connection.fault !== "cut") return serve(connection.client);
     const requests = method.methodKind === "bidi_streaming" ? (call as BidiStreamCall) : null;

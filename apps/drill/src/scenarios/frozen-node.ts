@@ -1,0 +1,106 @@
+/** The scenario in which a node stops responding, and the check of the calls that waited for it. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { SECOND_US, formatUsAsSeconds, type ClientModel } from "@raftarium/drill";
+import { nowUs } from "@raftarium/app-playground/base/clock";
+import { RESUME_US, requireActivity, requireNodes, usedNodeIds } from "./cluster-failures.ts";
+import type { ScenarioRun, ScenarioScript } from "./run.ts";
+import { sumOverModels } from "./subject.ts";
+
+/** gRPC's keepalive pings after at least 10 s, and by default waits 20 s for the response. */
+const KEEPALIVE_US_MIN = 10 * SECOND_US;
+const KEEPALIVE_US = 30 * SECOND_US;
+const FIRST_CALL_US_MAX = 10 * SECOND_US;
+/** Fewer calls may be waiting by coincidence. */
+const BACKLOG_MIN = 3;
+
+export const FROZEN_NODE_SCENARIO: ScenarioScript = {
+  name: "frozen-node",
+  title: "its node freezes",
+  description:
+    "Suspends the program's node, whose connections stay open, and changes a watched key.",
+  async play(run) {
+    requireNodes(run, 3);
+    await requireActivity(run);
+    const nodeId = usedNodeIds(run)[0]!;
+    const callers = run.models.filter((each) => each.isPoller || each.requests.isRegular(nowUs()));
+    run.beginFault();
+    await run.cluster.pause(nodeId);
+    const pausedUs = nowUs();
+    for (const { traffic } of callers) traffic.resetCounts();
+    await run.awaitQuorum();
+    await run.probe();
+    await run.settle(() => run.has("stuck-on-frozen-node"), run.recoveryUs + RESUME_US);
+    const checksCalls = callers.length > 0 && !run.isDecided;
+    // A longer freeze could cost the program a lease, which other scenarios test.
+    if (checksCalls && run.models.every(({ leases }) => leases.leases().length === 0)) {
+      const leftUs = Math.min(KEEPALIVE_US, pausedUs + KEEPALIVE_US + SECOND_US - nowUs());
+      await run.hold("waiting for the program to leave the frozen node", leftUs);
+    }
+    const frozenUs = nowUs() - pausedUs;
+    const limits = new Map(callers.map((model) => [model, backlogLimit(model, nodeId, frozenUs)]));
+    await run.cluster.resume(nodeId).catch((error: unknown) => {
+      // The node reads its backlog before it confirms its settings, which are resent anyway.
+      if (ConnectError.from(error).code !== Code.DeadlineExceeded) throw error;
+    });
+    await run.recover();
+    if (checksCalls && !run.isDecided)
+      await checkBacklog(run, { nodeId, pausedUs, frozenUs, limits });
+  },
+};
+
+interface Freeze {
+  readonly nodeId: number;
+  readonly pausedUs: number;
+  readonly frozenUs: number;
+  /** The `backlogLimit` of each process that reads or writes regularly. */
+  readonly limits: ReadonlyMap<ClientModel, number>;
+}
+
+/** Checks the calls that the node answers after it has resumed. */
+async function checkBacklog(
+  run: ScenarioRun,
+  { nodeId, pausedUs, frozenUs, limits }: Freeze,
+): Promise<void> {
+  const countOf = ({ traffic }: ClientModel): number => traffic.backlogCounts.get(nodeId) ?? 0;
+  const total = (): number => sumOverModels([...limits.keys()], countOf);
+  if (frozenUs >= KEEPALIVE_US_MIN) {
+    // On a busy host, the node takes seconds to answer the first call, and more for the others.
+    const activity = "counting the calls that waited for the node";
+    const isServing = (): boolean =>
+      run.models.some(({ traffic }) => traffic.lastNodeId === nodeId);
+    await run.until(activity, () => total() > 0 || isServing(), FIRST_CALL_US_MAX);
+    for (let count = -1; count < total(); await run.hold(activity, RESUME_US)) count = total();
+  }
+  const frozen = formatUsAsSeconds(frozenUs);
+  const [stuck] = [...limits].find(([model, limit]) => countOf(model) >= limit) ?? [];
+  if (frozenUs >= KEEPALIVE_US && stuck !== undefined) {
+    const kind = "calls-hang-on-frozen-node";
+    const summary = `the program's calls kept waiting for frozen node ${nodeId} for ${frozen}`;
+    const evidence = [
+      `Node ${nodeId} did not respond for ${frozen}, while the other nodes had a leader.`,
+      `When the node resumed, the program was still waiting for ${countOf(stuck)} of its calls there.`,
+    ];
+    run.report({ kind, summary, evidence, atUs: pausedUs, waitedUs: frozenUs }, stuck);
+  } else if (frozenUs < KEEPALIVE_US_MIN || total() > 0) {
+    const remark =
+      frozenUs < KEEPALIVE_US
+        ? `the freeze of ${frozen} was too short to tell whether calls hang on the frozen node`
+        : `the program still called the frozen node after ${frozen}, but few calls were waiting, as with a timeout`;
+    run.remark = [run.remark, remark].filter(Boolean).join("; ");
+  }
+}
+
+/**
+ * Returns the number of waiting calls which shows that they waited for half of the freeze. A node does
+ * not see when they were sent, but a timeout would have ended all but the latest.
+ */
+function backlogLimit(
+  { requests, traffic }: ClientModel,
+  nodeId: number,
+  frozenUs: number,
+): number {
+  if (nowUs() - requests.last.atUs >= frozenUs / 2) return 1;
+  const others = [...traffic.callCounts].filter(([id]) => id !== nodeId);
+  const meanCount = others.reduce((sum, [, count]) => sum + count / others.length, 0);
+  return Math.max(BACKLOG_MIN, meanCount / 2);
+}
