@@ -39,6 +39,12 @@ test("the PreVote tie-break is on only in a new run and in a link that names it"
   await expect(read("simulate=42&tiebreak=1")).rejects.toThrow("'tiebreak' to be on, got 1");
 });
 
+test("stale nodes end their calls only in a new run and in a link that says so", async () => {
+  const url = await encodeRunUrl(await read("simulate"), "http://localhost/");
+  expect((await read(new URL(url!).search)).run.endsStaleCalls).toBe(true);
+  expect((await read("simulate=42&tiebreak=on")).run.endsStaleCalls).toBeUndefined();
+});
+
 test("a simulation URL that would take too much time or memory to open is rejected immediately", async () => {
   const late = compress('[{"atUs":1e15,"action":{"kind":"heal"}}]');
   const many = compress(`[${" ".repeat(2 * 1024 * 1024)}]`);

@@ -26,8 +26,9 @@ export const ADVICE_HEADER = "raftarium-advice";
  * - `session-not-open`: the client must open a new session.
  * - `removed`: the node has left the cluster, but other endpoints may still be members.
  * - `members-silent`: the leader is in contact with too few voters of the proposed configuration.
+ * - `stale`: the node is not keeping up with the cluster, so the call should continue at another one.
  */
-export type RefusalReason = "session-not-open" | "removed" | "members-silent";
+export type RefusalReason = "session-not-open" | "removed" | "members-silent" | "stale";
 
 /**
  * Returns true if the error carries the given reason. Accepts Connect's metadata or any `Headers`

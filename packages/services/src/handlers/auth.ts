@@ -30,6 +30,7 @@ import type { KvServiceParts } from "./kv.ts";
 import { checkLeaseSupport } from "./lease.ts";
 import { unimplementedService } from "./unimplemented.ts";
 import { Rpc } from "../rpc/request.ts";
+import type { FailoverChecks } from "../rpc/require-leader.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteOperation } from "../rpc/writes.ts";
 import type { Cryptography } from "../auth/cryptography.ts";
@@ -39,6 +40,11 @@ const NOT_ENABLED = failed(Status.FAILED_PRECONDITION, "etcdserver: authenticati
 const WRONG_PASSWORD = failed(
   Status.INVALID_ARGUMENT,
   "etcdserver: authentication failed, invalid user ID or password",
+);
+/** etcd's Go client retries this without limit, unlike "etcdserver: no leader". */
+const NO_LEADER = failed(
+  Status.UNAVAILABLE,
+  "raftarium: cannot log in, because this node has no leader; use another node",
 );
 const UNSUPPORTED_HASH = failed(
   Status.INVALID_ARGUMENT,
@@ -71,9 +77,9 @@ type Implementation = ServiceHandlers<typeof Auth>;
 
 export class AuthService {
   readonly handlers: Implementation;
-  readonly #parts: KvServiceParts;
+  readonly #parts: KvServiceParts & FailoverChecks;
 
-  constructor(parts: KvServiceParts) {
+  constructor(parts: KvServiceParts & FailoverChecks) {
     this.#parts = parts;
     const { method } = Auth;
     const changes = Object.fromEntries(
@@ -178,15 +184,27 @@ export class AuthService {
    * not checked, because it may have expired.
    */
   #authenticate(): Implementation["authenticate"] {
-    const { requests, writes } = this.#parts;
+    const { requests, writes, staleNode, requireLeader } = this.#parts;
+    const waiting = new Set<Rpc>();
+    requireLeader.whileLeaderless(() => {
+      for (const login of waiting) if (requireLeader.isStranded(login.call)) login.fail(NO_LEADER);
+    });
     return (call, done) => {
       const request = new Rpc(requests, Auth.method.authenticate, call, done);
       request.start(() => ({ description: "log in", write: false, serializable: false }));
       if (request.finished) return;
-      // Only the client's deadline applies. etcd's Go client ends its watches when a login fails,
-      // and a retry would start again at the end of the password queue.
+      // The request timeout does not apply. etcd's Go client ends its watches when logins keep
+      // timing out, and a retry would start again at the end of the password queue.
       request.deadlineMs = Infinity;
+      const stopTracking = staleNode.track(call, (error) => request.fail(error));
+      const stopWaiting = (): void => {
+        stopTracking();
+        waiting.delete(request);
+      };
+      waiting.add(request);
+      call.onClose(stopWaiting);
       writes.dispatcher.read(request, () => {
+        stopWaiting();
         request.lastFailure = null;
         const login = this.#logIn(call.request, () => request.over);
         spawn(

@@ -33,7 +33,8 @@ export function electionService(
       return { header, kv: kvs[0] };
     }),
     observe(call) {
-      spawn(observe(queues, call.request.name, call, budget.open(call)), undefined, (error) => {
+      const observing = observe(queues, call.request.name, call, budget.open(call));
+      spawn(queues.unlessStale(call, observing), undefined, (error) => {
         if (!call.cancelled) call.end(toRpcError(error));
       });
     },

@@ -18,7 +18,7 @@ import { LeaseService } from "./lease.ts";
 import { WaitQueues } from "./wait-queues.ts";
 import { lockService } from "./lock.ts";
 import { unimplementedService } from "./unimplemented.ts";
-import type { RequireLeaderCheck } from "../rpc/require-leader.ts";
+import type { FailoverChecks } from "../rpc/require-leader.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchService } from "./watch.ts";
@@ -37,7 +37,7 @@ export type RegisterService = <S extends DescService>(
  * @param serveLocally registers a service that every node serves itself
  */
 export function serveKv(
-  parts: KvServiceParts & { readonly requireLeader: RequireLeaderCheck },
+  parts: KvServiceParts & FailoverChecks,
   serve: RegisterService,
   serveLocally: RegisterService,
 ): () => void {
@@ -55,13 +55,7 @@ export function serveKv(
     viewsSent: host.viewsSent ?? (() => 0),
   });
   host.pollWhileObserved?.(() => clientState.poll());
-  const queues = new WaitQueues(
-    kv,
-    leases.handlers,
-    watchService.watches,
-    host,
-    parts.requireLeader,
-  );
+  const queues = new WaitQueues(kv, leases.handlers, watchService.watches, host, parts);
   const tokenSync = new TokenSync(parts.requests.authenticator.tokens, hosted, host);
   serve(TokenService, tokenSync.handlers);
   serve(KV, kv);

@@ -21,7 +21,8 @@ import { ERROR_MESSAGES, failed, failureOf, unknown } from "../base/errors.ts";
 import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
 import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 import type { ServiceHost } from "../rpc/host.ts";
-import type { RequireLeaderCheck } from "../rpc/require-leader.ts";
+import type { FailoverChecks, RequireLeaderCheck } from "../rpc/require-leader.ts";
+import type { StaleNodeCheck } from "../rpc/stale-node.ts";
 
 /** The TTL in seconds of the lease that is granted for a request without one. */
 const DEFAULT_LEASE_TTL = 60n;
@@ -49,6 +50,9 @@ export class WaitQueues {
   readonly #host: ServiceHost;
   readonly #watches: Watches;
   readonly #requireLeader: RequireLeaderCheck;
+  readonly #staleNode: StaleNodeCheck;
+  /** The calls that were ended because this node is stale. */
+  readonly #moved = new WeakSet<Call>();
   /** The waiting calls, by their wake-up functions. */
   readonly #waiting = new Map<() => void, Call>();
   /** The calls that have seen a change and wait for their turn to continue. */
@@ -61,13 +65,14 @@ export class WaitQueues {
     leases: ServiceHandlers<typeof Lease>,
     watches: Watches,
     host: ServiceHost,
-    requireLeader: RequireLeaderCheck,
+    { requireLeader, staleNode }: FailoverChecks,
   ) {
     this.#host = host;
     this.#kv = kv;
     this.#leases = leases;
     this.#watches = watches;
     this.#requireLeader = requireLeader;
+    this.#staleNode = staleNode;
     requireLeader.whileLeaderless(() => {
       for (const [wake, call] of this.#waiting) {
         if (requireLeader.isStranded(call)) this.#wakeInTurn(wake);
@@ -98,14 +103,34 @@ export class WaitQueues {
     const { waitUntilFirst, abandonEntry } = this.#host.components;
     const wasThere = !call.cancelled;
     try {
-      const { result: isFirst, header } = yield* this.#run(waitUntilFirst(name, entry), call);
+      const waiting = this.#run(waitUntilFirst(name, entry), call);
+      const { result: isFirst, header } = yield* this.unlessStale(call, waiting);
       this.assertActive(call);
       if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
       return { ...entry, header };
     } catch (error) {
-      const cleanup = call.cancelled ? abandonEntry(entry, wasThere) : null;
+      // A client cannot retry with a lease that this call has granted.
+      const isAbandoned = call.cancelled || (givenLease === 0n && this.#moved.has(call));
+      const cleanup = isAbandoned ? abandonEntry(entry, wasThere) : null;
       if (cleanup !== null) spawn(this.#txnIgnoringCancellation(call, cleanup), ignore, ignore);
       throw error;
+    }
+  }
+
+  /** Runs a wait, and fails if this node is stale, even during a read that has yet to time out. */
+  *unlessStale<Result>(call: Call, wait: Coroutine<Result>): Coroutine<Result> {
+    let stopTracking = ignore;
+    try {
+      return yield* waitFor<Result>((resolve, reject) => {
+        stopTracking = this.#staleNode.track(call, ({ details, code }) => {
+          this.#moved.add(call);
+          // The outcome is unknown, because the caller's entry stays in the queue for its retry.
+          reject(unknown(details, code, "stale"));
+        });
+        spawn(wait, resolve, reject);
+      });
+    } finally {
+      stopTracking();
     }
   }
 
@@ -190,7 +215,7 @@ export class WaitQueues {
 
   /** @throws RpcError if the call was canceled, or has to continue at another node */
   assertActive(call: Call): void {
-    if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
+    if (call.cancelled || this.#moved.has(call)) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");
     // The outcome is unknown, because the caller's entry stays in the queue for its retry.
     if (this.#requireLeader.isStranded(call))

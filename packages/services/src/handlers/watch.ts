@@ -27,6 +27,7 @@ import { clientOf } from "../rpc/client-info.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { RpcTracker } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { StaleNodeCheck } from "../rpc/stale-node.ts";
 import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchMemory } from "../rpc/watch-memory.ts";
 import type { WritePath } from "../rpc/writes.ts";
@@ -49,6 +50,7 @@ export interface WatchServiceParts {
   readonly writes: Pick<WritePath, "acknowledged">;
   readonly requests: Pick<RpcTracker, "scheduler" | "authenticator">;
   readonly streamBudget: StreamBudget;
+  readonly staleNode: StaleNodeCheck;
 }
 
 export class WatchService {
@@ -93,6 +95,7 @@ export class WatchService {
         if (host.observing()) stream.sent = { count: 0, last: null };
         this.#calls.set(stream, adapter);
         host.schedulePoll?.();
+        call.onClose(parts.staleNode.track(call, (error) => adapter.end(error)));
         call.onClose(() => {
           this.#calls.delete(stream);
           stream.close();

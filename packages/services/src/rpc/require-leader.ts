@@ -11,14 +11,22 @@ import { withPrecheck } from "@raftarium/protocol/rpc";
 import type { Call, ServerStreamCall, ServiceHandlers, RpcError } from "@raftarium/protocol/rpc";
 import { failureOf, exclusionErrorOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
+import { requiresLeader, type StaleNodeCheck } from "./stale-node.ts";
 import type { Cancel } from "../base/event-loop.ts";
 
 /** The interval at which the node checks whether it has a leader. */
 const POLL_INTERVAL_MS = 500;
 
+/** The checks that send a waiting call to another node. */
+export interface FailoverChecks {
+  readonly requireLeader: RequireLeaderCheck;
+  readonly staleNode: StaleNodeCheck;
+}
+
 export class RequireLeaderCheck {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
+  readonly #staleNode: StaleNodeCheck;
   readonly #streams = new Set<ServerStreamCall>();
   readonly #listeners: (() => void)[] = [];
   readonly #leaderless = new LeaderlessTimer();
@@ -30,7 +38,9 @@ export class RequireLeaderCheck {
   constructor(
     node: Pick<NodeApi<unknown>, "basicStatus" | "status">,
     host: Pick<ServiceHost, "loop" | "requestTimeoutMs" | "frozen">,
+    staleNode: StaleNodeCheck,
   ) {
+    this.#staleNode = staleNode;
     this.#node = node;
     this.#host = host;
     this.close = host.loop.every(POLL_INTERVAL_MS, () => this.#poll());
@@ -85,6 +95,7 @@ export class RequireLeaderCheck {
   #poll(): void {
     if (this.#host.frozen?.() === true) return;
     const { leaderId } = this.#node.basicStatus();
+    this.#staleNode.poll(POLL_INTERVAL_MS, leaderId !== null);
     this.#hadLeader ||= leaderId !== null;
     this.#isLeaderlessTooLong = this.#leaderless.update(
       leaderId,
@@ -100,8 +111,4 @@ export class RequireLeaderCheck {
   #noLeaderError(): RpcError {
     return exclusionErrorOf(this.#node) ?? failureOf("no-leader");
   }
-}
-
-function requiresLeader({ caller }: Call): boolean {
-  return caller.header("hasleader") === "true";
 }

@@ -93,6 +93,8 @@ export const RELIABLE_NETWORK: NetworkSettings = {
 /** The limits and timeouts of a node's services, named as in its configuration file. */
 export interface ServiceSettings {
   readonly requestTimeoutMs: number;
+  /** See `ServiceHost`. This is no configuration key. */
+  readonly endsStaleCalls?: boolean | undefined;
   readonly watchProgressIntervalMs: number;
   readonly historyMsMin: number;
   readonly unsentBytesPerClientMax: number;

@@ -1,0 +1,99 @@
+/**
+ * Tells from a node's ordinary traffic whether it is current, which usually saves a linearizable read.
+ *
+ * A follower learns no commit index beyond the entries that it is sent. Heartbeats therefore show
+ * that it is current only if the link is idle and the leader has no reason to hold entries back.
+ */
+import type { LogIndex, Message, RaftOptions, RaftStatus } from "@raftarium/raft";
+
+export interface Freshness {
+  /** The state is `applying` while the node works through its own backlog or restores a snapshot. */
+  readonly state: "current" | "applying" | "unknown";
+  /** True if the node has applied an entry, or received part of a snapshot or of a large entry. */
+  readonly hasAdvanced: boolean;
+  /** The most likely reason if the node turns out to be stale. */
+  readonly suspect: "full-disk" | "stalled-disk" | "slow-link" | "no-response";
+}
+
+type Limits = Pick<RaftOptions, "inflightAppendsMax" | "inflightBytesMax" | "checkQuorum">;
+
+export class FreshnessTracker {
+  /** Without CheckQuorum, a deposed leader keeps sending heartbeats. */
+  checkQuorum: boolean;
+  readonly #limits: Limits;
+  /** The last index that the leader has sent, or null if it may be waiting for a lost response. */
+  #sentIndex: LogIndex | null = null;
+  /** The largest share of the leader's window that the appends since the last read can occupy. */
+  #windowShare = 0;
+  /** What has happened since the last poll. */
+  readonly #seen = new Set<"heartbeat" | "entries" | "transfer" | "read">();
+  #polled: Pick<RaftStatus, "appliedIndex" | "durableIndex"> | undefined;
+
+  constructor(limits: Limits) {
+    this.#limits = limits;
+    this.checkQuorum = limits.checkQuorum;
+  }
+
+  onMessage(message: Message): void {
+    if (message.type !== "append-entries") return;
+    const { entries, prevLogIndex, implied } = message;
+    if (implied === true) return this.onTransfer();
+    this.#seen.add(entries.length > 0 ? "entries" : "heartbeat");
+    if (entries.length > 0) {
+      const { inflightAppendsMax, inflightBytesMax } = this.#limits;
+      const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
+      this.#windowShare += Math.max(1 / inflightAppendsMax, bytes / inflightBytesMax);
+      this.#sentIndex = prevLogIndex + entries.length;
+    } else if (prevLogIndex !== this.#sentIndex) this.#sentIndex = null;
+  }
+
+  /** Records that part of a snapshot or of a large message has arrived. */
+  onTransfer(): void {
+    this.#seen.add("transfer");
+  }
+
+  /** Records a successful linearizable read at this read index. */
+  onRead(index: LogIndex): void {
+    this.#seen.add("read");
+    this.#sentIndex ??= index;
+    this.#windowShare = 0;
+  }
+
+  /**
+   * Judges the time since the last poll.
+   *
+   * @param isShortOfRoom true if the leader may be holding entries back for this node's disk
+   */
+  poll(status: RaftStatus, isShortOfRoom: boolean): Freshness {
+    const { appliedIndex, commitIndex, durableIndex, lastIndex, snapshotIndex } = status;
+    const before = this.#polled ?? status;
+    const isCurrent =
+      this.#seen.has("read") ||
+      (status.role === "leader" ? hearsQuorum(status) : !isShortOfRoom && this.#isIdle(status));
+    // A received snapshot that is not yet durable waits for the disk, and not for the restore.
+    const isApplying = appliedIndex < commitIndex && durableIndex >= snapshotIndex;
+    const hasAdvanced = this.#seen.has("transfer") || appliedIndex > before.appliedIndex;
+    let suspect: Freshness["suspect"] = hasAdvanced ? "slow-link" : "no-response";
+    if (durableIndex < lastIndex && durableIndex === before.durableIndex) suspect = "stalled-disk";
+    if (isShortOfRoom) suspect = "full-disk";
+    this.#polled = status;
+    this.#seen.clear();
+    const state = isCurrent ? "current" : isApplying ? "applying" : "unknown";
+    return { state, hasAdvanced, suspect };
+  }
+
+  #isIdle({ lastIndex, durableIndex, lastTerm, term }: RaftStatus): boolean {
+    const hasAll = this.#sentIndex === lastIndex && durableIndex === lastIndex && lastTerm === term;
+    const isLinkIdle = this.#seen.size === 1 && this.#seen.has("heartbeat");
+    // The other half of the window allows for the appends that were in flight during the read.
+    return hasAll && isLinkIdle && this.#windowShare < 0.5 && this.checkQuorum;
+  }
+}
+
+function hearsQuorum({ id, progress, configuration }: RaftStatus): boolean {
+  const active = [id, ...progress.filter((peer) => peer.recentlyActive).map((peer) => peer.nodeId)];
+  return (
+    2 * configuration.voters.filter((voter) => active.includes(voter)).length >
+    configuration.voters.length
+  );
+}

@@ -1,0 +1,98 @@
+/**
+ * Ends the calls that would wait silently at a stale node: watches, waits for a lock or an election,
+ * and logins. A node is stale if it knows a leader, but has not been current for a request timeout.
+ * New calls are still admitted, so that a client with one endpoint gets whatever this node applies.
+ */
+import type { Freshness, NodeApi } from "@raftarium/node";
+import { Status, type Call, type RpcError } from "@raftarium/protocol/rpc";
+import { failed } from "../base/errors.ts";
+import type { Cancel } from "../base/event-loop.ts";
+import type { ServiceHost } from "./host.ts";
+
+const CAUSES: Readonly<Record<Freshness["suspect"], string>> = {
+  "full-disk": "its disk is full",
+  "stalled-disk": "its disk has stalled",
+  "slow-link": "its link from the leader is too slow",
+  "no-response": "its messages get no timely response",
+};
+
+interface TrackedCall {
+  readonly sinceMs: number;
+  readonly requiresLeader: boolean;
+  readonly end: (error: RpcError) => void;
+}
+
+type CheckedNode = Pick<NodeApi<unknown>, "read" | "pollFreshness">;
+type Host = Pick<ServiceHost, "nodeId" | "requestTimeoutMs" | "log" | "endsStaleCalls">;
+
+export class StaleNodeCheck {
+  readonly #node: CheckedNode;
+  readonly #host: Host;
+  readonly #calls = new Set<TrackedCall>();
+  /** The time of this check, which passes only while the node knows a leader and is not applying. */
+  #nowMs = 0;
+  /** The last time at which the node was current, or had no call for which to find out. */
+  #currentMs = 0;
+  #advancedMs = 0;
+  #knewLeader = false;
+  #isReading = false;
+  #hasWarned = false;
+
+  constructor(node: CheckedNode, host: Host) {
+    this.#node = node;
+    this.#host = host;
+  }
+
+  /** Calls `end` if the call should continue at another node. Returns a function that stops this. */
+  track(call: Call, end: TrackedCall["end"]): Cancel {
+    const tracked = { sinceMs: this.#nowMs, requiresLeader: requiresLeader(call), end };
+    this.#calls.add(tracked);
+    return () => void this.#calls.delete(tracked);
+  }
+
+  /** Must be called every `intervalMs`, unless cluster time is frozen. */
+  poll(intervalMs: number, knowsLeader: boolean): void {
+    const freshness = this.#node.pollFreshness?.();
+    if (freshness === undefined || this.#host.endsStaleCalls === false) return;
+    const { state, hasAdvanced, suspect } = freshness;
+    const counts = knowsLeader && this.#knewLeader && state !== "applying";
+    this.#knewLeader = knowsLeader;
+    if (counts) this.#nowMs += intervalMs;
+    if (hasAdvanced) this.#advancedMs = this.#nowMs;
+    if (state === "current" || this.#calls.size === 0) this.#currentMs = this.#nowMs;
+    if (state === "current") this.#hasWarned = false;
+    const timeoutMs = Math.max(this.#host.requestTimeoutMs(), 2 * intervalMs);
+    // The reads begin after half a timeout without other evidence, and then get a whole one.
+    const readingMs = this.#nowMs - this.#currentMs - timeoutMs / 2;
+    if (knowsLeader && readingMs >= 0) this.#read();
+    if (counts && readingMs >= timeoutMs) this.#endCalls(this.#nowMs - timeoutMs, CAUSES[suspect]);
+  }
+
+  /** Starts a read, whose success the next poll reports. */
+  #read(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    this.#node.read(() => (this.#isReading = false));
+  }
+
+  /** Ends the calls that began by `cutoffMs`. */
+  #endCalls(cutoffMs: number, cause: string): void {
+    const { nodeId, log } = this.#host;
+    const problem = `node ${nodeId} is not keeping up with the cluster, probably because ${cause}`;
+    // etcd's Go client retries this forever, but gives a watch up after some of etcd's own messages.
+    const error = failed(Status.UNAVAILABLE, `raftarium: ${problem}; use another node`, "stale");
+    if (!this.#hasWarned) log?.warn({}, `${problem}; it sends watches and lock waiters elsewhere`);
+    this.#hasWarned = true;
+    // A client without `hasleader` may never reconnect, so late events are better than an error.
+    const isStuck = this.#advancedMs <= cutoffMs;
+    for (const call of this.#calls) {
+      if (call.sinceMs > cutoffMs || !(call.requiresLeader || isStuck)) continue;
+      this.#calls.delete(call);
+      call.end(error);
+    }
+  }
+}
+
+export function requiresLeader({ caller }: Call): boolean {
+  return caller.header("hasleader") === "true";
+}
