@@ -5,6 +5,7 @@ import { KV, Maintenance, PutResponseSchema } from "@raftarium/protocol/etcd";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import type { Endpoint } from "./calls.ts";
+import { deferred } from "./http2-channel.ts";
 import { NO_RESPONSE_MESSAGE } from "./outcome.ts";
 import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
 
@@ -63,6 +64,20 @@ describe("writes", () => {
     await client.put({ key: KEY });
     await client.put({ key: KEY });
     expect(calls).toEqual(["a", "b", "b"]);
+  });
+
+  test("a late success does not bring the client back to a stale node", async () => {
+    const late = deferred<object>();
+    const stale = rejectWith(Code.Unavailable, "not keeping up", "unknown", "stale");
+    const a = vi.fn(stale).mockImplementationOnce(() => late.promise);
+    const { endpoints, calls } = scripted({ a, b: ok });
+    const client = clientOf(endpoints);
+    const slow = client.put({ key: KEY });
+    await expect.poll(() => calls).toEqual(["a"]);
+    await client.put({ key: KEY });
+    late.resolve({});
+    expect(await slow).toMatchObject({ outcome: "ok", endpoint: "a" });
+    expect(await client.put({ key: KEY })).toMatchObject({ endpoint: "b" });
   });
 
   test.each([

@@ -1,6 +1,6 @@
 /** Tests how a watch resumes after a node fails, and which errors end it. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
-import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
+import { Auth, Watch, type WatchRequest } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import { CompactedError, watch, type Change } from "./watch.ts";
@@ -112,6 +112,25 @@ test("a watch fails over to another node if its node has no leader", async () =>
     endpoints: [{ name: "isolated", transport: isolated }, ...endpoints],
   });
   expect(await take(watch(client, { key, fromRevision: 3n }), 1)).toEqual([4n]);
+});
+
+test("a watch's login asks for a leader, and so leaves a stale node", async () => {
+  const stale = createRouterTransport(({ service }) => {
+    service(Auth, {
+      async authenticate(_request, { requestHeader }) {
+        if (requestHeader.get("hasleader") !== "true") await new Promise(() => {});
+        throw new ConnectError("the node is not keeping up", Code.Unavailable);
+      },
+    });
+  });
+  const user = { name: "ann", password: "secret" };
+  const client = createRaftClient({ endpoints: [{ name: "stale", transport: stale }], user });
+  const onRetry = ({ message }: { message: string }): never => {
+    throw new Error(`retried: ${message}`);
+  };
+  await expect(take(watch(client, { key, onRetry }), 1)).rejects.toThrow(
+    "retried: the node is not",
+  );
 });
 
 test("a watch throws on compaction and on errors that are not retryable", async () => {

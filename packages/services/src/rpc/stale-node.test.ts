@@ -23,11 +23,11 @@ function createCheck() {
     read,
     warn,
     ended,
-    open(name: string, hasleader?: "true"): void {
+    open: (name: string, hasleader?: "true"): void => {
       const call = { caller: { header: () => hasleader } } as unknown as Call;
       check.track(call, () => ended.push(`${name} at ${nowMs}`));
     },
-    run(ms: number, reported: Freshness, knowsLeader = true): void {
+    run: (ms: number, reported: Freshness, knowsLeader = true): void => {
       freshness = reported;
       for (const endMs = nowMs + ms; nowMs < endMs;) {
         nowMs += POLL_MS;
