@@ -73,13 +73,21 @@ test("a new call at a stale node gets a request timeout, and each episode is log
   expect(warn).toHaveBeenLastCalledWith({}, expect.stringContaining("its disk has stalled"));
 });
 
-test("time without a leader and time in the node's own backlog do not count", () => {
+test("time in the node's own backlog does not count", () => {
   const { open, run, ended } = createCheck();
-  open("watch");
-  run(60_000, STUCK, false);
+  open("watch", "true");
   run(60_000, { ...STUCK, state: "applying" });
-  run(7000, STUCK);
-  expect(ended).toEqual([]);
-  run(POLL_MS, STUCK);
-  expect(ended).toHaveLength(1);
+  run(60_000, STUCK);
+  expect(ended).toEqual(["watch at 67500"]);
+});
+
+test("time without a leader counts only for a call with hasleader", () => {
+  const { open, run, ended } = createCheck();
+  open("with", "true");
+  open("without");
+  for (let count = 0; count < 10; count += 1) {
+    run(1500, STUCK, false);
+    run(500, STUCK);
+  }
+  expect(ended).toEqual(["with at 8000"]);
 });

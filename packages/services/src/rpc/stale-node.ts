@@ -29,12 +29,12 @@ export class StaleNodeCheck {
   readonly #node: CheckedNode;
   readonly #host: Host;
   readonly #calls = new Set<TrackedCall>();
-  /** The time of this check, which passes only while the node knows a leader and is not applying. */
+  /** The time of this check, which stands still while the node applies its own backlog. */
   #nowMs = 0;
   /** The last time at which the node was current, or had no call for which to find out. */
   #currentMs = 0;
+  /** The last time at which the node advanced, or had no leader. */
   #advancedMs = 0;
-  #knewLeader = false;
   #isReading = false;
   #hasWarned = false;
 
@@ -55,17 +55,17 @@ export class StaleNodeCheck {
     const freshness = this.#node.pollFreshness?.();
     if (freshness === undefined || this.#host.endsStaleCalls === false) return;
     const { state, hasAdvanced, suspect } = freshness;
-    const counts = knowsLeader && this.#knewLeader && state !== "applying";
-    this.#knewLeader = knowsLeader;
-    if (counts) this.#nowMs += intervalMs;
-    if (hasAdvanced) this.#advancedMs = this.#nowMs;
+    // Time without a leader counts, because a node behind a slow link keeps losing its leader briefly.
+    if (state !== "applying") this.#nowMs += intervalMs;
+    if (hasAdvanced || !knowsLeader) this.#advancedMs = this.#nowMs;
     if (state === "current" || this.#calls.size === 0) this.#currentMs = this.#nowMs;
     if (state === "current") this.#hasWarned = false;
     const timeoutMs = Math.max(this.#host.requestTimeoutMs(), 2 * intervalMs);
     // The reads begin after half a timeout without other evidence, and then get a whole one.
     const readingMs = this.#nowMs - this.#currentMs - timeoutMs / 2;
-    if (knowsLeader && readingMs >= 0) this.#read();
-    if (counts && readingMs >= timeoutMs) this.#endCalls(this.#nowMs - timeoutMs, CAUSES[suspect]);
+    if (!knowsLeader || state === "applying") return;
+    if (readingMs >= 0) this.#read();
+    if (readingMs >= timeoutMs) this.#endCalls(this.#nowMs - timeoutMs, CAUSES[suspect]);
   }
 
   /** Starts a read, whose success the next poll reports. */
@@ -81,12 +81,13 @@ export class StaleNodeCheck {
     const problem = `node ${nodeId} is not keeping up with the cluster, probably because ${cause}`;
     // etcd's Go client retries this forever, but gives a watch up after some of etcd's own messages.
     const error = failed(Status.UNAVAILABLE, `raftarium: ${problem}; use another node`, "stale");
-    if (!this.#hasWarned) log?.warn({}, `${problem}; it sends watches and lock waiters elsewhere`);
-    this.#hasWarned = true;
     // A client without `hasleader` may never reconnect, so late events are better than an error.
     const isStuck = this.#advancedMs <= cutoffMs;
     for (const call of this.#calls) {
       if (call.sinceMs > cutoffMs || !(call.requiresLeader || isStuck)) continue;
+      if (!this.#hasWarned)
+        log?.warn({}, `${problem}; it sends watches and lock waiters elsewhere`);
+      this.#hasWarned = true;
       this.#calls.delete(call);
       call.end(error);
     }
