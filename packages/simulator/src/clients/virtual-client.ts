@@ -165,16 +165,17 @@ export class VirtualClient {
   }
 
   /**
-   * Returns the client library's function for unary calls, with the current nodes as its endpoints.
+   * Returns the client library's function for unary calls, with `known` as its endpoints.
    *
    * @param firstId the node to try first, by default a random one
    */
   createCaller(
     options: RetryOptions & Partial<Pick<CallerOptions, "searchesForLeader">> = {},
     firstId?: number,
+    known = this.#ports.fleet.all,
   ): UnaryCaller {
-    const { fleet, rng } = this.#ports;
-    const nodes = (rng?.shuffled(fleet.all) ?? fleet.all).toSorted(
+    const { rng } = this.#ports;
+    const nodes = (rng?.shuffled(known) ?? known).toSorted(
       (a, b) => Number(b.nodeId === firstId) - Number(a.nodeId === firstId),
     );
     const endpoints = nodes.map(({ nodeId }) => this.#endpoint(String(nodeId), () => nodeId));
