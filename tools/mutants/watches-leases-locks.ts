@@ -106,6 +106,11 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    bug: "a node that knows a leader counts as current, and keeps its watches and lock waiters",
+    packageName: "node",
+    patches: [{ file: "freshness.ts", from: 'this.#seen.has("read") ||', to: "true ||" }],
+  },
+  {
     bug: "a waiter acquires a lock as soon as its predecessor leaves the queue",
     packageName: "kv",
     overrides: LOCK_CONTENTION,

@@ -23,8 +23,8 @@ const PORT = 7101;
 export async function startNetworkCluster(
   count: number,
   settings: object = {},
+  directory = mkdtempSync(join(tmpdir(), "raftarium-network-")),
 ): Promise<NetworkCluster> {
-  const directory = mkdtempSync(join(tmpdir(), "raftarium-network-"));
   const network = await openNetwork(count);
   try {
     const endpoints = network.hosts.map(({ id, address, namespace }) => ({
