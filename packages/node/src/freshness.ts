@@ -25,7 +25,7 @@ export class FreshnessTracker {
   #sentIndex: LogIndex | null = null;
   /** The largest share of the leader's window that the appends since the last read can occupy. */
   #windowShare = 0;
-  /** What has happened since the last poll. */
+  /** The kinds of events since the last poll. */
   readonly #seen = new Set<"heartbeat" | "entries" | "transfer" | "read">();
   #polled: Pick<RaftStatus, "appliedIndex" | "durableIndex"> | undefined;
 
@@ -60,7 +60,7 @@ export class FreshnessTracker {
   }
 
   /**
-   * Judges the time since the last poll.
+   * Evaluates the events since the last poll.
    *
    * @param isShortOfRoom true if the leader may be holding entries back for this node's disk
    */

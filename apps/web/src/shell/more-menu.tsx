@@ -37,6 +37,7 @@ function NewSimulationForm({ simulation }: { readonly simulation: Simulation }) 
       <input type="hidden" name="delay" value={EXTRA_DELAY_MS} />
       <input type="hidden" name="apply" value="whole" />
       <input type="hidden" name="tiebreak" value="on" />
+      <input type="hidden" name="stale" value="end" />
       <button type="submit" className="button primary">
         Start
       </button>

@@ -29,7 +29,7 @@ export class StaleNodeCheck {
   readonly #node: CheckedNode;
   readonly #host: Host;
   readonly #calls = new Set<TrackedCall>();
-  /** The time of this check, which stands still while the node applies its own backlog. */
+  /** The time of this check, which is paused while the node applies its own backlog. */
   #nowMs = 0;
   /** The last time at which the node was current, or had no call for which to find out. */
   #currentMs = 0;

@@ -172,7 +172,7 @@ export class VirtualClient {
   createCaller(
     options: RetryOptions & Partial<Pick<CallerOptions, "searchesForLeader">> = {},
     firstId?: number,
-    known = this.#ports.fleet.all,
+    known: readonly { readonly nodeId: number }[] = this.#ports.fleet.all,
   ): UnaryCaller {
     const { rng } = this.#ports;
     const nodes = (rng?.shuffled(known) ?? known).toSorted(
