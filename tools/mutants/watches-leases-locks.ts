@@ -49,7 +49,7 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
     bug: "a delete at the compacted revision is delivered before the earlier writes of its revision",
     overrides: {
-      watcherCount: 6,
+      watcherCount: 30,
       watchesPerStream: 1,
       historyRevisionsMax: 1,
       maintenanceEntries: 2,
