@@ -52,6 +52,11 @@ export class FreshnessTracker {
     this.#seen.add("transfer");
   }
 
+  /** Records a response that limits the leader's window. The one that lifts the limit may be lost. */
+  onRoomLimited(): void {
+    this.#windowShare = 1;
+  }
+
   /** Records a successful linearizable read at this read index. */
   onRead(index: LogIndex): void {
     this.#seen.add("read");
