@@ -1,12 +1,14 @@
 /** Runs the simulated leader crashes in a worker. They continue while another tab is shown. */
+import { spansToText } from "@raftarium/narration";
 import type { FailoverExperiment, FailoverTrial } from "@raftarium/simulator/cluster";
 import { ascending } from "d3";
 import { createStore } from "../../base/store.ts";
 import type { MessageToWorker } from "../../sources/simulation-worker.ts";
 import { startWorker } from "../../sources/simulation.ts";
+import { announce } from "../../state/announcements.ts";
 import { isJsonEqual } from "../../state/hooks.ts";
 import type { ObservationSource } from "../../state/source.ts";
-import { TRIAL_COUNT, type Curve } from "./experiment-model.ts";
+import { TRIAL_COUNT, describeCurve, type Curve } from "./experiment-model.ts";
 
 /** The curve is redrawn after this many trials. */
 const TRIALS_PER_UPDATE = 4;
@@ -45,7 +47,9 @@ export function startExperiment(experiment: FailoverExperiment, source: Observat
     if (finished.push(data) % TRIALS_PER_UPDATE !== 0) return;
     const trials = finished.toSorted((a, b) => ascending(a.outageMs, b.outageMs));
     experimentStore.change({ curves: [{ experiment, trials }, ...others.slice(0, 1)], source });
-    if (trials.length === TRIAL_COUNT) stopExperiment();
+    if (trials.length < TRIAL_COUNT) return;
+    stopExperiment();
+    announce(spansToText(describeCurve({ experiment, trials })));
   });
   const request: MessageToWorker = { kind: "failovers", experiment, count: TRIAL_COUNT };
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
