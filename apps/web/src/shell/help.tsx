@@ -108,12 +108,13 @@ export default function Help() {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {
     dialog.current?.showModal();
-    // Opening the dialog scrolls to its focused element near the end, so scroll back to the top.
+    // The browser would focus the switch, which Space would then toggle instead of scrolling.
+    dialog.current?.querySelector("article")?.focus();
     dialog.current?.scrollTo(0, 0);
   }, []);
   return (
     <dialog ref={dialog} className="help" aria-labelledby="help-title" onClose={close}>
-      <article>
+      <article tabIndex={-1}>
         <h2 id="help-title">{title}</h2>
         <p className="lead">
           {description} Each message is drawn at its true position. Color always shows the term, so
