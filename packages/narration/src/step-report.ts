@@ -21,7 +21,7 @@ const SENTENCES_MAX = 8;
 /** Returns true if another sentence implies the observation, as a campaign does the own vote. */
 function isImplied({ body }: Observation): boolean {
   if (body.kind === "votes-changed") return body.granted.length + body.rejected.length < 2;
-  return ["log-appended", "entries-omitted", "applied"].includes(body.kind);
+  return ["log-appended", "entries-omitted", "applied", "speed-changed"].includes(body.kind);
 }
 
 export class StepReport {

@@ -13,7 +13,7 @@ const RECORD_STATUS = `window.transcript = [];
   new MutationObserver((changes) => {
     const regions = changes.map(({ target }) => (target.closest ? target : target.parentElement)?.closest("[role=status]"));
     for (const region of new Set(regions))
-      if (region?.textContent) transcript.push(region.textContent.replace(/after [\\d.]+ m?s/, "after a while"));
+      if (region?.textContent) transcript.push(region.textContent.replace(/after [\\d.]+ m?s[^.]*/, "after a while"));
   }).observe(document, { subtree: true, childList: true, characterData: true })`;
 
 const press = (page: Page, name: string | RegExp) => buttonOf(page, name).press("Enter");
@@ -84,6 +84,15 @@ test("Step announces each event of a write, and the next one", async () => {
       "Node 2 learns that the log of node 1 matches its own up to index 3. Node 2 committed index 3: on 2 of 3 disks. Node 2 responded to its client after a while. Node 2 sent Heartbeat to nodes 1 and 3. Next: AppendEntries reply 3 to 2 (match 3).",
     ]
   `);
+});
+
+test("Step is also announced if it starts a branch at a past moment", async () => {
+  const page = await openFrozenCluster();
+  await stepAfter(page, "Step", "Heartbeat");
+  await page.getByRole("slider").press("Space");
+  await listen(page, /^Viewing the past/);
+  await press(page, "Step");
+  expect((await listen(page, /Next: /)).at(-1)).toMatch(/^Node \d received Heartbeat/);
 });
 
 test("a lesson announces each step once, with its task, question or result", async () => {

@@ -8,23 +8,28 @@ import type { Timeline } from "../../state/timeline.ts";
 function followSteps(timeline: Timeline): () => void {
   /** What the listener knows of the frozen cluster, or null while there is none to follow. */
   let told: { readonly recording: UiRecording; version: number; next?: string } | null = null;
-  let seenVersion = 0;
+  let seen = { recording: timeline.recording(), version: 0, live: true };
   return timeline.subscribe(() => {
     const recording = timeline.recording();
     const { frozen, version } = recording.view();
-    if (!frozen || !timeline.getState().live) return void (told = null);
+    const { live } = timeline.getState();
+    const before = seen;
+    seen = { recording, version, live };
+    if (live && told?.recording === recording && version === before.version) return;
+    // A step in the past starts a branch, which reports that it is frozen only with that step.
+    const isBranch = !before.live && recording !== before.recording;
+    if (!live || !(frozen || isBranch)) return void (told = null);
     // A rewind replaces the recording, whose replayed events are not news.
     if (told?.recording !== recording) told = { recording, version };
-    else if (version === seenVersion) return;
-    seenVersion = version;
     const known = told;
     import("./step-text.ts").then(
       ({ describeEventsSince, describeNextEvent }) =>
         announce(() => {
-          if (known !== told || known.version === recording.view().version) return "";
+          const view = recording.view();
+          if (known !== told || !view.frozen || known.version === view.version) return "";
           const events = describeEventsSince(recording, known.version);
-          const next = describeNextEvent(recording.view());
-          known.version = recording.view().version;
+          const next = describeNextEvent(view);
+          known.version = view.version;
           // A real node may report its next event late, which then corrects the announced one.
           if (events === "" && (known.next ?? next) === next) return "";
           known.next = next;
