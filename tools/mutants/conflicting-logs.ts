@@ -1,5 +1,5 @@
 /** Mutants that appear only around a snapshot that replaces a longer, conflicting log. */
-import { RELIABLE_NETWORK, type Swarm } from "@raftarium/simulator";
+import type { Swarm } from "@raftarium/simulator";
 import type { Mutant } from "./mutant.ts";
 
 const overrides: Partial<Swarm> = {
@@ -14,7 +14,15 @@ const overrides: Partial<Swarm> = {
 
 const withStaleMessages: Partial<Swarm> = {
   ...overrides,
-  network: { ...RELIABLE_NETWORK, staleRate: 0.5 },
+  network: {
+    delayUsMin: 500,
+    jitterUs: 1000,
+    dropRate: 0,
+    duplicateRate: 0,
+    staleRate: 0.5,
+    reorder: false,
+    cutsStopFlying: true,
+  },
 };
 
 /** A crash interrupts each installation. */

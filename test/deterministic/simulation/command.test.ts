@@ -208,7 +208,7 @@ describe("--state-machine", () => {
   test("a non-deterministic module fails, and the printed command replays the failure", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE);
-    const { exitCode, output } = run("", `--state-machine ${file} --seeds 2 --jobs 1 --no-shrink`);
+    const { exitCode, output } = run("", `--state-machine ${file} --seed 3 --no-shrink`);
     expect(exitCode).toBe(1);
     const [failure = "", replay = ""] = capture(
       output,
