@@ -14,7 +14,7 @@ const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
  * The start of the seed range. The first failing seed in the range fails only with an injected
  * fault, as the tests of shrinking require.
  */
-const FIRST_SEED = 26;
+const FIRST_SEED = 37;
 const SEEDS = 20;
 
 interface CommandResult {
