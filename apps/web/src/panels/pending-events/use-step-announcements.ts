@@ -6,7 +6,7 @@ import type { UiRecording } from "../../state/recording.ts";
 import type { Timeline } from "../../state/timeline.ts";
 
 function followSteps(timeline: Timeline): () => void {
-  /** What the listener knows of the frozen cluster, or null while there is none to follow. */
+  /** The last announced moment of the frozen cluster, or null while there is none to follow. */
   let told: { readonly recording: UiRecording; version: number; next?: string } | null = null;
   let seen = { recording: timeline.recording(), version: 0, live: true };
   return timeline.subscribe(() => {
