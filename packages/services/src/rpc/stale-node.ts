@@ -35,6 +35,8 @@ export class StaleNodeCheck {
   #currentMs = 0;
   /** The last time at which the node advanced, or had no leader. */
   #advancedMs = 0;
+  /** The last time at which a late response showed that the node keeps up. Its reads continue. */
+  #distantMs = 0;
   #isReading = false;
   #hasWarned = false;
 
@@ -59,13 +61,16 @@ export class StaleNodeCheck {
     if (state !== "applying") this.#nowMs += intervalMs;
     if (hasAdvanced || !knowsLeader) this.#advancedMs = this.#nowMs;
     if (state === "current" || this.#calls.size === 0) this.#currentMs = this.#nowMs;
-    if (state === "current") this.#hasWarned = false;
+    if (state === "distant") this.#distantMs = this.#nowMs;
+    if (state === "current" || state === "distant") this.#hasWarned = false;
     const timeoutMs = Math.max(this.#host.requestTimeoutMs(), 2 * intervalMs);
     // The reads begin after half a timeout without other evidence, and then get a whole one.
     const readingMs = this.#nowMs - this.#currentMs - timeoutMs / 2;
     if (!knowsLeader || state === "applying") return;
     if (readingMs >= 0) this.#read();
-    if (readingMs >= timeoutMs) this.#endCalls(this.#nowMs - timeoutMs, CAUSES[suspect]);
+    const cutoffMs = this.#nowMs - timeoutMs;
+    if (readingMs >= timeoutMs && this.#distantMs <= cutoffMs)
+      this.#endCalls(cutoffMs, CAUSES[suspect]);
   }
 
   /** Starts a read, whose success the next poll reports. */

@@ -1,5 +1,5 @@
 /** Tests which nodes of an interactive cluster keep a watch, and which of them read to find out. */
-import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
+import { CUT, NO_DISK_FAULT, NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { ObservedCluster, PUT_REQUEST } from "../testing/observed-cluster.ts";
 import type { ClusterOptions } from "./options.ts";
@@ -34,6 +34,16 @@ test("a busy follower reads, and keeps its watch", () => {
   put(1);
   sim.run(1);
   expect(nodesWith("read-confirmed")).toEqual([1]);
+  expect(nodesWith("watcher-notified")).toEqual([2]);
+});
+
+test("a distant follower keeps its watch, although its reads time out", () => {
+  const { sim, put, nodesWith } = start(2);
+  sim.act({ kind: "link", link: { ...NO_LINK_FAULT, delayMs: 400, source: 2, target: 1 } });
+  for (let count = 0; count < 40; count += 1) {
+    put(1);
+    sim.run(0.2);
+  }
   expect(nodesWith("watcher-notified")).toEqual([2]);
 });
 
