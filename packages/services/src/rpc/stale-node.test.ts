@@ -8,14 +8,14 @@ const POLL_MS = 500;
 const STUCK: Freshness = { state: "unknown", hasAdvanced: false, suspect: "stalled-disk" };
 const SLOW: Freshness = { state: "unknown", hasAdvanced: true, suspect: "slow-link" };
 
-function createCheck() {
+function createCheck(requestTimeoutMs = () => 5000) {
   let freshness = STUCK;
   let nowMs = 0;
   const read = vi.fn<(done: (outcome: ReadOutcome) => void) => void>();
   const warn = vi.fn();
   const check = new StaleNodeCheck(
     { read, pollFreshness: () => freshness },
-    { nodeId: 3, requestTimeoutMs: () => 5000, log: { warn, info() {}, error() {} } },
+    { nodeId: 3, requestTimeoutMs, log: { warn, info() {}, error() {} } },
   );
   check.poll(POLL_MS, true);
   const ended: string[] = [];
@@ -90,4 +90,14 @@ test("time without a leader counts only for a call with hasleader", () => {
     run(500, STUCK);
   }
   expect(ended).toEqual(["with at 8000"]);
+});
+
+test("time in slow motion does not count at full speed", () => {
+  let speed = 0.01;
+  const { open, run, ended } = createCheck(() => 5000 / speed);
+  open("watch", "true");
+  run(60_000, STUCK);
+  speed = 1;
+  run(60_000, STUCK);
+  expect(ended).toEqual(["watch at 68000"]);
 });

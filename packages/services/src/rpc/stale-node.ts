@@ -37,6 +37,7 @@ export class StaleNodeCheck {
   #advancedMs = 0;
   /** The last time at which a late response showed that the node keeps up. Its reads continue. */
   #distantMs = 0;
+  #timeoutMs: number | undefined;
   #isReading = false;
   #hasWarned = false;
 
@@ -64,6 +65,9 @@ export class StaleNodeCheck {
     if (state === "distant") this.#distantMs = this.#nowMs;
     if (state === "current" || state === "distant") this.#hasWarned = false;
     const timeoutMs = Math.max(this.#host.requestTimeoutMs(), 2 * intervalMs);
+    // The timeout follows a playground's speed, so the time at another speed is not comparable.
+    if (timeoutMs !== (this.#timeoutMs ?? timeoutMs)) this.#currentMs = this.#nowMs;
+    this.#timeoutMs = timeoutMs;
     // The reads begin after half a timeout without other evidence, and then get a whole one.
     const readingMs = this.#nowMs - this.#currentMs - timeoutMs / 2;
     if (!knowsLeader || state === "applying") return;
