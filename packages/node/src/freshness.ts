@@ -15,7 +15,7 @@ export interface Freshness {
   /** True if the node has applied an entry, or received part of a snapshot or of a large entry. */
   readonly hasAdvanced: boolean;
   /** The most likely reason if the node turns out to be stale. */
-  readonly suspect: "full-disk" | "stalled-disk" | "slow-link" | "no-response";
+  readonly suspect: "full-disk" | "stalled-disk" | "link";
 }
 
 /** The core repeats a ReadIndex request after an election timeout, and ignores a late response. */
@@ -97,7 +97,7 @@ export class FreshnessTracker {
     // A received snapshot that is not yet durable waits for the disk, and not for the restore.
     const isApplying = appliedIndex < commitIndex && durableIndex >= snapshotIndex;
     const hasAdvanced = this.#seen.has("transfer") || appliedIndex > before.appliedIndex;
-    let suspect: Freshness["suspect"] = hasAdvanced ? "slow-link" : "no-response";
+    let suspect: Freshness["suspect"] = "link";
     if (durableIndex < lastIndex && durableIndex === before.durableIndex) suspect = "stalled-disk";
     if (isShortOfRoom) suspect = "full-disk";
     this.#polled = status;

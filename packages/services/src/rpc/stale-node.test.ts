@@ -6,7 +6,7 @@ import { StaleNodeCheck } from "./stale-node.ts";
 
 const POLL_MS = 500;
 const STUCK: Freshness = { state: "unknown", hasAdvanced: false, suspect: "stalled-disk" };
-const SLOW: Freshness = { state: "unknown", hasAdvanced: true, suspect: "slow-link" };
+const SLOW: Freshness = { state: "unknown", hasAdvanced: true, suspect: "link" };
 
 function createCheck(requestTimeoutMs = () => 5000) {
   let freshness = STUCK;
@@ -100,4 +100,15 @@ test("time in slow motion does not count at full speed", () => {
   speed = 1;
   run(60_000, STUCK);
   expect(ended).toEqual(["watch at 68000"]);
+});
+
+test.each([
+  [4000, "its link from the leader is too slow"],
+  [1000, "its messages get no timely response"],
+])("the cause depends on a whole timeout, if the node advances for %i ms", (ms, cause) => {
+  const { open, run, warn } = createCheck();
+  open("watch", "true");
+  run(ms, SLOW);
+  run(10_000, { ...SLOW, hasAdvanced: false });
+  expect(warn).toHaveBeenCalledWith({}, expect.stringContaining(cause));
 });

@@ -12,9 +12,9 @@ import type { ServiceHost } from "./host.ts";
 const CAUSES: Readonly<Record<Freshness["suspect"], string>> = {
   "full-disk": "its disk is full",
   "stalled-disk": "its disk has stalled",
-  "slow-link": "its link from the leader is too slow",
-  "no-response": "its messages get no timely response",
+  link: "its link from the leader is too slow",
 };
+const NO_RESPONSE = "its messages get no timely response";
 
 interface TrackedCall {
   readonly sinceMs: number;
@@ -73,8 +73,7 @@ export class StaleNodeCheck {
     if (!knowsLeader || state === "applying") return;
     if (readingMs >= 0) this.#read();
     const cutoffMs = this.#nowMs - timeoutMs;
-    if (readingMs >= timeoutMs && this.#distantMs <= cutoffMs)
-      this.#endCalls(cutoffMs, CAUSES[suspect]);
+    if (readingMs >= timeoutMs && this.#distantMs <= cutoffMs) this.#endCalls(cutoffMs, suspect);
   }
 
   /** Starts a read, whose success the next poll reports. */
@@ -85,14 +84,15 @@ export class StaleNodeCheck {
   }
 
   /** Ends the calls that began by `cutoffMs`. */
-  #endCalls(cutoffMs: number, cause: string): void {
+  #endCalls(cutoffMs: number, suspect: Freshness["suspect"]): void {
     const { nodeId, log } = this.#host;
+    const isStuck = this.#advancedMs <= cutoffMs;
+    const cause = suspect === "link" && isStuck ? NO_RESPONSE : CAUSES[suspect];
     const problem = `node ${nodeId} is not keeping up with the cluster, probably because ${cause}`;
     // etcd's Go client retries this forever, but gives a watch up after some of etcd's own messages.
     const error = failed(Status.UNAVAILABLE, `raftarium: ${problem}; use another node`, "stale");
-    // A client without `hasleader` may never reconnect, so late events are better than an error.
-    const isStuck = this.#advancedMs <= cutoffMs;
     for (const call of this.#calls) {
+      // A client without `hasleader` may never reconnect, so late events are better than an error.
       if (call.sinceMs > cutoffMs || !(call.requiresLeader || isStuck)) continue;
       if (!this.#hasWarned)
         log?.warn({}, `${problem}; it sends watches and lock waiters elsewhere`);
