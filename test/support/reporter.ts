@@ -1,12 +1,13 @@
 /**
  * Ends Vitest's output with the time of each slow folder, the reasons for skipped tests, the names
  * of the failed ones, and the line `N passed, N failed`. It also deletes the process logs of the
- * files that passed.
+ * files that passed. With `RECORD_DURATIONS=1`, it updates the record that orders the files.
  */
 import { existsSync, rmSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { Reporter, TestModule } from "vitest/node";
 import { print } from "./command.ts";
+import { recordDurations, recordedName } from "./durations.ts";
 import { logDirectory } from "./reports.ts";
 
 const PRINTED_FOLDER_MS_MIN = 5_000;
@@ -18,6 +19,13 @@ export default class SummaryReporter implements Reporter {
 
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly { message: string }[]): void {
     printFolderTimes(modules);
+    if (process.env["RECORD_DURATIONS"] === "1") {
+      const measured = modules.map((each) => [
+        recordedName(each.moduleId),
+        durationMs(each) / 1000,
+      ]);
+      recordDurations(Object.fromEntries(measured));
+    }
     const tests = modules.flatMap((module) => [...module.children.allTests()]);
     for (const { type, message } of tests.flatMap((test) => test.annotations())) {
       if (type === "notice") print(`note: ${message}`);
@@ -43,14 +51,18 @@ export default class SummaryReporter implements Reporter {
   }
 }
 
+function durationMs(module: TestModule): number {
+  const { collectDuration, duration } = module.diagnostic();
+  return collectDuration + duration;
+}
+
 /** Files run in parallel, so the times add up to more than the duration of the run. */
 function printFolderTimes(modules: readonly TestModule[]): void {
   const times = new Map<string, number>();
   for (const module of modules) {
     const parts = dirname(relative("", module.moduleId)).split(sep);
     const folder = parts.slice(0, parts[0] === "test" ? 3 : 2).join("/");
-    const { collectDuration, duration } = module.diagnostic();
-    times.set(folder, (times.get(folder) ?? 0) + collectDuration + duration);
+    times.set(folder, (times.get(folder) ?? 0) + durationMs(module));
   }
   for (const [folder, ms] of [...times].toSorted(([, a], [, b]) => b - a)) {
     if (ms >= PRINTED_FOLDER_MS_MIN)

@@ -1,42 +1,28 @@
 /**
- * Spreads the long simulations among the end-to-end tests, whose waits would leave the CPUs idle.
- * Vitest alone runs one project after another, and orders their files by size.
+ * Starts the longest files first, so that none of them runs alone at the end. It also spreads the long
+ * simulations among the end-to-end tests, whose waits would leave the CPUs idle. Vitest alone runs
+ * one project after another, and orders their files by size.
  */
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { readDurations, recordedName } from "./durations.ts";
 
-/** The files that take longest. They start early, so that none of them runs alone at the end. */
-const LONG_FILES: readonly string[] = [
-  "test/deterministic/simulation/command.test.ts",
-  "test/deterministic/simulation/mutants.test.ts",
-  "test/deterministic/simulation/simulation.test.ts",
-  "test/deterministic/simulation/stored-state.test.ts",
-  "test/deterministic/challenges/challenges.test.ts",
-  "apps/web/src/lessons/manual-play.sim.test.ts",
-  "packages/lessons/src/walkthrough/walkthrough.sim.test.ts",
-  "packages/simulator/src/interactive/sites.sim.test.ts",
-  "test/e2e/package/package.test.ts",
-  "test/e2e/browser/static-site.test.ts",
-  "test/e2e/browser/recorded.test.ts",
-  "test/e2e/docs/commands.test.ts",
-  "test/e2e/compatibility/state-machines.test.ts",
-  "test/e2e/processes/membership.test.ts",
-  "test/e2e/processes/procedures.test.ts",
-  "test/e2e/processes/full-disk.test.ts",
-  "test/e2e/processes/drill.test.ts",
-];
-
-const isLong = ({ moduleId }: TestSpecification): boolean =>
-  LONG_FILES.some((file) => moduleId.endsWith(`/${file}`));
+/** A worker restarts when its project changes, so shorter simulations stay together at the end. */
+const SPREAD_SECONDS_MIN = 15;
 
 export default class OverlappingSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const durations = readDurations();
+    const seconds = ({ moduleId }: TestSpecification): number =>
+      durations[recordedName(moduleId)] ?? 0;
     // oxlint-disable-next-line unicorn/no-array-sort -- this is the method of a sequencer
-    const sorted = await super.sort(files);
-    const endToEnd = sorted
-      .filter(({ project }) => project.name === "e2e")
-      .toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
-    // A worker restarts when its project changes, so the short simulations stay together at the end.
-    const simulations = sorted.filter((file) => file.project.name === "sim" && isLong(file));
+    const bySize = await super.sort(files);
+    const sorted = [...new Set(bySize.map(({ project }) => project))].flatMap((project) =>
+      bySize.filter((file) => file.project === project).toSorted((a, b) => seconds(b) - seconds(a)),
+    );
+    const endToEnd = sorted.filter(({ project }) => project.name === "e2e");
+    const simulations = sorted.filter(
+      (file) => file.project.name === "sim" && seconds(file) >= SPREAD_SECONDS_MIN,
+    );
     const stride = endToEnd.length / simulations.length;
     const alternating = simulations.flatMap((file, at) => [
       file,
