@@ -18,7 +18,7 @@ import { showError, showNotice } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { reportResult } from "../ui/notices.tsx";
-import { isTyping } from "../ui/shortcuts.ts";
+import { isTyping } from "../ui/keys.ts";
 import type { ChallengeController, ChallengeState, ChallengeWin } from "./controller.ts";
 import { ExerciseAnswer } from "./exercise-answer.tsx";
 import { encodeSolution } from "./links.ts";

@@ -1,6 +1,6 @@
 /** Lesson navigation with a presentation remote in lecture mode. */
 import { useEffect } from "react";
-import { hasModifier, isTyping } from "../ui/shortcuts.ts";
+import { hasModifier, isTyping } from "../ui/keys.ts";
 import type { LessonController } from "./controller.ts";
 
 export type RemoteAction = "next" | "back" | "stay";

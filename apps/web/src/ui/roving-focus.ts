@@ -1,6 +1,6 @@
 /** Makes a list one tab stop. The arrow keys, Home and End move between its controls. */
 import type { KeyboardEvent } from "react";
-import { hasModifier } from "./shortcuts.ts";
+import { hasModifier } from "./keys.ts";
 
 /** Moves the focus between items in response to the arrow keys, Home and End. */
 export function moveFocus(event: KeyboardEvent, selector = "[role=menuitem]"): void {

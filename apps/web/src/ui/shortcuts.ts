@@ -1,18 +1,7 @@
 /** Global one-letter shortcuts, which are ignored in a form field and can be turned off. */
 import { useEffect, useEffectEvent } from "react";
 import { uiStore } from "../state/ui.ts";
-
-export function isTyping(target: EventTarget | null): boolean {
-  return (
-    target instanceof HTMLElement &&
-    (target.isContentEditable || ["INPUT", "TEXTAREA", "SELECT"].includes(target.tagName))
-  );
-}
-
-/** Returns true if Ctrl, Meta or Alt is held. Such key combinations are left to the browser. */
-export function hasModifier(event: Pick<KeyboardEvent, "ctrlKey" | "metaKey" | "altKey">): boolean {
-  return event.ctrlKey || event.metaKey || event.altKey;
-}
+import { hasModifier, isTyping } from "./keys.ts";
 
 /**
  * Registers a global shortcut handler.

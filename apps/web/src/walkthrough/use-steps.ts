@@ -1,7 +1,7 @@
 /** Moves through a walkthrough's steps, by buttons, by keys or on a timer. */
 import { useEffect, useEffectEvent, useState } from "react";
 import { isZoomed } from "../state/framed.ts";
-import { hasModifier } from "../ui/shortcuts.ts";
+import { hasModifier } from "../ui/keys.ts";
 
 /** The time for which Play shows a step, which is enough to read its sentence. */
 export const STEP_MS = 4000;
