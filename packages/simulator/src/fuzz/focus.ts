@@ -400,7 +400,6 @@ const store: ApplyFocus = (swarm, rng) => {
 const conflictingLogs: ApplyFocus = (swarm, rng) => {
   const replaced = "a snapshot replaces a longer log";
   const variations: readonly (readonly FaultTrigger[])[] = [
-    [triggerOf(swarm, replaced, "installation interrupted", 1)],
     // The deposed leader's own entries are still being written when it rejoins.
     [triggerOf(swarm, "a leader starts a membership change", "hung disk", 3)],
     // A new term and its entries arrive during the installation.
@@ -418,7 +417,10 @@ const conflictingLogs: ApplyFocus = (swarm, rng) => {
     maintenanceEntries: 8,
     clientCount: rng.integer(1, 2),
     recoveryCheckRate: 0.025,
-    triggers: variations.filter(() => rng.happens(0.5)).flat(),
+    triggers: [
+      { ...triggerOf(swarm, replaced, "installation interrupted", 1), rate: rng.pick([0.5, 1]) },
+      ...variations.filter(() => rng.happens(0.4)).flat(),
+    ],
     faults: [
       { kind: "conflicting log", intervalUs: 6_000_000, durationUs: 1 },
       ...sampleFaultPlans(swarm, rng, others, { share: 0.2, every: 8 }),
