@@ -10,6 +10,7 @@ import { SECONDS_PER_SEED, detectMutant, falseAlarms } from "../../../tools/see/
 import { readBack } from "../../../tools/see/read-back.ts";
 import { OUTPUT_VARIATIONS } from "../../../tools/see/variations.ts";
 import { loadMutant } from "../../../tools/mutants/load.ts";
+import { sampleInCi } from "../../support/repetitions.ts";
 
 /**
  * Extracts the part of each node's state that the any-raft event format can express. Entries that a
@@ -28,7 +29,7 @@ function reported({ nodes }: ClusterView, original: ClusterView) {
 }
 
 describe("correct implementation", () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  test.each(sampleInCi([1, 2, 3, 4, 5, 6, 7, 8], 3))(
     "seed %i is read back with the same roles and logs, and without findings",
     (seed) => {
       const folds = { original: createFold(), read: createFold() };
@@ -49,7 +50,7 @@ describe("correct implementation", () => {
     },
   );
 
-  test.each([2, 6, 88])(
+  test.each(sampleInCi([2, 6, 88], 3))(
     "seed %i causes no alarm in any other correct way of printing it",
     (seed) => {
       expect(falseAlarms(seed, Object.keys(OUTPUT_VARIATIONS))).toEqual([]);

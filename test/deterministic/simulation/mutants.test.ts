@@ -24,6 +24,7 @@ import {
   refreshSeeds,
   violationOf,
 } from "../../../tools/mutants/seeds.ts";
+import { sampleInCi } from "../../support/repetitions.ts";
 
 function optionsOf(seed: number) {
   return { seed, nodeCount: nodeCountOf(seed), seconds: SIMULATED_SECONDS, eventsMax: EVENTS_MAX };
@@ -31,7 +32,7 @@ function optionsOf(seed: number) {
 
 describe("the simulator detects an injected bug", () => {
   const seeds = readSeeds();
-  for (const mutant of REACHABLE_MUTANTS) {
+  for (const mutant of sampleInCi(REACHABLE_MUTANTS, 4)) {
     test(mutant.bug, async () => {
       using loaded = await loadMutant(mutant);
       const { seed, invariant } = seeds.get(mutant.bug)!;

@@ -4,6 +4,7 @@ import { explain, FAULT_KINDS, nodeCountOf, PROBES, simulate } from "@raftarium/
 import type { SimulationResult } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
 import { REACHABLE_MUTANTS, readSeeds, violationOf } from "../../../tools/mutants/seeds.ts";
+import { sampleInCi } from "../../support/repetitions.ts";
 
 const SECONDS = 20;
 const FIRST_SEEDS = 100;
@@ -110,7 +111,7 @@ describe("regression seeds", () => {
   });
 
   // mutants.test.ts checks that each seed fails with its mutant.
-  for (const mutant of REACHABLE_MUTANTS) {
+  for (const mutant of sampleInCi(REACHABLE_MUTANTS, 4)) {
     const seed = seeds.get(mutant.bug)?.seed ?? 1;
     if (seed <= FIRST_SEEDS && mutant.overrides === undefined) continue;
     test(`seed ${seed} passes without the bug: ${mutant.bug}`, () => {

@@ -23,6 +23,7 @@ import {
 } from "../../support/fixtures/scenarios.ts";
 import { waitForAnimations } from "./recorded-page.ts";
 import { built, useRecordings, withScenario } from "./shared-recordings.ts";
+import { sampleInCi } from "../../support/repetitions.ts";
 
 const SIZES = [
   { width: 1280, height: 720 },
@@ -49,7 +50,7 @@ test("the web UI's initial scripts are a production build and under 250 kB gzipp
 describe("accessibility", () => {
   // live.test.ts checks a healthy cluster.
   const scenarios = { splitVote, crashedAndPaused, lostDirectory, slowLink };
-  test.each(Object.entries(scenarios))(
+  test.each(sampleInCi(Object.entries(scenarios), 2))(
     "axe finds no accessibility violations in either theme in the %s scenario",
     async (_name, scenario) => {
       await withScenario(scenario, DESKTOP, async (page) => {
@@ -78,7 +79,7 @@ const CLIENT_SELECTORS =
   ".clients-title, .clients-count, .client-title, .client-name, .client-note, .client-state, .client";
 
 describe("layout", () => {
-  for (const viewport of SIZES) {
+  for (const viewport of sampleInCi(SIZES, 3)) {
     test(`no elements overlap or overflow at ${viewport.width}x${viewport.height}`, async () => {
       await withScenario(
         () => programs(isolated()),

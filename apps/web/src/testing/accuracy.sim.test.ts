@@ -5,7 +5,9 @@ import { Run, accuracyCases } from "./accuracy-run.ts";
 /** In this run, a snapshot hides the committed entries with which a minority's log conflicts. */
 const HIDDEN_CONFLICT = accuracyCases(42).at(-1)!;
 
-test.each([...accuracyCases(18), HIDDEN_CONFLICT])(
+const IS_NIGHTLY = process.env["TEST_SCALE"] !== undefined;
+
+test.each([...accuracyCases(IS_NIGHTLY ? 18 : 6), HIDDEN_CONFLICT])(
   "every claim is true for seed $seed with $nodeCount nodes at speed $speed",
   ({ seed, nodeCount, speed }) => {
     const run = new Run(seed, nodeCount, speed).play();
