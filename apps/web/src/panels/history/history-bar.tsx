@@ -144,7 +144,7 @@ export function TimelineBar() {
     // The button disappears, and would take the focus with it.
     track.current?.focus();
   };
-  // A screen reader repeats a focused slider whenever its value changes, so a live one stands still.
+  // A screen reader repeats a focused slider whenever its value changes, so a live one keeps its value.
   const [focusedAtUs, setFocusedAtUs] = useState<number | null>(null);
   const heldUs = tape.live ? focusedAtUs : null;
   const seconds = (us: number) => Math.max(0, Math.round((us - scale.fromUs) / 1_000_000));
