@@ -50,7 +50,7 @@ function parameterRows(command: Command): Row[] {
   ];
 }
 
-/** Returns a row for each subcommand, which names its options. Its `--help` describes them. */
+/** Returns a row for each subcommand, and one below it for each of its options. */
 function subcommandRows(command: Command, prefix: string): string[][] {
   const name = `${prefix}${command.name()}`;
   if (command.commands.length > 0) {
@@ -58,8 +58,15 @@ function subcommandRows(command: Command, prefix: string): string[][] {
   }
   const usage = code(`${name} ${command.usage().replace("[options]", "").trim()}`.trim());
   if (SHORTCUTS.has(name)) return [];
-  const options = ownOptions(command).map(({ long, flags }) => code(long ?? flags));
-  return [[usage, prose(command.description()), options.join(", ")]];
+  const help = command.createHelp();
+  return [
+    [usage, "", prose(command.description())],
+    ...ownOptions(command).map((each) => [
+      "",
+      code(each.flags),
+      prose(help.optionDescription(each)),
+    ]),
+  ];
 }
 
 function subcommandSections(command: Command): string[] {
@@ -70,7 +77,7 @@ function subcommandSections(command: Command): string[] {
   }
   return [...groups].flatMap(([title, rows]) => [
     `### ${title}`,
-    table(["command", "meaning", "options"], rows),
+    table(["command", "option", "meaning"], rows),
   ]);
 }
 
