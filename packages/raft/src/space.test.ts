@@ -223,14 +223,41 @@ describe("a follower's room", () => {
     return index;
   }
 
-  test("a full follower's entries stay in memory only, and are sent once it has room", () => {
+  test("a full follower's entries stay in memory only, and are sent once the quorum needs it", () => {
     const { node, report, sentCount } = setUp(full);
     const throughIndex = saveSnapshot(node);
     expect(node.effects).toContainEqual({ kind: "compact", throughIndex });
     report();
     expect(node.raft.status().progress[0]!.state).toBe("snapshot");
-    report({});
+    respond(node, 3, true);
+    report();
     expect(sentCount()).toBe(5);
+  });
+
+  test.each([{ roomBytes: 2, diskFull: true }, { roomBytes: 2 }, {}])(
+    "a follower that reports %j gets the snapshot, whose space the retained entries could take",
+    (space) => {
+      const { node, report, sentCount } = setUp(full);
+      saveSnapshot(node);
+      report(space);
+      expect([node.raft.status().progress[0]!.state, sentCount()]).toEqual(["snapshot", 0]);
+    },
+  );
+
+  test("a follower gets the snapshot in place of entries that were retained for another one", () => {
+    const node = new Driver(optionsFor(1, { initialConfiguration: voters(1, 2, 3, 4, 5) }));
+    const { term, lastIndex: matchIndex } = node.lead(2, 3).raft.status();
+    const report = (from: NodeId, space: object) =>
+      node.receive(from, appendResponse(term, { matchIndex, ...space }));
+    for (const peer of [3, 4]) respond(node, peer, false);
+    report(2, full);
+    report(5, { roomBytes: 0 });
+    rejections(node);
+    respond(node, 4, false);
+    saveSnapshot(node);
+    report(5, { roomBytes: 2 });
+    const { firstIndex, progress } = node.raft.status();
+    expect([firstIndex, progress[3]!.state]).toEqual([matchIndex + 1, "snapshot"]);
   });
 
   test.each([

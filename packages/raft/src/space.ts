@@ -43,14 +43,14 @@ export function maySend(core: Core, peer: Progress): boolean {
 }
 
 /**
- * Returns true if a full peer is offered the snapshot in place of the entries that were retained for
- * it, because deletes may have made the snapshot fit. The peer gets the entries after all if it has
- * room for them or the quorum needs it, unless it is accepting the snapshot.
+ * Returns true if a peer is offered the snapshot in place of retained entries. Even a peer that has
+ * room is, because those entries could take the space that any snapshot needs. The peer gets the
+ * entries only if the quorum needs it and it is not accepting the snapshot.
  */
 export function prefersSnapshot(core: Core, peer: Progress): boolean {
-  if (peer.nextIndex > peer.retainedIndex) return false;
+  if (peer.nextIndex > core.retainedIndex) return false;
   if (peer.snapshot !== null && peer.snapshot.offset > 0) return true;
-  return peer.diskFull && peer.roomBytes === 0 && !isNeeded(core, peer);
+  return !isNeeded(core, peer);
 }
 
 /** Returns the bytes of entries that the peer's disk can take in addition to those in flight. */
