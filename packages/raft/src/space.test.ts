@@ -276,6 +276,19 @@ describe("a follower's room", () => {
     expect(node.raft.status().progress[0]!.state).toBe(state);
   });
 
+  test("a needed follower that lost an append before the snapshot offer gets its entries", () => {
+    const { node, report } = setUp({ roomBytes: 2, diskFull: true });
+    saveSnapshot(node);
+    const { term, progress } = node.raft.status();
+    const { matchIndex: hintIndex, nextIndex } = progress[0]!;
+    const rejection = { success: false, rejectedIndex: nextIndex - 1, hintIndex, hintTerm: term };
+    const reject = () => report({ ...full, ...rejection, matchIndex: 0 });
+    expect(reject()).toEqual([]);
+    respond(node, 3, true);
+    const appends = messages(reject(), "append-entries");
+    expect(appends).toMatchObject([{ prevLogIndex: hintIndex, entries: { length: 5 } }]);
+  });
+
   test.each([
     [{ entries: 20, bytes: 20 }, true],
     [{ entries: 10, bytes: 20 }, false],
