@@ -81,7 +81,10 @@ test("`install --prod` suffices for `dev`, and `test` then says what to install"
     const page = await browser.newPage();
     await page.goto(playground.url);
     await page.getByRole("button", { name: "Put", exact: true }).click();
-    await page.getByRole("region", { name: "Result" }).getByText("Committed").waitFor();
+    await page
+      .getByRole("region", { name: "Result" })
+      .getByText("Committed", { exact: true })
+      .waitFor();
   } finally {
     await playground.close();
   }
