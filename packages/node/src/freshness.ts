@@ -4,6 +4,7 @@
  * A follower learns no commit index beyond the entries that it is sent. Heartbeats therefore show
  * that it is current only if the link is idle and the leader has no reason to hold entries back.
  */
+import { quorumValue } from "@raftarium/raft";
 import type { LogIndex, Message, RaftOptions, RaftStatus, RequestId } from "@raftarium/raft";
 
 export interface Freshness {
@@ -120,8 +121,5 @@ export class FreshnessTracker {
 
 function hearsQuorum({ id, progress, configuration }: RaftStatus): boolean {
   const active = [id, ...progress.filter((peer) => peer.recentlyActive).map((peer) => peer.nodeId)];
-  return (
-    2 * configuration.voters.filter((voter) => active.includes(voter)).length >
-    configuration.voters.length
-  );
+  return quorumValue(configuration, (nodeId) => Number(active.includes(nodeId))) === 1;
 }

@@ -8,14 +8,14 @@ const POLL_MS = 500;
 const STUCK: Freshness = { state: "unknown", hasAdvanced: false, suspect: "stalled-disk" };
 const SLOW: Freshness = { state: "unknown", hasAdvanced: true, suspect: "link" };
 
-function createCheck(requestTimeoutMs = () => 5000) {
+function createCheck(requestTimeoutMs = () => 5000, electionTimeoutMaxMs = () => 600) {
   let freshness = STUCK;
   let nowMs = 0;
   const read = vi.fn<(done: (outcome: ReadOutcome) => void) => void>();
   const warn = vi.fn();
   const check = new StaleNodeCheck(
     { read, pollFreshness: () => freshness },
-    { nodeId: 3, requestTimeoutMs, log: { warn, info() {}, error() {} } },
+    { nodeId: 3, requestTimeoutMs, electionTimeoutMaxMs, log: { warn, info() {}, error() {} } },
   );
   check.poll(POLL_MS, true);
   const ended: string[] = [];
@@ -90,6 +90,18 @@ test("time without a leader counts only for a call with hasleader", () => {
     run(500, STUCK);
   }
   expect(ended).toEqual(["with at 8000"]);
+});
+
+test("calls outlast a leader's crash if the election timeout exceeds the request timeout", () => {
+  const { open, run, ended } = createCheck(undefined, () => 20_000);
+  open("with", "true");
+  open("without");
+  run(20_000, STUCK);
+  run(POLL_MS, STUCK, false);
+  run(POLL_MS, { ...STUCK, state: "current" });
+  expect(ended).toEqual([]);
+  run(60_000, STUCK);
+  expect(ended).toEqual(["with at 51000", "without at 51000"]);
 });
 
 test("time in slow motion does not count at full speed", () => {

@@ -23,7 +23,10 @@ interface TrackedCall {
 }
 
 type CheckedNode = Pick<NodeApi<unknown>, "read" | "pollFreshness">;
-type Host = Pick<ServiceHost, "nodeId" | "requestTimeoutMs" | "log" | "endsStaleCalls">;
+type Host = Pick<
+  ServiceHost,
+  "nodeId" | "requestTimeoutMs" | "electionTimeoutMaxMs" | "log" | "endsStaleCalls"
+>;
 
 export class StaleNodeCheck {
   readonly #node: CheckedNode;
@@ -64,7 +67,9 @@ export class StaleNodeCheck {
     if (state === "current" || this.#calls.size === 0) this.#currentMs = this.#nowMs;
     if (state === "distant") this.#distantMs = this.#nowMs;
     if (state === "current" || state === "distant") this.#hasWarned = false;
-    const timeoutMs = Math.max(this.#host.requestTimeoutMs(), 2 * intervalMs);
+    // A node that waits out its election timeout after the leader's crash is not stale.
+    const electionMs = this.#host.electionTimeoutMaxMs?.() ?? 0;
+    const timeoutMs = Math.max(this.#host.requestTimeoutMs(), electionMs, 2 * intervalMs);
     // The timeout follows a playground's speed, so the time at another speed is not comparable.
     if (timeoutMs !== (this.#timeoutMs ?? timeoutMs)) this.#currentMs = this.#nowMs;
     this.#timeoutMs = timeoutMs;
