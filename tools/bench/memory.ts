@@ -1,7 +1,8 @@
-/**
- * Measures the resident memory of three nodes when idle and after a million puts over 10,000 keys.
- */
-import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
+/** Measures the resident memory under puts over 10,000 keys, of three nodes or of a bare server. */
+import { join } from "node:path";
+import { NODE_FLAGS, type TestCluster } from "../../test/e2e/processes/cluster.ts";
+import { eventually, startChildProcess, stopChildProcess } from "../../test/e2e/processes/spawn.ts";
+import type { LoadClient } from "./go-client.ts";
 import { runLoad } from "./load.ts";
 import { residentMb } from "./node-stats.ts";
 
@@ -49,4 +50,29 @@ export async function measureMemory(
   const peakMb = residentOf(cluster, "VmHWM");
   log(`peak ${megabytes(peakMb)}`);
   return { idleMb, loadedMb: residentOf(cluster), peakMb, puts };
+}
+
+/** Measures how much of a node's memory Node.js and grpc-js need even without Raft and a store. */
+export async function measureBareServer(
+  client: LoadClient,
+  log: (line: string) => void,
+): Promise<{ peakMb: number; puts: number }> {
+  const program = join(import.meta.dirname, "bare-server.mjs");
+  const server = startChildProcess(process.execPath, [...NODE_FLAGS, program]);
+  try {
+    const port = await eventually("the port", () => /port (\d+)/.exec(server.output())?.[1]);
+    const load = {
+      operation: "put",
+      clients: 64,
+      seconds: 20,
+      valueBytes: 256,
+      keys: KEYS,
+    } as const;
+    const { count } = await client.run({ ...load, addresses: [`127.0.0.1:${port}`] });
+    const peakMb = residentMb(server.pid, "VmHWM");
+    log(`${count} puts, peak ${megabytes([peakMb])}`);
+    return { peakMb, puts: count };
+  } finally {
+    await stopChildProcess(server);
+  }
 }

@@ -58,7 +58,7 @@ export const ELECTION_TIMEOUT_MS_MAX = 600;
  * The Node.js flags that `pnpm raft-node` and the playground also use (docs/guides/tuning.md,
  * Memory).
  */
-const NODE_FLAGS = ["--max-semi-space-size=16"];
+export const NODE_FLAGS = ["--max-semi-space-size=16"];
 
 /** The network environment in which a node runs. */
 export interface NodeHost {
