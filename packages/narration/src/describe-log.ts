@@ -151,8 +151,11 @@ export const logDescribers: ObservationDescribers = {
     const detail = node === undefined ? "never committed" : formatTruncation(view, node, fromIndex);
     return feedEvent(nodeId, richText`${subject}${suffix}, ${detail}`);
   },
-  "log-compacted": ({ nodeId, body }) =>
-    sharedEvent(nodeId, richText`compacted the log through index ${body.throughIndex}`),
+  // A leader that retains entries for a full follower takes a snapshot without discarding any.
+  "log-compacted": ({ nodeId, body, node }) =>
+    body.throughIndex < (node?.firstIndex ?? 0)
+      ? null
+      : sharedEvent(nodeId, richText`compacted the log through index ${body.throughIndex}`),
   restored: ({ nodeId, body }) =>
     sharedEvent(nodeId, richText`restored a snapshot through index ${body.snapshotIndex}`),
   "snapshot-transfer"({ nodeId, body, node }) {

@@ -143,6 +143,7 @@ describe("other cluster events", () => {
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: false });
     emit(0, { kind: "gap", droppedCount: 31 });
     emit(1, { kind: "log-compacted", throughIndex: 9, snapshotIndex: 9, snapshotTerm: 1 });
+    emit(1, { kind: "log-compacted", throughIndex: 9, snapshotIndex: 12, snapshotTerm: 1 });
     const transfer = { direction: "sending", peerId: 5, snapshotIndex: 9 } as const;
     emit(1, { kind: "snapshot-transfer", ...transfer, offset: 0, done: false });
     emit(1, { kind: "snapshot-transfer", ...transfer, offset: 10, done: false });

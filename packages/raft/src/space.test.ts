@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
-import { bytes, Driver, messages, optionsFor, voters } from "../test/driver.ts";
+import { bytes, Driver, messages, observations, optionsFor, voters } from "../test/driver.ts";
 import type { NodeId } from "./types.ts";
 import { append, appendResponse } from "./testing/messages.ts";
 
@@ -157,8 +157,8 @@ describe("full disks", () => {
 
 describe("a follower's room", () => {
   /** Creates a leader whose follower 2 reports `space`, and proposes five entries of one byte. */
-  function setUp(space: { roomBytes: number; diskFull?: boolean }) {
-    const node = leader([]);
+  function setUp(space: { roomBytes: number; diskFull?: boolean }, overrides = {}) {
+    const node = leader([], overrides);
     const { term, lastIndex } = node.raft.status();
     const report = (fields: object = space) =>
       node.receive(2, appendResponse(term, { matchIndex: lastIndex, ...fields }));
@@ -223,12 +223,41 @@ describe("a follower's room", () => {
     return index;
   }
 
+  /** Lets follower 2 store `byteCount` bytes of the offered snapshot, and then drop it. */
+  function dropSnapshotAfter(node: Driver, snapshotIndex: number, byteCount: number): void {
+    const { term } = node.raft.status();
+    const type = "install-snapshot-response";
+    const chunk = { kind: "snapshot-chunk", to: 2, snapshotIndex, done: false } as const;
+    node.step({ ...chunk, offset: 0, data: new Uint8Array(byteCount) });
+    node.receive(2, { type, term, snapshotIndex, nextOffset: byteCount, done: false });
+    node.step({ ...chunk, offset: byteCount, data: bytes("abcd") });
+    node.receive(2, { type, term, snapshotIndex, nextOffset: 0, done: false });
+  }
+
+  test("observers learn of a snapshot that discards no entry from memory", () => {
+    const { node } = setUp(full, { observing: true });
+    saveSnapshot(node);
+    rejections(node);
+    const snapshotIndex = saveSnapshot(node);
+    const [first, second] = observations(node.effects, "log-compacted");
+    expect(second).toEqual({ ...first, snapshotIndex });
+  });
+
+  test("a needed follower gets no retained entries that may not fit on its disk", () => {
+    const { node, report, sentCount } = setUp(full);
+    dropSnapshotAfter(node, saveSnapshot(node), 4);
+    respond(node, 3, true);
+    report();
+    expect([node.raft.status().progress[0]!.state, sentCount()]).toEqual(["snapshot", 0]);
+  });
+
   test("a full follower's entries stay in memory only, and are sent once the quorum needs it", () => {
     const { node, report, sentCount } = setUp(full);
     const throughIndex = saveSnapshot(node);
     expect(node.effects).toContainEqual({ kind: "compact", throughIndex });
     report();
     expect(node.raft.status().progress[0]!.state).toBe("snapshot");
+    dropSnapshotAfter(node, throughIndex, 10);
     respond(node, 3, true);
     report();
     expect(sentCount()).toBe(5);
@@ -262,11 +291,12 @@ describe("a follower's room", () => {
 
   test.each([
     ["has refused", 0, "replicate"],
-    ["is accepting", 4, "snapshot"],
+    ["is accepting", 10, "snapshot"],
   ])("a needed follower that %s the snapshot at offset %i is in state %s", (_, offset, state) => {
     const { node, report } = setUp(full);
     const snapshotIndex = saveSnapshot(node);
-    const data = bytes("abcd");
+    dropSnapshotAfter(node, snapshotIndex, 10);
+    const data = new Uint8Array(10);
     node.step({ kind: "snapshot-chunk", to: 2, snapshotIndex, offset: 0, data, done: false });
     const { term } = node.raft.status();
     const type = "install-snapshot-response";
@@ -278,7 +308,7 @@ describe("a follower's room", () => {
 
   test("a needed follower that lost an append before the snapshot offer gets its entries", () => {
     const { node, report } = setUp({ roomBytes: 2, diskFull: true });
-    saveSnapshot(node);
+    dropSnapshotAfter(node, saveSnapshot(node), 10);
     const { term, progress } = node.raft.status();
     const { matchIndex: hintIndex, nextIndex } = progress[0]!;
     const rejection = { success: false, rejectedIndex: nextIndex - 1, hintIndex, hintTerm: term };

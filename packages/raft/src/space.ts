@@ -45,12 +45,16 @@ export function maySend(core: Core, peer: Progress): boolean {
 /**
  * Returns true if a peer is offered the snapshot in place of retained entries. Even a peer that has
  * room is, because those entries could take the space that any snapshot needs. The peer gets the
- * entries only if the quorum needs it and it is not accepting the snapshot.
+ * entries only if the quorum needs it, it is not accepting the snapshot, and they are known to fit.
  */
 export function prefersSnapshot(core: Core, peer: Progress): boolean {
   if (peer.nextIndex > core.retainedIndex) return false;
   if (peer.snapshot !== null && peer.snapshot.offset > 0) return true;
-  return !isNeeded(core, peer);
+  if (!isNeeded(core, peer)) return true;
+  const { log } = core;
+  const missingBytes = log.byteCount(Math.max(peer.nextIndex, log.baseIndex + 1), log.lastIndex);
+  // A write that waits for space blocks every later snapshot. The factor allows for the WAL's overhead.
+  return 2 * missingBytes > peer.acceptedSnapshotBytes;
 }
 
 /** Returns the bytes of entries that the peer's disk can take in addition to those in flight. */
