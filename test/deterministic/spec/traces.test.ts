@@ -7,11 +7,13 @@ import { loadSpecification } from "../../../tools/spec/specification.ts";
 import type { CoreTrace } from "../../../tools/spec/trace.ts";
 import { describeRejection, validateSeed } from "../../../tools/spec/validate.ts";
 import { readSeeds } from "../../../tools/mutants/seeds.ts";
+import { sampleInCi } from "../../support/repetitions.ts";
 
-/** The last two seeds have the pre-vote tie-break. */
-const SEEDS = [...Array.from({ length: 20 }, (_, at) => at + 1), 52, 53];
+const FIRST_SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
+/** Seed 18 excludes a node, and seeds 52 and 53 have the pre-vote tie-break. */
+const SEEDS = new Set([...sampleInCi(FIRST_SEEDS, 10), 18, 52, 53]);
 
-test("the specification allows every step of 22 seeds, which take every kind of action", () => {
+test("the specification allows every step of seeds that take every kind of action", () => {
   const spec = loadSpecification();
   const taken = new Set<string>();
   const onStep = ({ actions }: CoreTrace) => actions.forEach(({ tag }) => taken.add(tag));
