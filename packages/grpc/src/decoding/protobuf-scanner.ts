@@ -20,7 +20,7 @@ export function scanProtobuf(desc: DescMessage, bytes: Uint8Array, limits: Reque
   return cost.fields;
 }
 
-class ProtobufScanner {
+export class ProtobufScanner {
   readonly #bytes: Uint8Array;
   readonly #cost: RequestCostCounter;
   #at = 0;
