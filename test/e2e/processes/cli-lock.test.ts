@@ -6,11 +6,12 @@ import { hasExited, readProcStat, type ProcStat } from "../../../packages/system
 import { beforeAll, expect, onTestFinished } from "vitest";
 import { runCli } from "../../../apps/cli/src/testing/run.ts";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
+import { bundledCommand } from "./bundled-command.ts";
 import { eventually, startChildProcess, stopChildProcess } from "./spawn.ts";
 import { startStableCluster } from "./stable-cluster.ts";
 
 const test = testUnless(missingCommand("setsid", "--version"));
-const PROGRAM = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+const PROGRAM = await bundledCommand();
 /** This grandchild of the tool reports SIGTERM, and ends only when the test allows it. */
 const WORKER = `trap 'echo >>signaled' TERM
 trap '' INT HUP
@@ -39,7 +40,7 @@ function start(args: string, { terminal = false, hasProc = true, before = "" } =
     'Object.defineProperty(process, "platform", { value: "darwin" });',
   );
   const node = `"${process.execPath}" ${hasProc ? "" : "--require ./macos.cjs"}`;
-  const line = `echo "tool $$"; ${before} exec ${node} "${PROGRAM}" --endpoints ${endpoint} ${args}`;
+  const line = `echo "tool $$"; ${before} exec ${node} "${PROGRAM}" client --endpoints ${endpoint} ${args}`;
   const running = terminal
     ? startChildProcess("script", ["-qefc", line, "/dev/null"], directory)
     : startChildProcess("setsid", ["--wait", "sh", "-c", line], directory);
