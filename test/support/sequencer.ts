@@ -7,7 +7,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { readDurations, recordedName } from "./durations.ts";
 
 /** A worker restarts when its project changes, so shorter simulations stay together at the end. */
-const SPREAD_SECONDS_MIN = 7;
+const SPREAD_SECONDS_MIN = 15;
 
 export default class OverlappingSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
