@@ -1,6 +1,14 @@
 /** Tests of lease reads (thesis 6.4.1). */
 import { describe, expect, test } from "vitest";
-import { Driver, messages, observations, optionsFor, voters, leader } from "../test/driver.ts";
+import {
+  Driver,
+  messages,
+  observations,
+  only,
+  optionsFor,
+  voters,
+  leader,
+} from "../test/driver.ts";
 import { read, ready } from "../test/reads.ts";
 import { append, requestVote } from "./testing/messages.ts";
 
@@ -92,6 +100,20 @@ describe("thesis §6.4.1 lease reads", () => {
     read(node, 1);
     node.tick(30); // The transfer is aborted, but TimeoutNow may still be in flight.
     expect(ready(node)).toEqual([]);
+  });
+
+  test("an aborted transfer does not restore lease reads", () => {
+    const node = withLease();
+    node.step({ kind: "transfer-leadership", to: 2 });
+    for (let tick = 0; tick < 30; tick++) {
+      for (const { readRound } of messages(node.tick(), "append-entries"))
+        node.acknowledge(3, 1, readRound);
+    }
+    expect(only(node.propose("x"), "proposal-accepted")).toHaveLength(1);
+    const [heartbeat] = messages(read(node, 1), "append-entries");
+    expect(ready(node)).toEqual([]);
+    node.acknowledge(3, 1, heartbeat!.readRound);
+    expect(ready(node)).toEqual([1]);
   });
 
   test("a restarted voter grants no vote while an earlier lease could still hold", () => {

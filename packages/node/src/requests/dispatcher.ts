@@ -5,7 +5,7 @@
  */
 import type { LogIndex, NodeId, ProposalRefusal } from "@raftarium/raft";
 import type { NodeApi, ProposalOutcome } from "../api.ts";
-import type { OpenRequest, RequestEnd } from "./open-request.ts";
+import type { FailureReason, OpenRequest, RequestEnd } from "./open-request.ts";
 
 /** What the dispatcher needs to know to route a write. */
 export interface RoutedWrite<Failure, Request = OpenRequest<Failure>> {
@@ -86,8 +86,10 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
       if (outcome.kind === "ready") return execute(outcome.index);
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) return request.fail(exclusion);
+      let reason: FailureReason = outcome.reason === "not-leader" ? "no-leader" : outcome.reason;
+      // The core also reports `no-leader` when its leader did not respond in time.
+      if (outcome.reason === "no-leader" && outcome.leaderId !== null) reason = "timed-out";
       // A read has no side effects, so it is always safe to retry.
-      const reason = outcome.reason === "leader-changed" ? "leader-changed" : "no-leader";
       this.retry(request, request.requests.failed(reason), () => this.read(request, execute));
     });
   }
