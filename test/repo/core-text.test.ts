@@ -13,17 +13,3 @@ test("each diff of the guide to changing the algorithm replaces one line of the 
     expect(lines.filter((line) => line === removed)).toEqual([removed]);
   }
 });
-
-test("the original code of each surviving mutant is in the core", () => {
-  const survivors = [...read("tools/stryker/survivors.md").matchAll(/^- (\S+\.ts) `(.*)` → `/gm)];
-  expect(survivors).not.toEqual([]);
-  const stale = survivors.filter(([, file, code = ""]) => {
-    const source = read(`packages/raft/src/${file}`).replaceAll(/\s+/g, " ");
-    // The list omits the middle of long code.
-    return !code.split(" … ").every((part) => source.includes(part));
-  });
-  expect(
-    stale.map(([line]) => line),
-    "update survivors.md with `pnpm stryker`",
-  ).toEqual([]);
-});

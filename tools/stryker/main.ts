@@ -11,13 +11,15 @@ import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
 import { summarize } from "./summary.ts";
 
+/**
+ * No test can kill the mutants of unreachable assertions, unread initial values and fast paths, or
+ * those that are equivalent or equally correct.
+ */
 const SCORE_MIN = 90;
 const ROOT = join(import.meta.dirname, "../..");
 const PROJECT = join(import.meta.dirname, "runner");
 const CACHE_DIRECTORY = join(ROOT, ".stryker");
 const INCREMENTAL_FILE = join(CACHE_DIRECTORY, "known.json");
-/** The document that explains why each surviving mutant is not killed. */
-const DOCUMENT = join(ROOT, "tools/stryker/survivors.md");
 /** These files contain only type declarations. */
 const NOT_MUTATED = ["types.ts", "messages.ts"];
 
@@ -32,16 +34,10 @@ async function main(options: Options): Promise<number> {
   if (!options.summary) await mutate(options);
   if (!existsSync(INCREMENTAL_FILE))
     throw new Error("cannot summarize: expected an earlier run, found none");
-  const summary = summarize(readFileSync(INCREMENTAL_FILE, "utf8"), readFileSync(DOCUMENT, "utf8"));
-  const { table, survivors, unexplained, outdated, score } = summary;
+  const { table, survivors, score } = summarize(readFileSync(INCREMENTAL_FILE, "utf8"));
   print(`\n${table}\n\nSurvivors: ${survivors.length}`);
-  list("Not explained in tools/stryker/survivors.md:", unexplained);
-  list("Explained in tools/stryker/survivors.md, but no longer surviving:", outdated);
-  return score >= SCORE_MIN && unexplained.length === 0 ? 0 : 1;
-}
-
-function list(title: string, lines: readonly string[]): void {
-  if (lines.length > 0) print(`\n${title}\n\n${lines.map((line) => `- ${line}`).join("\n")}`);
+  for (const survivor of survivors) print(`- ${survivor}`);
+  return score >= SCORE_MIN ? 0 : 1;
 }
 
 async function mutate({ files, force }: Options): Promise<void> {

@@ -12,10 +12,9 @@ files. Results are cached in .stryker/ until the source or the tests change.
   --summary   print the cached results without running any tests
   --help      print this help
 
-Prints the mutation score of each file, and the survivors that tools/stryker/survivors.md does not list.
+Prints the mutation score of each file, and the surviving mutants.
 
-Exit code: 0 if at least 90 % of the mutants were killed and every survivor is listed, 1 otherwise,
-64 for invalid options.
+Exit code: 0 if at least 90 % of the mutants were killed, 1 otherwise, 64 for invalid options.
 `;
 
 export interface Options {

@@ -25,7 +25,7 @@ const first = 'log.ts `if (a < b) fail("no");` → `if (a <= b) fail("no");`';
 const second = 'log.ts `if (a < b) fail("no");` → `if (a < b) ;;` (NoCoverage)';
 
 test("the mutation score is the share of killed mutants among those not ignored", () => {
-  const { table, survivors, score } = summarize(report, "");
+  const { table, survivors, score } = summarize(report);
   expect(score).toBeCloseTo(100 / 3);
   expect(table.split("\n").at(-1)).toBe("| all | 1 | 0 | 2 | 1 | 33.3 % |");
   expect(survivors).toEqual([first, second]);
@@ -33,13 +33,5 @@ test("the mutation score is the share of killed mutants among those not ignored"
 
 test("a survivor's description does not depend on its line number", () => {
   const moved = report.replace('"source":"', '"source":"\\n').replaceAll('"line":1', '"line":2');
-  expect(summarize(moved, "").survivors).toEqual([first, second]);
-});
-
-test("the summary reports undocumented survivors and outdated lines of the document", () => {
-  expect(summarize(report, "").unexplained).toEqual([first, second]);
-  const document = `Because:\n\n- ${first}\n- log.ts \`x\` → \`y\`\n- core.ts \`x\` → \`y\`\n- just a word\n`;
-  const { unexplained, outdated } = summarize(report, document);
-  expect(unexplained).toEqual([second]);
-  expect(outdated).toEqual(["log.ts `x` → `y`"]);
+  expect(summarize(moved).survivors).toEqual([first, second]);
 });

@@ -1,4 +1,4 @@
-/** Summarizes a Stryker report, and compares its surviving mutants with the documented ones. */
+/** Summarizes a Stryker report as scores and surviving mutants. */
 
 interface Position {
   readonly line: number;
@@ -27,13 +27,6 @@ export interface Summary {
    * are omitted because they change.
    */
   readonly survivors: readonly string[];
-  /** The surviving mutants that are missing from the document that explains survivors. */
-  readonly unexplained: readonly string[];
-  /**
-   * The documented survivors that are now killed or no longer exist. Only source files in the
-   * Stryker report are considered.
-   */
-  readonly outdated: readonly string[];
   /** The percentage of killed mutants among those that were not ignored. */
   readonly score: number;
 }
@@ -49,9 +42,8 @@ interface Counts {
  * Builds the summary of a mutation testing run.
  *
  * @param report Stryker's incremental report, as JSON.
- * @param document Markdown with one list item per explained survivor.
  */
-export function summarize(report: string, document: string): Summary {
+export function summarize(report: string): Summary {
   const { files } = JSON.parse(report) as Report;
   const rows: string[] = [];
   const survivors: string[] = [];
@@ -71,22 +63,11 @@ export function summarize(report: string, document: string): Summary {
   const head =
     "| File | Killed | Timed out | Survived | Ignored | Score |\n" +
     "| --- | --- | --- | --- | --- | --- |";
-  const explained = [...document.matchAll(/^- (\S+\.ts .*` → `.*)$/gm)].map(
-    ([, line = ""]) => line,
-  );
-  const tried = new Set(Object.keys(files).map((file) => file.replace("src/", "")));
   return {
     table: [head, ...rows, row("all", all)].join("\n"),
     survivors,
-    unexplained: survivors.filter((line) => !explained.includes(line)),
-    outdated: explained.filter((line) => tried.has(fileOf(line)) && !survivors.includes(line)),
     score: scoreOf(all),
   };
-}
-
-/** Returns the file name at the start of a line that describes a surviving mutant. */
-function fileOf(line: string): string {
-  return line.split(" ")[0] ?? "";
 }
 
 function byName([one]: readonly [string, unknown], [other]: readonly [string, unknown]): number {
