@@ -67,6 +67,7 @@ describe("appends (section 5.3)", () => {
     const log = new Log(3, 1, [command(4, 1, "ab"), command(5, 1, "cde")]);
     expect([log.byteCount(4, 4), log.byteCount(5, 5), log.byteCount(4, 5)]).toEqual([2, 3, 5]);
     expect(log.byteCount(6, 5)).toBe(0);
+    expect([log.byteCount(4, 5, 1), log.byteCount(4, 5, 2)]).toEqual([2, 5]);
   });
 });
 

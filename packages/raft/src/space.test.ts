@@ -251,6 +251,20 @@ describe("a follower's room", () => {
     expect([node.raft.status().progress[0]!.state, sentCount()]).toEqual(["snapshot", 0]);
   });
 
+  test.each([
+    [5, "snapshot", 2],
+    [6, "replicate", 5],
+  ])(
+    "a needed follower that lacks 3 of 5 retained bytes and stored %i is in state %s",
+    (byteCount, state, count) => {
+      const { node, report, sentCount } = setUp({ roomBytes: 2, diskFull: true });
+      dropSnapshotAfter(node, saveSnapshot(node), byteCount);
+      respond(node, 3, true);
+      report({ ...full, matchIndex: node.raft.status().firstIndex + 1 });
+      expect([node.raft.status().progress[0]!.state, sentCount()]).toEqual([state, count]);
+    },
+  );
+
   test("a full follower's entries stay in memory only, and are sent once the quorum needs it", () => {
     const { node, report, sentCount } = setUp(full);
     const throughIndex = saveSnapshot(node);

@@ -38,23 +38,24 @@ function isAnyFull(core: Core): boolean {
 
 /** Returns true if the peer has room for entries, or needs a snapshot, which replaces its log. */
 export function maySend(core: Core, peer: Progress): boolean {
-  if (sendableBytes(core, peer) > 0) return true;
-  return peer.nextIndex <= core.log.baseIndex || prefersSnapshot(core, peer);
+  return sendableBytes(core, peer) > 0 || needsSnapshot(core, peer);
 }
 
 /**
- * Returns true if a peer is offered the snapshot in place of retained entries. Even a peer that has
- * room is, because those entries could take the space that any snapshot needs. The peer gets the
- * entries only if the quorum needs it, it is not accepting the snapshot, and they are known to fit.
+ * Returns true if the peer's next entry is compacted, or is only retained for full peers. Even a peer
+ * that has room is offered the snapshot in place of retained entries, which could take the space that
+ * any snapshot needs. The peer gets those entries only if the quorum needs it, it is not accepting
+ * the snapshot, and they are known to fit.
  */
-export function prefersSnapshot(core: Core, peer: Progress): boolean {
+export function needsSnapshot(core: Core, peer: Progress): boolean {
+  const { log } = core;
+  if (peer.nextIndex <= log.baseIndex) return true;
   if (peer.nextIndex > core.retainedIndex) return false;
   if (peer.snapshot !== null && peer.snapshot.offset > 0) return true;
   if (!isNeeded(core, peer)) return true;
-  const { log } = core;
-  const missingBytes = log.byteCount(Math.max(peer.nextIndex, log.baseIndex + 1), log.lastIndex);
   // A write that waits for space blocks every later snapshot. The factor allows for the WAL's overhead.
-  return 2 * missingBytes > peer.acceptedSnapshotBytes;
+  const bytesMax = peer.acceptedSnapshotBytes / 2;
+  return log.byteCount(peer.nextIndex, log.lastIndex, bytesMax) > bytesMax;
 }
 
 /** Returns the bytes of entries that the peer's disk can take in addition to those in flight. */
