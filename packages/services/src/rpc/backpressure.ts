@@ -25,6 +25,12 @@ export const COUNTED_BYTES_MIN = knob("backpressure.countedBytesMin", 1024, [1, 
  */
 export const SMALL_BYTES_MAX = knob("backpressure.smallBytesMax", 64 * 1024, [100, 1000]);
 
+/**
+ * The large results of batches may exceed `unsentBytesMax` by this much. Separate responses would have
+ * been sent while later commands were applied, whereas a batch holds them all.
+ */
+const BATCH_ALLOWANCE_BYTES = 64 * 1024 * 1024;
+
 /** The share of the remaining total limit that one connection may use. */
 const REMAINING_SHARE_MAX = 0.25;
 /**
@@ -91,14 +97,25 @@ export class Backpressure {
 
   /**
    * Counts a response as buffered until it has been sent or its call has ended. Returns false if
-   * the response exceeds the limits and must not be sent, unless the caller has already bounded it.
+   * the response exceeds the limits and must not be sent.
    */
-  add(call: BackpressureCall, bytes: number, isBounded = false): boolean {
-    // Do not count a canceled call, because it holds no memory and would never report that it has
-    // closed.
-    if (bytes < COUNTED_BYTES_MIN.value || call.cancelled) return true;
+  add(call: BackpressureCall, bytes: number): boolean {
+    if (!isCounted(call, bytes)) return true;
+    if (bytes > SMALL_BYTES_MAX.value && !this.#maySend(this.#accountOf(call))) return false;
+    this.addAdmitted(call, bytes);
+    return true;
+  }
+
+  /** Returns true if a batch that already holds `batchBytes` of results may hold another result. */
+  admitsBatchResult(batchBytes: number, resultBytes: number): boolean {
+    if (resultBytes <= SMALL_BYTES_MAX.value) return true;
+    return this.bytes + batchBytes < this.limits.unsentBytesMax + BATCH_ALLOWANCE_BYTES;
+  }
+
+  /** Counts a response that has passed the limits, as a whole or result by result. */
+  addAdmitted(call: BackpressureCall, bytes: number): void {
+    if (!isCounted(call, bytes)) return;
     const account = this.#accountOf(call);
-    if (!isBounded && bytes > SMALL_BYTES_MAX.value && !this.#maySend(account)) return false;
     this.#accounts.set(account.peer, account);
     account.bytes += bytes;
     this.bytes += bytes;
@@ -110,7 +127,6 @@ export class Backpressure {
       this.#deleteIfIdle(account);
       this.#wakeSoon();
     });
-    return true;
   }
 
   /** Returns the buffered bytes of a connection. */
@@ -210,4 +226,9 @@ export class Backpressure {
       this.#deleteIfIdle(account);
     }
   }
+}
+
+/** A canceled call is not counted, because it holds no memory and would never report its closing. */
+function isCounted(call: BackpressureCall, bytes: number): boolean {
+  return bytes >= COUNTED_BYTES_MIN.value && !call.cancelled;
 }

@@ -248,8 +248,7 @@ export class Rpc extends OpenRequest<RpcError> {
     } else this.succeed(result);
   }
 
-  /** @param isBounded true if the caller has bounded the response, so that backpressure only counts it */
-  succeed(response: unknown, isBounded = false): void {
+  succeed(response: unknown): void {
     if (this.finished) return;
     if (this.forwardedBy !== null && !(response instanceof Chunks)) {
       setHeaderMemberId(response, this.forwardedBy);
@@ -273,9 +272,8 @@ export class Rpc extends OpenRequest<RpcError> {
       this.fail(this.inFlight ? unknown(text, code) : failed(code, text));
       return;
     }
-    const { backpressure } = this.requests;
-    if (!backpressure.add(this.call, bytes.length, isBounded)) {
-      const text = backpressure.reason(this.call);
+    if (!this.admitResponse(bytes.length)) {
+      const text = this.requests.backpressure.reason(this.call);
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(
         this.inFlight ? unknown(`${text}; the write took effect`, code) : failed(code, text),
@@ -286,6 +284,11 @@ export class Rpc extends OpenRequest<RpcError> {
     this.#done(null, bytes as never);
     this.onEnded("OK");
     this.observeEnd({ outcome: "ok", detail: "" });
+  }
+
+  /** Counts the response as buffered, or returns false if backpressure refuses it. */
+  protected admitResponse(bytes: number): boolean {
+    return this.requests.backpressure.add(this.call, bytes);
   }
 
   protected refuse(error: RpcError): void {
