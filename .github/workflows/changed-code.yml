@@ -34,4 +34,4 @@ jobs:
           go-version: stable
           cache: false
       # Installing tools requires root.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "test:nightly e2e/see e2e/browser checkout-path"
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "test:nightly e2e/see e2e/browser checkout-path manual-play round-trip"

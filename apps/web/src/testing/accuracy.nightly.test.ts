@@ -10,3 +10,13 @@ test.each(accuracyCases(200))(
     expect(run.checkedCount).toBeGreaterThan(120);
   },
 );
+
+test("commits have a quorum after four nodes are added to a cluster at real time", () => {
+  const run = new Run(42, 5, 1);
+  for (let step = 0; step < 80; step += 1) {
+    if (step < 48 && step % 12 === 0) run.act({ kind: "add-node" });
+    if (step >= 48 && step % 4 === 0) run.ask("put");
+    run.step();
+  }
+  expect([...run.problems]).toEqual([]);
+});

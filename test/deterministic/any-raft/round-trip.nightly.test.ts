@@ -10,7 +10,6 @@ import { SECONDS_PER_SEED, detectMutant, falseAlarms } from "../../../tools/see/
 import { readBack } from "../../../tools/see/read-back.ts";
 import { OUTPUT_VARIATIONS } from "../../../tools/see/variations.ts";
 import { loadMutant } from "../../../tools/mutants/load.ts";
-import { sampleInCi } from "../../support/repetitions.ts";
 
 /**
  * Extracts the part of each node's state that the any-raft event format can express. Entries that a
@@ -29,7 +28,7 @@ function reported({ nodes }: ClusterView, original: ClusterView) {
 }
 
 describe("correct implementation", () => {
-  test.each(sampleInCi([1, 2, 3, 4, 5, 6, 7, 8], 3))(
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     "seed %i is read back with the same roles and logs, and without findings",
     (seed) => {
       const folds = { original: createFold(), read: createFold() };
@@ -50,7 +49,7 @@ describe("correct implementation", () => {
     },
   );
 
-  test.each(sampleInCi([2, 6, 88], 3))(
+  test.each([2, 6, 88])(
     "seed %i causes no alarm in any other correct way of printing it",
     (seed) => {
       expect(falseAlarms(seed, Object.keys(OUTPUT_VARIATIONS))).toEqual([]);

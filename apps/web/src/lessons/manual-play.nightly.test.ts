@@ -21,9 +21,6 @@ import { nodeActionsOf } from "../stage/node-actions.ts";
 import { siteActionsOf } from "../stage/site-actions.ts";
 
 const TURNS_MAX = 2000;
-const IS_NIGHTLY = process.env["TEST_SCALE"] !== undefined;
-/** CI takes each lesson in a share of the ways, which differs from one lesson to the next. */
-const WAY_STRIDE = IS_NIGHTLY ? 1 : 4;
 
 /** A student who operates the controls of the web UI. */
 class User extends Student {
@@ -303,11 +300,8 @@ const PLAIN_RUNS = LESSONS.map((lesson) => {
 });
 
 describe.each(PLAIN_RUNS)("lesson $lesson.name", ({ lesson, controls }) => {
-  const offset = LESSONS.indexOf(lesson);
   const applicable = (ways: Record<string, Way>) =>
-    Object.entries(ways)
-      .filter(([, { applies }]) => !applies || controls.some(applies))
-      .filter((_, at) => (at + offset) % WAY_STRIDE === 0);
+    Object.entries(ways).filter(([, { applies }]) => !applies || controls.some(applies));
 
   test.each(applicable(CORRECT_WAYS))("can be completed %s", (_, way) => {
     expect([...take(lesson, () => way).user.obstacles]).toEqual([]);
