@@ -115,11 +115,28 @@ export function exitCodeTable(): string {
   return table(["command", "code", "meaning"], rows);
 }
 
+/** An option that is identical in both commands is described only under the second. */
+const SHARES_OPTIONS_WITH: Partial<Record<CommandName, CommandName>> = {
+  attach: "start",
+  restore: "node",
+};
+
+function parameterBlocks(name: CommandName): string[] {
+  const other = SHARES_OPTIONS_WITH[name];
+  const otherRows = new Map(other === undefined ? [] : parameterRows(definitionOf(other)));
+  const rows = parameterRows(definitionOf(name));
+  const shared = rows.filter(([term, meaning]) => otherRows.get(term) === meaning);
+  const own = rows.filter((row) => !shared.includes(row));
+  const blocks = own.length === 0 ? [] : [table(["parameter", "meaning"], own)];
+  if (shared.length === 0) return blocks;
+  const terms = shared.map(([term]) => term).join(", ");
+  return [...blocks, `These options of [\`${other}\`](#raftarium-${other}) also apply: ${terms}.`];
+}
+
 /** Returns a section with the options of each command. */
 export function optionSections(): string {
   return COMMANDS.flatMap(({ name }) => {
     const command = definitionOf(name);
-    const rows = parameterRows(command);
     const description = prose(command.description()).replace(/\.?$/, ".");
     return [
       `## raftarium ${name}`,
@@ -127,7 +144,7 @@ export function optionSections(): string {
       command.parent === null
         ? description
         : `${description} The options of [\`raftarium client\`](#raftarium-client) also apply.`,
-      ...(rows.length === 0 ? [] : [table(["parameter", "meaning"], rows)]),
+      ...parameterBlocks(name),
       ...subcommandSections(command),
     ];
   }).join("\n\n");

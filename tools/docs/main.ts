@@ -17,9 +17,9 @@ async function generateParts(): Promise<Record<string, Record<string, string>>> 
   return {
     "commands.md": {
       commands: overviewTable(),
+      "exit codes": exitCodeTable(),
       environment: environmentTable(root),
       options: optionSections(),
-      "exit codes": exitCodeTable(),
     },
     "configuration.md": { keys: configurationTable() },
     "api.md": { services: servicesList(), limits: limitsTable() },

@@ -80,7 +80,8 @@ Exit codes:
   0   no failure was found
   1   a failure was found, or a warning with --strict
   2   inconclusive: the program did not start or connect, or a scenario had no result
-  64  invalid command line, or the program cannot be executed`;
+  64  invalid command line, or the program cannot be executed
+  130 interrupted without a failure (143 for SIGTERM, 129 for SIGHUP)`;
 
 /** Defines the arguments and options of `raftarium drill`. */
 export function createDrillCommand(): Command {

@@ -42,7 +42,8 @@ Exit codes with --check:
   0   no invariant or rule of Raft was violated
   1   an invariant or rule was violated
   2   inconclusive: events were skipped, runs could not be told apart, or the mapping is in doubt
-  64  the input could not be read, or the lab could not be built`;
+  64  the input could not be read, or the lab could not be built
+  130 interrupted without a violation`;
 
 function addMappings(text: string, earlier: NameMappings = {}): NameMappings {
   try {
