@@ -1,4 +1,4 @@
-/** The presets of `pnpm explore`, selected with `--world`. docs/internals/testing.md has their sizes. */
+/** The presets of `pnpm explore`, selected with `--world`. */
 import { describeBounds, ELECTIONS_ONLY } from "./bounds.ts";
 import type { SearchBounds } from "./bounds.ts";
 import {
