@@ -356,7 +356,7 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     // it with the leader in between.
     packageName: "kv",
     patches: [
-      { file: "lease/lessor.ts", from: "      this.#expiresAtMs = new WeakMap();\n", to: "" },
+      { file: "lease/lessor.ts", from: "      this.#timers = new WeakMap();\n", to: "" },
     ],
   },
   {

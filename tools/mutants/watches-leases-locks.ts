@@ -89,7 +89,7 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "lease/lessor.ts",
-        from: "      this.#expiresAtMs = new WeakMap();\n",
+        from: "      this.#timers = new WeakMap();\n",
         to: "",
       },
     ],
