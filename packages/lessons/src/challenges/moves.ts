@@ -71,7 +71,7 @@ export function withoutLastStep(
   cluster.settle();
   for (let atUs = -1; atUs < cluster.nowUs && cluster.nowUs < endUs;) {
     atUs = cluster.nowUs;
-    cluster.next();
+    cluster.nextListed();
     cluster.settle();
     if (cluster.nowUs === endUs) return { run, atUs };
   }

@@ -1,6 +1,6 @@
 /** Tests playback, replay and branching of an interactive session. */
 import { readActions } from "@raftarium/faults/read-actions";
-import { leaderOf } from "@raftarium/observer";
+import { leaderOf, pendingEventsOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { SessionDriver } from "../testing/session-driver.ts";
 import { PUT_REQUEST } from "../testing/observed-cluster.ts";
@@ -115,6 +115,22 @@ test("a frozen session delivers no messages until it is stepped, one event at a 
   driver.send({ kind: "speed", speed: SLOW });
   expect(driver.wait(1).view.receivedCount).toBeGreaterThan(received + 1);
 });
+
+test.each(["crash", "pause"] as const)(
+  "after a %s, Step delivers the first listed message",
+  (kind) => {
+    const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
+    driver.send({ kind: "act", id: 1, action: { kind, nodeId: leaderOf(driver.view)!.nodeId } });
+    const listKeys = () =>
+      pendingEventsOf(driver.view).map((due) => due.kind === "message" && due.flight.key);
+    for (let id = 2; id < 60; id += 1) {
+      const [first] = listKeys();
+      driver.send({ kind: "act", id, action: { kind: "step", step: { what: "next" } } });
+      if (first !== false) expect(listKeys()).not.toContain(first);
+    }
+    expect(leaderOf(driver.view)?.term).toBe(2);
+  },
+);
 
 test("while a session's time is frozen, a write becomes durable on the leader immediately", () => {
   const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
