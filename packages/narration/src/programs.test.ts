@@ -43,6 +43,29 @@ test("programName uses the name at the start of a user agent, or else the librar
   ]);
 });
 
+test("one-off commands are named after their executables, and their runs share a row", () => {
+  const clients = ["etcdctl", "etcdctl", "backup", "node"].map((command, pid) => ({
+    id: `pid-${pid}`,
+    host: "127.0.0.1",
+    pid,
+    command,
+    name: "",
+    okCount: 1,
+    lastSeenUs: 0,
+    agent: command === "node" ? "raft-client" : GO.agent,
+    connections: [],
+    watches: [],
+    leaseIds: [],
+    rejected: [],
+  }));
+  const requests = clients.map(({ id, agent }): ObservationBody => {
+    const client = { ...GO, id, agent };
+    return { kind: "request-started", requestId: id, description: "k=v", write: true, client };
+  });
+  const programs = programsOf({ ...describeAll(requests).view, clients });
+  expect(programs.map(({ name }) => name)).toEqual(["etcdctl", "backup", "raftarium client"]);
+});
+
 test("the feed describes a lock being acquired, awaited, lost by lease expiry and released", () => {
   const leases = (expired: readonly string[], ...all: readonly ReturnType<typeof lease>[]) =>
     ({ kind: "leases-changed", leases: all, otherCount: 0, expired }) as const;

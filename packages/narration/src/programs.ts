@@ -63,7 +63,9 @@ export function programName({ agent }: ClientView): ProgramName {
     tokens.map(languageOf).find((known) => known !== undefined && known !== "") ?? "";
   const [first = ""] = tokens;
   if (first !== "" && languageOf(first) === undefined) {
-    return { name: first.split("/")[0] ?? first, language, isNamed: true };
+    const [name = first] = first.split("/");
+    // The command-line client sends its former name.
+    return { name: name === "raft-client" ? "raftarium client" : name, language, isNamed: true };
   }
   const name = language === "" ? "A program" : `A ${language} program`;
   return { name, language: "", isNamed: false };
@@ -100,8 +102,12 @@ function longLivedClientOf({ id }: ClientView, view: ClusterView): ClientState |
 
 /** Names the client of a request or a watch as the client list in the cluster drawing does. */
 export function displayedProgramName(view: ClusterView, client: ClientView): ProgramName {
-  const known = longLivedClientOf(client, view);
-  return known === undefined ? programName(client) : clientName(known);
+  const known = clientById(view, client.id ?? "");
+  if (known === undefined) return programName(client);
+  if (isLongLived(known)) return clientName(known);
+  // The runs of a one-off command share a row, which therefore has no process id.
+  const { name, isNamed } = clientName(known);
+  return { ...programName(client), ...(isNamed && { name, isNamed }) };
 }
 
 export interface ClientProgram extends ProgramName {
@@ -161,7 +167,7 @@ export function isLockKey(range: string, view: ClusterView): boolean {
 export function programKey(client: ClientView, watches: boolean, view: ClusterView): string {
   const known = longLivedClientOf(client, view);
   if (known !== undefined) return known.id;
-  const named = programName(client);
+  const named = displayedProgramName(view, client);
   return `${named.name} ${named.language}${watches && !named.isNamed ? " watches" : ""}`;
 }
 

@@ -103,3 +103,16 @@ test.each([PHONE, { width: 640, height: 272 }])("a long status is not clipped at
     expect(isInsideDrawing(stage.layout, lineBox(caption![0]!))).toBe(true);
   }
 });
+
+test("a mark names the value only if the caption does not", () => {
+  const mark = { wordings: ["applied pear"], belowValue: ["applied"] } as const;
+  const row = { key: "fruit", value: "pear", isStale: false };
+  const { nodes } = withCaptions(stageOf(clusterOf(2), LAPTOP), [
+    { nodeId: 1, mark, row },
+    { nodeId: 2, mark },
+  ]);
+  expect(nodes.map(({ caption }) => caption!.slice(1).map(({ text }) => text))).toEqual([
+    ["applied", "fruit = pear"],
+    ["applied pear"],
+  ]);
+});

@@ -238,6 +238,10 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
           world.running.every(({ id }) => (world.recent.get(id)?.commitIndex ?? 0) < index),
         ),
     ],
+    [
+      /^Its entry can no longer commit/,
+      () => all.every(({ index, term }) => (truth.committedTerms.get(index) ?? term) !== term),
+    ],
     [/^It was seen in no log/, () => all.length === 0],
     [/^Node \d+ forwarded it to node (\d+)$/, each(hasLed)],
     [

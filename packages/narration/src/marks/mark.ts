@@ -14,6 +14,8 @@ export interface Tally {
 export interface Mark {
   /** The complete statement, followed by shorter ones for places with little room. */
   readonly wordings: readonly [string, ...string[]];
+  /** Replaces `wordings` below the node's value, which they would repeat. */
+  readonly belowValue?: readonly string[];
   /** Adds a check mark or a cross. */
   readonly tone?: "yes" | "no";
   readonly tally?: Tally;

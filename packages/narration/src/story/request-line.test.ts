@@ -81,6 +81,17 @@ test("a write is not overwritten while a node may still propose it again", () =>
   expect(lineAfter(...held, [1, forwarded], [1, killed]).outcome).toBe("unknown");
 });
 
+test("a canceled write speaks of another attempt only if there was one", () => {
+  const account = { ...ACCOUNT, outcome: "unknown", message: "", isCanceled: true } as const;
+  const noteAfter = (...specs: ObservationSpec[]) =>
+    requestLineOf(clusterOf(3, specs), account).note;
+  const held = [...attempt(1, 1, 1), ...commit(1, 2)];
+  expect(noteAfter(...held)).toMatch(/^Its entry can no longer commit, but node 1 has not/);
+  const forwarded = { kind: "request-forwarded", requestId, leaderId: 3 } as const;
+  expect(noteAfter(...held, [1, forwarded])).toMatch(/^Another attempt/);
+  expect(noteAfter([2, started], [2, finished("unknown")], ...held)).toMatch(/^Another attempt/);
+});
+
 test("the client's error is quoted only until the logs decide the outcome", () => {
   expect(lineAfter(...ABANDONED).note).toContain("unknown to the client: timed out.");
   expect(lineAfter(...ABANDONED, ...commit(1, 1)).note).toBe("The client got no response.");

@@ -20,6 +20,7 @@ const NAME: Font = { family: "sans", size: 13, weight: 600, anchor: "start" };
 const STATE: Font = { family: "sans", size: 12, weight: 400, anchor: "start" };
 const ALERT: Font = { ...STATE, weight: 600 };
 const NOTE: Font = { ...STATE, anchor: "end" };
+const LABEL: Font = { ...STATE, anchor: "middle" };
 const OUTLINE = "M8,0L3,5.5L-7,5.5L-7,-5.5L3,-5.5Z";
 const TICK = 10;
 /** The distance from a client's row to the dotted wall that shows the client's fault. */
@@ -181,6 +182,9 @@ export function drawClientMotion(
 ): void {
   const drawn = new Set<Lane>();
   for (const mark of requests) drawRequest(pen, mark, palette, drawn);
+  const { labelAt: at, opacity = 1 } = requests.findLast(({ labelAt }) => labelAt) ?? {};
+  const style = { fill: palette.text, opacity };
+  if (at !== undefined) pen.text("client-label", { x: at.x, y: at.y + 4 }, "client", LABEL, style);
   for (const mark of watchEvents) drawWatchEvent(pen, mark, palette);
 }
 

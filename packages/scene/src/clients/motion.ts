@@ -23,7 +23,7 @@ import type {
   LockQueueMark,
   WatchEventMark,
 } from "./types.ts";
-import { routeFrom } from "./routes.ts";
+import { placeLabel, routeFrom } from "./routes.ts";
 
 /**
  * The animation time of one hop of a request: from the client to a node, from that node to the
@@ -124,9 +124,11 @@ function requestMarksOf(
     const isDelivered = forwardedTo === null || index !== null;
     const stop = isDelivered ? 1 : (stops.get(linkKey(nodeId, forwardedTo)) ?? 1);
     if (goneUs > FADE_US || request.abandoned === true) continue;
+    const isUnlisted = !layout.hasColumn && (clients.title === null || isFromWebUi(request));
     marks.push({
       key: request.requestId,
       route,
+      labelAt: isUnlisted ? placeLabel(layout, route) : undefined,
       onward,
       out: fraction(timeUs, startedAtUs),
       on: Math.min(

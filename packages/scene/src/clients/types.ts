@@ -52,6 +52,8 @@ export interface ClientRequestMark {
   readonly key: string;
   /** The route from the client to the node that received the request. */
   readonly route: Lane;
+  /** The center of the route's label, unless the client list names the sender. */
+  readonly labelAt?: Point | undefined;
   /**
    * The drawn path from the contacted node to the leader, or null if the request was not forwarded.
    */
