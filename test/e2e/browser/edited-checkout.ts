@@ -83,8 +83,8 @@ export function save(file: string, before = "", after = ""): void {
   writeFileSync(join(checkout, file), original.replace(before, after));
 }
 
-export async function startOverWithEdit(): Promise<void> {
-  const offer = button("Start over with your edit");
+export async function startOverWithEdit(label = "Start over with your edit"): Promise<void> {
+  const offer = button(label);
   await offer.waitFor();
   await Promise.all([page.waitForEvent("load"), offer.click()]);
 }

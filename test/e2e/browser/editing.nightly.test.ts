@@ -34,7 +34,7 @@ async function runBeforeWinning(code: string): Promise<void> {
   const reloaded = page.waitForEvent("load");
   save(ELECTION, WIN, code + WIN);
   await reloaded;
-  await startOverWithEdit();
+  await startOverWithEdit(code === "" ? "Start over" : undefined);
 }
 
 test.for([CORE, "packages/server/src/process.ts"])(

@@ -61,15 +61,18 @@ test("the autopilot keeps injecting faults after its panel closes, until it is s
   await button("Autopilot is on · Stop").waitFor({ state: "detached" });
 });
 
-test("a later visit still offers the first lesson, which replaces the playground at once", async () => {
+test("a lesson replaces the playground at once", async () => {
   await visit("?simulate=42");
   await nodeButton(1).waitFor();
+  await button("Lessons").click();
+  const link = page.getByRole("link", { name: "Why consensus" });
+  await link.waitFor();
   let finishDownload = (): void => {};
   const download = new Promise<void>((resolve) => {
     finishDownload = resolve;
   });
   await page.route("**/*.js", (route) => download.then(() => route.fallback()));
-  await page.getByRole("link", { name: "New to Raft?" }).click();
+  await link.click();
   expect(await page.locator(".page").count()).toBe(0);
   finishDownload();
   await page.getByText("Lesson 1 of").waitFor();

@@ -46,7 +46,7 @@ test("inverted labels are legible in light and dark forced colors", async () => 
   await page.goto("?simulate=42&nodes=3");
   await leaderOf(page).click();
   const crash = page.getByRole("menuitem", { name: "Crash", exact: true });
-  await expectLegible(crash, buttonOf(page, "Put"), page.getByText("New to Raft?"));
+  await expectLegible(crash, buttonOf(page, "Put"));
   await crash.press("Escape");
   await buttonOf(page, "Put").click();
   await page.getByText("A majority stored it").waitFor();

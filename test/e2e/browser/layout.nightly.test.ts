@@ -169,6 +169,7 @@ test("one control makes all tabs taller, and covers none of their controls", asy
     expect(findOverlaps(await boxesOf(page, controls))).toEqual([]);
   }
   await button("Taller").click();
+  await page.getByRole("tab", { name: "Log" }).click();
   expect(await height()).toBe(usualHeight);
 });
 

@@ -27,9 +27,7 @@ const LEADER = /^Node \d+, leader, term \d+, running$/;
 async function send(button: "Put" | "Get", title: string): Promise<string> {
   await clientForm().getByRole("button", { name: button }).click();
   await clientResult().getByText(title).waitFor();
-  await clientResult()
-    .getByText(button === "Get" ? "revision" : "took")
-    .waitFor();
+  await clientResult().getByText("took").waitFor();
   return (await clientResult().textContent()) ?? "";
 }
 

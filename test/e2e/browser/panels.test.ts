@@ -43,7 +43,8 @@ describe("panels on a simulated cluster", () => {
     await page.getByTitle("revision 2").waitFor();
     await page.getByText(/^Now click node \d, the leader/).waitFor();
     await sendRequest("Get", "fruit");
-    await expectResult(/^✓ Read fruit = pear A majority confirmed.*Node \d responded.*revision 2/);
+    await expectResult(/^✓ Read fruit = pear A majority confirmed.*Node \d responded.*took/);
+    await page.getByTitle("revision 2").first().waitFor();
     await sendRequest("Delete", "fruit");
     await expectResult(/^✓ Committed delete fruit Node.*took/);
     await page.getByTitle("revision 3").waitFor();

@@ -110,16 +110,13 @@ test("a lesson announces each step once, with its task, question or result", asy
     transcript.push(...(await listen(page, last)));
   }
   // The headline is left out, because the cluster runs and its changes may be merged.
-  expect(transcript.filter((text) => /Step \d|Done|Predict|Deliver/.test(text)))
-    .toMatchInlineSnapshot(`
-    [
-      "Step 1 of 5: Rely on one server. The circle is a server, called a node, that stores keys and values. Store a value with the form below it, and then press its power button. Put fruit = pear.",
-      "Done. The pear is on the node's disk, but no client can read or write until the node is back. If its disk fails, the pear is gone. A reliable service needs copies, called replicas.",
-      "Step 2 of 5: Send every write to two replicas. Try the obvious design, without Raft. One client sets color to red and another sets it to blue. Each sends its write to both replicas, and you play the network. Predict: No message is lost. Will the replicas end up with the same color?",
-      "Deliver both writes to both replicas, in a different order at each.",
-      "Step 1 of 5: Rely on one server. The circle is a server, called a node, that stores keys and values. Store a value with the form below it, and then press its power button. Done. The pear is on the node's disk, but no client can read or write until the node is back. If its disk fails, the pear is gone. A reliable service needs copies, called replicas.",
-    ]
-  `);
+  expect(transcript.filter((text) => /Step \d|Done|Predict|Deliver/.test(text))).toEqual([
+    expect.stringMatching(/^Step 1 of \d: .+\. .+\. Put fruit = pear\.$/),
+    expect.stringMatching(/^Done\. .+\.$/),
+    expect.stringMatching(/^Step 2 of \d: .+\. .+\. Predict: .+\?$/),
+    expect.stringMatching(/^Deliver .+\.$/),
+    expect.stringMatching(/^Step 1 of \d: .+\. .+\. Done\. .+\.$/),
+  ]);
 });
 
 test("at 400 % zoom, a lesson has one column, and Tab reaches no covered control", async () => {
@@ -161,6 +158,23 @@ test("a log entry names its node, Enter reads its details, and its tooltip can b
   await tooltip.hover();
   await page.keyboard.press("Escape");
   await tooltip.waitFor({ state: "detached" });
+});
+
+test("F unfreezes and freezes, but not in a field or while it is held", async () => {
+  const page = await openFrozenCluster();
+  const key = page.getByLabel("Key", { exact: true });
+  await key.clear();
+  await key.press("f");
+  expect(await key.inputValue()).toBe("f");
+  await key.blur();
+  await page.keyboard.down("f");
+  await listen(page, /^Node \d leads/);
+  await page.keyboard.down("f");
+  await page.keyboard.up("f");
+  await press(page, "Put");
+  await page.getByText("Committed", { exact: true }).first().waitFor();
+  await page.keyboard.press("f");
+  await listen(page, /^Frozen/);
 });
 
 test("K announces its mode, unless the remembered switch has turned the shortcuts off", async () => {

@@ -246,8 +246,8 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     const lesson = page.getByRole("region", { name: "Lesson" });
     const heading = lesson.getByRole("heading", { level: 2 });
     const nextLessonLink = lesson.getByRole("link", { name: "Next lesson" });
-    // A first-time visitor is offered the first lesson.
-    await page.getByRole("link", { name: "New to Raft?" }).click();
+    await page.getByRole("button", { name: "Lessons" }).click();
+    await page.getByRole("link", { name: "Why consensus" }).click();
     await heading.getByText("Why consensus").waitFor();
     await lesson.getByText("Lesson 1 of").waitFor();
     await lesson.getByRole("list", { name: "Checklist" }).waitFor();

@@ -50,8 +50,8 @@ function SymbolKey({ legend, view }: Pick<StageView, "legend"> & { readonly view
     .map(({ message }) => message);
   const symbols = [...legend, ...pending.map(({ kind }) => kind)];
   const shapes = SHAPES.filter(([glyph]) =>
-    glyph === "timer"
-      ? symbols.includes(glyph)
+    typeof glyph === "string"
+      ? symbols.some((symbol) => symbol === glyph)
       : glyph.reply === true
         ? pending.some(({ reply }) => reply)
         : symbols.includes(glyph.kind),

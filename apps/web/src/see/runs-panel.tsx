@@ -85,7 +85,7 @@ export function RunsPanel() {
       </ol>
       {isShort || shown.length === runs.length ? null : (
         <TextButton onClick={() => setAll(true)}>
-          {runs.length - shown.length} more are well: show them
+          Show {runs.length - shown.length} more without findings
         </TextButton>
       )}
     </nav>

@@ -1,5 +1,7 @@
 /** Says that the nodes run older code than the sources under `pnpm dev`, and offers to start over. */
+import { EDITED } from "@raftarium/observer";
 import { useEffect } from "react";
+import { IS_CORE_EDITED } from "../base/edited-core.ts";
 import { editsStore } from "../state/edits.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
@@ -16,20 +18,27 @@ export default function EditNotice(): null {
     if (length === 0) return null;
     return length === nodes.length ? "The nodes" : "Some nodes";
   });
+  const isUndone = useTimeline(
+    () =>
+      !IS_CORE_EDITED &&
+      timeline
+        .recording()
+        .view()
+        .nodes.some(({ bug }) => bug === EDITED),
+  );
   useEffect(() => {
     // A simulation already runs the edit, and Vite's overlay shows a compile error.
     if (subject === null || commands.startOver === undefined || error !== null) return;
     const run = (): void => void startProcessesOver(commands, timeline.recording().view());
-    const text = `${subject} run older code.${canStartOver ? "" : " Restart them to run your edit."}`;
+    const advice = isUndone ? " Restart them." : " Restart them to run your edit.";
+    const text = `${subject} run older code.${canStartOver ? "" : advice}`;
+    const label = isUndone ? "Start over" : "Start over with your edit";
     const dismiss = (): void => {
       for (const notice of uiStore.get().notices)
         if (notice.text === text) dismissNotice(notice.id);
     };
-    showNotice(
-      text,
-      canStartOver ? { label: "Start over with your edit", run } : { label: "OK", run: dismiss },
-    );
+    showNotice(text, canStartOver ? { label, run } : { label: "OK", run: dismiss });
     return dismiss;
-  }, [subject, error, canStartOver, commands, timeline]);
+  }, [subject, isUndone, error, canStartOver, commands, timeline]);
   return null;
 }

@@ -20,6 +20,7 @@ const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "read-index" }, "ReadIndex"],
   [{ kind: "transfer" }, "TimeoutNow: leadership transfer"],
   [{ kind: "append", reply: true }, "reply: + accepted, − rejected"],
+  ["client", "client request"],
 ];
 
 const ROLES = {
@@ -62,6 +63,7 @@ const ACTIONS = {
   "arrow keys": "move through the lines of What happened",
   Escape: "closes the tooltip, list or panel that you opened last",
   C: "moves the keyboard focus to the first node",
+  F: "freezes or unfreezes time",
   K: "turns on click to crash: one click crashes a node, and another restarts it",
   N: "runs the next event while time is frozen",
   "?": "opens this help",
@@ -145,7 +147,7 @@ export default function Help() {
                 checked={hasShortcuts}
                 onChange={({ target }) => chooseShortcuts(target.checked)}
               />
-              One-letter shortcuts (C, K, N and ?)
+              One-letter shortcuts (C, F, K, N and ?)
             </label>
             <h3 className="part">Three ways to stop</h3>
             <Meanings of={PAUSES} />

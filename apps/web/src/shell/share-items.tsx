@@ -38,11 +38,6 @@ const itemsOf = (services: AppServices): readonly ShareItem[] => [
       if (file !== undefined) await services.read(file);
     },
   },
-  {
-    name: "See your own Raft",
-    hint: "from what it printed",
-    run: async () => location.assign("?output"),
-  },
 ];
 
 // For third-party output, the original file is the one to share, so omit 'Save recording'.

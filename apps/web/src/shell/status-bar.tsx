@@ -1,12 +1,9 @@
 /**
  * The status bar, which names the data source (real processes, a recording or a simulation) and the
- * result of the safety checks. It also offers the first lesson and "Connect your program".
+ * result of the safety checks. It also offers "Connect your program".
  */
 import { commonLinkFault } from "@raftarium/scene";
-import { isLessonFinished } from "../lessons/completion.ts";
-import { LessonLink } from "../lessons/lesson-link.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
-import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { parseSeededRun } from "../sources/seeded-run-url.ts";
 import type { CopyOrigin, Simulation } from "../state/simulation.ts";
@@ -59,19 +56,6 @@ function SourceLabel() {
   );
 }
 
-const FIRST_LESSON = "why-consensus";
-
-/** Offers the first lesson until the user has finished it. */
-function FirstLessonOffer() {
-  const { name } = useStore(lessonNavigation);
-  if (name !== null || isLessonFinished(FIRST_LESSON)) return null;
-  return (
-    <LessonLink name={FIRST_LESSON} className="status-button first-lesson">
-      New to Raft?<span className="visually-hidden"> Lesson 1: Why consensus</span>
-    </LessonLink>
-  );
-}
-
 function ConnectButton() {
   const { connectOpen, findingsOpen } = useStore(openPanelsStore);
   const isShown = connectOpen && !findingsOpen;
@@ -97,7 +81,6 @@ export function StatusBar() {
     <footer className="status-bar">
       {linkFault === "" ? null : <strong>{linkFault}</strong>}
       <p>
-        <FirstLessonOffer />
         <ConnectButton />
       </p>
       <span>

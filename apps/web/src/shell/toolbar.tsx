@@ -8,26 +8,37 @@ import { StepButton } from "../panels/pending-events/step-button.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
-import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
+import { useCommands, useSelector, useStore, useTimeline } from "../state/hooks.ts";
+import { uiStore } from "../state/ui.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
+import { useShortcuts } from "../ui/shortcuts.ts";
 import { FaultButtons } from "./fault-buttons.tsx";
 import { SpeedSelect } from "./speed.tsx";
 
 function Freeze() {
   const commands = useCommands();
   const frozen = useTimeline((state) => state.view.frozen);
+  const hasShortcuts = useSelector(uiStore, (state) => state.hasShortcuts);
+  const hint = hasShortcuts ? " (F)" : "";
+  const toggle = (): void => reportResult(frozen ? commands.thaw() : commands.freeze());
+  useShortcuts(({ key, repeat }) => {
+    if (commands.unavailable !== null || (key !== "f" && key !== "F")) return false;
+    if (!repeat) toggle();
+    return true;
+  });
   return (
     <ActionButton
       className={frozen ? "freeze primary" : "freeze"}
       label={frozen ? "Unfreeze" : "Freeze"}
+      aria-keyshortcuts={hasShortcuts ? "F" : undefined}
       title={
         frozen
-          ? "Lets time continue for all nodes"
-          : "Stops time for all nodes. To stop one node while the others run, use Pause in its menu."
+          ? `Lets time continue for all nodes${hint}`
+          : `Stops time for all nodes${hint}. To stop one node while the others run, use Pause in its menu.`
       }
       reason={commands.unavailable}
-      onClick={() => reportResult(frozen ? commands.thaw() : commands.freeze())}
+      onClick={toggle}
     />
   );
 }

@@ -15,7 +15,7 @@ function Lessons() {
     <Button
       data-control="Lessons"
       aria-expanded={shown === "list"}
-      title="Raft, a few minutes at a time: you do it, and see what happens"
+      title="New to Raft? Each lesson teaches one idea in a few minutes."
       onClick={toggleLessons}
     >
       Lessons

@@ -8,6 +8,7 @@ import { DRAWN_MESSAGES_MAX } from "../stage/painter.ts";
 import { directionStore, withoutSymbols, type Direction } from "../state/direction.ts";
 import { pageHeadlineOf } from "../state/headline.ts";
 import { withCustomNodeNames } from "../state/node-names.ts";
+import { withoutCanceled } from "../state/page-requests.ts";
 import { createPlayer } from "../state/player.ts";
 import { viewAt } from "../state/seek.ts";
 import type { Timeline, TimelineFrame } from "../state/timeline.ts";
@@ -15,7 +16,6 @@ import { stageSizeOf, type Slide } from "./slide.ts";
 import type { Clip } from "./video.ts";
 
 const CLIP_MS = 10_000;
-const CLIENT_FONT: scene.Font = { family: "sans", size: 14, weight: 450, anchor: "end" };
 
 function headlineAt(view: ClusterView, direction: Direction): Pick<Slide, "headline" | "isBroken"> {
   // The headline of `raftarium see` is a verdict on the whole run, in that Raft's own node names.
@@ -47,19 +47,9 @@ export function slideOf(frame: TimelineFrame, direction: Direction = directionSt
         scene.drawOutline(pen, outline, palette);
       scene.drawStage(pen, withCustomNodeNames(moment.stage), palette);
       drawClients(pen, moment.clients, palette);
-      // On the page, a request comes from the form beside the stage.
-      const { hasColumn, clients } = moment.stage.layout;
-      if (!hasColumn && moment.clientMotion.requests.length > 0)
-        pen.text(
-          "client",
-          { x: clients.x - 8, y: clients.y - 12 },
-          "client",
-          { ...CLIENT_FONT, rim: palette.ground },
-          { fill: palette.muted },
-        );
     },
     drawMotion(pen, palette) {
-      drawClientMotion(pen, moment.clientMotion, palette);
+      drawClientMotion(pen, withoutCanceled(moment.clientMotion, view), palette);
       scene.drawMotion(pen, moment, palette);
     },
   };

@@ -22,17 +22,21 @@ export function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {
   );
 }
 
-function TimerGlyph() {
+function StageGlyph({ name }: { readonly name: "timer" | "client" }) {
   const { muted } = usePalette();
   const style = { stroke: muted, strokeWidth: 2, round: true };
   return (
     <svg width="20" height="16" viewBox="-10 -8 20 16" aria-hidden="true">
-      {drawToElements((pen) => pen.arc("timer-glyph", PLACEMENT, 6.5, 0.72, style))}
+      {name === "timer" ? (
+        drawToElements((pen) => pen.arc("timer-glyph", PLACEMENT, 6.5, 0.72, style))
+      ) : (
+        <path d="M-10,0H0V-3.5H6L9,0L6,3.5H0V0Z" fill={muted} stroke={muted} />
+      )}
     </svg>
   );
 }
 
-export type GlyphMeaning = readonly [GlyphProps | "timer", meaning: string];
+export type GlyphMeaning = readonly [GlyphProps | "timer" | "client", meaning: string];
 
 interface GlyphsProps {
   readonly of: readonly GlyphMeaning[];
@@ -45,7 +49,7 @@ export function MessageGlyphList({ of, isDefined = true }: GlyphsProps) {
     <ul>
       {of.map(([glyph, meaning]) => (
         <li key={meaning}>
-          {glyph === "timer" ? <TimerGlyph /> : <Glyph {...glyph} />}
+          {typeof glyph === "string" ? <StageGlyph name={glyph} /> : <Glyph {...glyph} />}
           <span>{isDefined ? <GlossaryText>{meaning}</GlossaryText> : meaning}</span>
         </li>
       ))}

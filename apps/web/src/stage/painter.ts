@@ -23,6 +23,7 @@ import {
 } from "@raftarium/scene/clients";
 import { least } from "d3";
 import { withoutSymbols } from "../state/direction.ts";
+import { withoutCanceled } from "../state/page-requests.ts";
 import type { TimelineFrame } from "../state/timeline.ts";
 import { canvasContextOf, createCanvasPen, resizeCanvas, type CanvasPen } from "./canvas-pen.ts";
 import type { StageComputer } from "./use-stage.ts";
@@ -131,7 +132,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
         playbackRate,
       });
       const clientsBefore = clientMotion;
-      clientMotion = clientMotionOf(view, timeUs, stage);
+      clientMotion = withoutCanceled(clientMotionOf(view, timeUs, stage), view);
       const { requests, watchEvents } = clientMotion;
       const moves =
         before === null || hasMoved(before, motion) || !isSameMotion(clientsBefore, clientMotion);

@@ -13,6 +13,7 @@ export const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "pre-vote" }, "PreVote"],
   [{ kind: "snapshot" }, "InstallSnapshot"],
   [{ kind: "heartbeat", reply: true }, "reply"],
+  ["client", "client request"],
 ];
 
 export default function Symbols({ anchor, onClose }: OpenMenuProps) {

@@ -1,6 +1,7 @@
 /** The requests that this page has sent, and the key that the stage follows. */
 import type { ClientRequest } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
+import type { ClientMotion } from "@raftarium/scene/clients";
 import type { ClientResponse } from "../commands/types.ts";
 import { createStore } from "../base/store.ts";
 
@@ -34,6 +35,13 @@ export function responseAt(tracked: TrackedRequest, view: ClusterView): ClientRe
   const isReported = response?.outcome === "ok" && request?.outcome === "ok";
   const knownAtUs = respondedAtUs + (isUnreported ? REPORT_DELAY_US_MAX : 0);
   return isReported || view.timeUs >= knownAtUs ? response : null;
+}
+
+/** Omits the requests that the page had canceled by the view's time, which a node may still hold. */
+export function withoutCanceled(motion: ClientMotion, view: ClusterView): ClientMotion {
+  const canceled = pageRequests.get().filter((each) => each.isCanceled && responseAt(each, view));
+  const ids = new Set(canceled.map(({ requestId }) => requestId));
+  return { ...motion, requests: motion.requests.filter(({ key }) => !ids.has(key)) };
 }
 
 /** Returns the label of the key that this page had last used at the view's time. */

@@ -1,5 +1,9 @@
 /** A tab list and its active tab panel. */
-import type { KeyboardEvent, ReactNode } from "react";
+import { createContext, useCallback, useState } from "react";
+import type { CSSProperties, KeyboardEvent, ReactNode } from "react";
+
+/** The pixels that the tabs take from a panel's first row, which vary with font and language. */
+export const TabsEnd = createContext(0);
 
 interface TabsProps<Name extends string> {
   readonly label: string;
@@ -11,6 +15,12 @@ interface TabsProps<Name extends string> {
 
 export function Tabs<Name extends string>(props: TabsProps<Name>) {
   const { label, tabs, shown, onShow, children } = props;
+  const [end, setEnd] = useState(0);
+  const measure = useCallback((list: HTMLDivElement) => {
+    const observer = new ResizeObserver(() => setEnd(list.offsetLeft + list.offsetWidth));
+    observer.observe(list);
+    return () => observer.disconnect();
+  }, []);
   const onKeyDown = (event: KeyboardEvent<HTMLDivElement>) => {
     if (event.key !== "ArrowLeft" && event.key !== "ArrowRight") return;
     event.preventDefault();
@@ -21,8 +31,8 @@ export function Tabs<Name extends string>(props: TabsProps<Name>) {
     event.currentTarget.querySelector<HTMLElement>(`#tab-${next[0]}`)?.focus();
   };
   return (
-    <div className="log-panel">
-      <div className="tabs" role="tablist" aria-label={label} onKeyDown={onKeyDown}>
+    <div className="log-panel" style={{ "--tabs-end": `${end}px` } as CSSProperties}>
+      <div ref={measure} className="tabs" role="tablist" aria-label={label} onKeyDown={onKeyDown}>
         {tabs.map(([name, title]) => (
           <button
             key={name}
@@ -39,7 +49,7 @@ export function Tabs<Name extends string>(props: TabsProps<Name>) {
         ))}
       </div>
       <div role="tabpanel" id="tabpanel" aria-labelledby={`tab-${shown}`} className="tabpanel">
-        {children}
+        <TabsEnd value={end}>{children}</TabsEnd>
       </div>
     </div>
   );

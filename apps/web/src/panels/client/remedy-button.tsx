@@ -5,7 +5,6 @@ import { combineResults } from "../../commands/types.ts";
 import { useCommands } from "../../state/hooks.ts";
 import type { TrackedRequest } from "../../state/page-requests.ts";
 import { Button } from "../../ui/button.tsx";
-import { reportResult } from "../../ui/notices.tsx";
 import { useCommandClick } from "../../ui/use-command-click.ts";
 import { remedyFor } from "./remedy.ts";
 
@@ -33,11 +32,7 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
     view,
     holderIds.filter((id) => typeof id === "number"),
   );
-  if (remedy === null) {
-    return view.frozen ? (
-      <Button onClick={() => reportResult(commands.thaw())}>Let time run</Button>
-    ) : null;
-  }
+  if (remedy === null) return null;
   const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
   return <Button onClick={(event) => click(event, repair)}>{remedy.label}</Button>;
 }

@@ -1,0 +1,99 @@
+/** Tests that no control overlaps another or is cut off on a laptop, in a newcomer's first states. */
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { boxesOf, findOverlaps, isInView, type Box } from "./bounding-boxes.ts";
+import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+
+const openPage = setUpSitePages();
+
+const LAPTOPS = [
+  { width: 1440, height: 900 },
+  { width: 1366, height: 768 },
+  { width: 1280, height: 720 },
+];
+
+/** Measures the controls and the log's indexes, except those that a list has scrolled out of view. */
+const MEASURE = `[...document.querySelectorAll(
+  "button:not(.expand, .power), a, input, select, textarea, summary, .column-name:first-child"
+)].flatMap((control) => {
+  const { x, y, width, height, right, bottom } = control.getBoundingClientRect();
+  if (width <= 1 || !control.checkVisibility({ visibilityProperty: true })) return [];
+  let isClipped = false;
+  for (let parent = control.parentElement; parent !== null; parent = parent.parentElement) {
+    if (getComputedStyle(parent).overflow === "visible" && parent !== document.body) continue;
+    const box = parent.getBoundingClientRect();
+    const footer = control.closest("li") && parent.querySelector(":scope > .story-links");
+    const end = footer?.getBoundingClientRect().top ?? box.bottom;
+    if (x > box.x - 1 && y > box.y - 1 && right < box.right + 1 && bottom < end + 1) continue;
+    if (parent.matches(".scrolls")) return [];
+    isClipped = true;
+  }
+  return { name: control.ariaLabel ?? control.textContent, x, y, width, height, isClipped };
+})`;
+
+async function expectTidy(page: Page, state: string): Promise<void> {
+  const findProblems = async (): Promise<string[]> => {
+    const boxes = await page.evaluate<(Box & { isClipped: boolean })[]>(MEASURE);
+    const clipped = boxes.filter(({ isClipped }) => isClipped);
+    return [...findOverlaps(boxes), ...clipped.map(({ name }) => `${name} is cut off`)];
+  };
+  for (const viewport of LAPTOPS) {
+    await page.setViewportSize(viewport);
+    await expect.poll(findProblems, { message: `${state} at ${viewport.width}` }).toEqual([]);
+  }
+}
+
+test.each([3, 5, 9])("with %i nodes, no control overlaps or is cut off", async (count) => {
+  const page = await openPage();
+  const click = (name: string | RegExp) => buttonOf(page, name).click();
+  const openTab = (name: string) => page.getByRole("tab", { name }).click();
+  const result = page.getByRole("region", { name: "Result" });
+  const waitForResult = (text: string) => result.getByText(text).first().waitFor();
+  await page.goto(`?simulate=42&nodes=${count}`);
+  await leaderOf(page).waitFor();
+  await expectTidy(page, "start");
+
+  await page.getByLabel("Speed").selectOption("0.2");
+  await click("Freeze");
+  await click("Put");
+  await waitForResult("Time is frozen");
+  await expectTidy(page, "frozen put");
+  await page.getByLabel("Run until").selectOption("commit");
+  await waitForResult("Committed");
+  await expectTidy(page, "frozen commit");
+  await click("Unfreeze");
+  await click("Replay");
+  await buttonOf(page, "Next").waitFor();
+  await expectTidy(page, "replay");
+  await click("Back to live");
+
+  await click("Crash the leader");
+  await openTab("Outages");
+  await page.getByText("Writes stopped for").waitFor();
+  await click("Get");
+  await waitForResult("took");
+  await expectTidy(page, "outage");
+  const [stage] = await boxesOf(page, ".stage-area");
+  await openTab("Time");
+  await page.locator(".time-field").waitFor();
+  expect(await boxesOf(page, ".stage-area")).toMatchObject([{ height: stage!.height }]);
+  await openTab("Log");
+  await click("Heal all");
+  await buttonOf(page, /^Node \d.*crashed/).waitFor({ state: "detached" });
+
+  // Frozen time makes sure that the put reaches the leader before it steps down.
+  await page.getByLabel("Value", { exact: true }).fill("plum");
+  for (const name of ["Freeze", "Partition", "Put", "Unfreeze"]) await click(name);
+  await waitForResult("Its entry can no longer commit");
+  await expectTidy(page, "partition");
+  await click("Faults and settings");
+  for (const name of ["Delay", "Loss", "Disk of node 1"])
+    expect(await isInView(page.getByRole("combobox", { name })), name).toBe(true);
+  await expectTidy(page, "settings");
+  await click("Faults and settings");
+
+  await click("Crash the leader");
+  await click("Put");
+  await waitForResult("Stop waiting");
+  await expectTidy(page, "no quorum");
+});
