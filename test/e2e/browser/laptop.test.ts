@@ -84,7 +84,7 @@ test.each([3, 5, 9])("with %i nodes, no control overlaps or is cut off", async (
   // Frozen time makes sure that the put reaches the leader before it steps down.
   await page.getByLabel("Value", { exact: true }).fill("plum");
   for (const name of ["Freeze", "Partition", "Put", "Unfreeze"]) await click(name);
-  await waitForResult("Its entry can no longer commit");
+  await waitForResult("can no longer commit");
   await expectTidy(page, "partition");
   await click("Faults and settings");
   for (const name of ["Delay", "Loss", "Disk of node 1"])

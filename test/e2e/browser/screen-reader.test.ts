@@ -55,18 +55,14 @@ test("Step announces each event of an election, and the next one", async () => {
       "Node 2 was killed (SIGKILL). Next: Heartbeat 2 to 3.",
       "Node 3 received Heartbeat from node 2. Next: Heartbeat 2 to 1.",
       "Node 1 received Heartbeat from node 2. Next: Node 1's election timeout.",
-      "Heartbeat reply 3 to 2 was dropped: node 2 is down. Next: Node 1's election timeout.",
-      "Heartbeat reply 1 to 2 was dropped: node 2 is down. Next: Node 1's election timeout.",
       "Frozen. No leader. Node 1 is running a PreVote. Writes must wait.",
-      "Node 1 timed out after 38 ticks; started PreVote for term 2. Next: PreVote 1 to 3.",
+      "Heartbeat reply 3 to 2 was dropped: node 2 is down. Heartbeat reply 1 to 2 was dropped: node 2 is down. Node 1 timed out after 38 ticks; started PreVote for term 2. Next: PreVote 1 to 3.",
       "Node 3 received PreVote from node 1. Node 3 would vote for node 1 in term 2. Next: PreVote reply 3 to 1 (granted).",
-      "PreVote 1 to 2 was dropped: node 2 is down. Next: PreVote reply 3 to 1 (granted).",
       "Frozen. No leader. Node 1 is requesting votes in term 2. Writes must wait.",
-      "Node 1 received PreVote reply from node 3. Node 1 counted pre-votes for term 2: granted by 1 and 3. Node 1 sent RequestVote for term 2: a quorum granted its PreVote. Next: RequestVote 1 to 3.",
+      "PreVote 1 to 2 was dropped: node 2 is down. Node 1 received PreVote reply from node 3. Node 1 counted pre-votes for term 2: granted by 1 and 3. Node 1 sent RequestVote for term 2: a quorum granted its PreVote. Next: RequestVote 1 to 3.",
       "Node 3 received RequestVote from node 1. Node 3 discovered term 2 from node 1. Node 3 voted for node 1 in term 2. Next: RequestVote reply 3 to 1 (granted).",
-      "RequestVote 1 to 2 was dropped: node 2 is down. Next: RequestVote reply 3 to 1 (granted).",
       "Frozen. Node 1 leads term 2. Writes succeed, with no node to spare.",
-      "Node 1 received RequestVote reply from node 3. Node 1 counted votes for term 2: granted by 1 and 3. Node 1 won term 2 with the votes of itself and 3. Node 1 sent AppendEntries to nodes 2 and 3. Node 1 stored index 3. Next: AppendEntries 1 to 3 (entry 3).",
+      "RequestVote 1 to 2 was dropped: node 2 is down. Node 1 received RequestVote reply from node 3. Node 1 counted votes for term 2: granted by 1 and 3. Node 1 won term 2 with the votes of itself and 3. Node 1 sent AppendEntries to nodes 2 and 3. Node 1 stored index 3. Next: AppendEntries 1 to 3 (entry 3).",
     ]
   `);
 });

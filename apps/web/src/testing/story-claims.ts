@@ -239,7 +239,7 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
         ),
     ],
     [
-      /^Its entry can no longer commit/,
+      /^The write's entry can no longer commit/,
       () => all.every(({ index, term }) => (truth.committedTerms.get(index) ?? term) !== term),
     ],
     [/^It was seen in no log/, () => all.length === 0],

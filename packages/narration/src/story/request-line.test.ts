@@ -86,7 +86,7 @@ test("a canceled write speaks of another attempt only if there was one", () => {
   const noteAfter = (...specs: ObservationSpec[]) =>
     requestLineOf(clusterOf(3, specs), account).note;
   const held = [...attempt(1, 1, 1), ...commit(1, 2)];
-  expect(noteAfter(...held)).toMatch(/^Its entry can no longer commit, but node 1 has not/);
+  expect(noteAfter(...held)).toMatch(/^The write's entry can no longer commit, but node 1 has not/);
   const forwarded = { kind: "request-forwarded", requestId, leaderId: 3 } as const;
   expect(noteAfter(...held, [1, forwarded])).toMatch(/^Another attempt/);
   expect(noteAfter([2, started], [2, finished("unknown")], ...held)).toMatch(/^Another attempt/);

@@ -38,7 +38,7 @@ test("long-lived processes with one user agent have a row each, and one-off comm
   expect(rows).toMatchObject([
     { clientId: "pid-1", name: "orders", note: "pid 1" },
     { clientId: "pid-2", name: "orders", note: "pid 2" },
-    { clientId: "pid-4", name: "A Go program ×2" },
+    { clientId: "pid-4", name: "etcdctl ×2" },
   ]);
 });
 
