@@ -8,7 +8,7 @@ import { failed } from "../base/errors.ts";
 import { createCaller } from "./calls.ts";
 import { grantLease } from "./lease.ts";
 import { outcomeOfAttempt } from "./outcome.ts";
-import { STALE_TOKEN_ERRORS, resumeRevision } from "./watch.ts";
+import { STALE_TOKEN_ERRORS, mayResumeAfter, resumeRevision } from "./watch.ts";
 
 test.each([
   ["PERMISSION_DENIED", "failed"],
@@ -16,6 +16,23 @@ test.each([
 ] as const)("without an outcome trailer, %s counts as %s", (name, outcome) => {
   expect(outcomeOfAttempt({ code: Status[name], details: "", trailers: {} })).toBe(outcome);
 });
+
+test.each([
+  ["grpc: received message larger than max (3000011 vs. 2097152)", "failed"],
+  ["grpc: trying to send message larger than max (3000011 vs. 2097152)", "unknown"],
+])("a write that ends with '%s' counts as %s", (details, outcome) => {
+  expect(outcomeOfAttempt({ code: Status.RESOURCE_EXHAUSTED, details, trailers: {} })).toBe(
+    outcome,
+  );
+});
+
+test.each(["UNAVAILABLE", "FAILED_PRECONDITION"] as const)(
+  "writes and watches may leave a learner of etcd that responds with %s",
+  (name) => {
+    const error = new RpcError(Status[name], "etcdserver: rpc not supported for learner");
+    expect([outcomeOfAttempt(error), mayResumeAfter(error)]).toEqual(["failed", true]);
+  },
+);
 
 test.each(STALE_TOKEN_ERRORS)("a watch that is canceled with '%s' may resume", (cancelReason) => {
   const response = create(WatchResponseSchema, { canceled: true, cancelReason });

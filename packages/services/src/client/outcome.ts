@@ -67,13 +67,15 @@ const REJECTION_CODES: ReadonlySet<Status> = new Set([
 export function outcomeOfAttempt(error: AttemptError): "failed" | "unknown" {
   const outcome = error.trailers[OUTCOME_HEADER];
   if (outcome === "failed" || outcome === "unknown") return outcome;
-  if (error.isUnprocessed === true || isTooLargeForNode(error)) return "failed";
+  if (error.isUnprocessed === true || isTooLargeForNode(error) || isFromLearner(error))
+    return "failed";
   return REJECTION_CODES.has(error.code) ? "failed" : "unknown";
 }
 
 /** Classifies the error of an attempt for the retry policy. */
 export function causeOfAttempt(error: AttemptError): FailureCause {
   const { code } = error;
+  if (isFromLearner(error)) return "temporary";
   if (error.trailers[REASON_HEADER] === "session-not-open" || code === Status.ALREADY_EXISTS)
     return "session-lost";
   // Only these two codes prove that the state machine rejected the command. A node may send any
@@ -84,15 +86,20 @@ export function causeOfAttempt(error: AttemptError): FailureCause {
   return isPermanent ? "permanent" : "temporary";
 }
 
+/** Returns true if a learner of etcd refused the call. The status code depends on etcd's version. */
+export function isFromLearner({ details }: { readonly details?: string }): boolean {
+  return details === "etcdserver: rpc not supported for learner";
+}
+
 /**
- * Returns true if the node's gRPC library rejected the request for its size. No handler ran, so the
+ * Returns true if grpc-js or grpc-go rejected the request for its size. No handler ran, so the
  * trailers carry no outcome. Connect uses a different message for a response that is too large for
  * the client.
  */
 function isTooLargeForNode(error: AttemptError): boolean {
   return (
     error.code === Status.RESOURCE_EXHAUSTED &&
-    error.details.startsWith("Received message larger than max")
+    /^(Received|grpc: received) message larger than max/.test(error.details)
   );
 }
 

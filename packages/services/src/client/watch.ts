@@ -1,6 +1,7 @@
 /** Decides whether a watch resumes after its stream has failed, and at which revision. */
 import type { WatchResponse } from "@raftarium/protocol/etcd";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
+import { isFromLearner } from "./outcome.ts";
 
 /** The node canceled the watch for a reason that a retry at another node would not fix. */
 export class CanceledError extends Error {}
@@ -40,8 +41,11 @@ const RETRYABLE_CODES = new Set<number>([
   Status.DEADLINE_EXCEEDED,
 ]);
 
-export function mayResumeAfter({ code }: { readonly code: number }): boolean {
-  return RETRYABLE_CODES.has(code);
+export function mayResumeAfter(error: {
+  readonly code: number;
+  readonly details?: string;
+}): boolean {
+  return RETRYABLE_CODES.has(error.code) || isFromLearner(error);
 }
 
 /**
