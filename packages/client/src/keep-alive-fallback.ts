@@ -1,12 +1,14 @@
 /** Renews leases on etcd, which has no RenewalService. */
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { RenewalService } from "@raftarium/protocol/machine";
+import { NO_FALLBACK_HEADER } from "@raftarium/services/client";
 
 const KEEP_ALIVE_PATH = "/etcdserverpb.Lease/LeaseKeepAlive";
 
 /** Repeats an unimplemented Renew as a LeaseKeepAlive with one request, which in gRPC is the same call. */
 export const keepAliveFallback: Interceptor = (next) => (request) => {
-  if (request.service !== RenewalService) return next(request);
+  if (request.service !== RenewalService || request.header.has(NO_FALLBACK_HEADER))
+    return next(request);
   return next(request).catch((error: unknown) => {
     if (ConnectError.from(error).code !== Code.Unimplemented) throw error;
     const url = request.url.replace(/\/[^/]+\/Renew$/, KEEP_ALIVE_PATH);

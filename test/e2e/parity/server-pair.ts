@@ -42,19 +42,34 @@ export function useServerPair(): void {
   });
 }
 
+export interface EtcdMember {
+  readonly port: number;
+  readonly etcdProcess: RunningProcess;
+}
+
 /** Starts an etcd with one member, and does not wait for it to listen. */
-export async function startEtcd(): Promise<{ port: number; etcdProcess: RunningProcess }> {
-  const directory = mkdtempSync(join(tmpdir(), "raftarium-etcd-"));
+export async function startEtcd(): Promise<EtcdMember> {
   const [port = 0, peerPort = 0] = await freePorts(2);
-  const address = `http://127.0.0.1:${port}`;
-  const peer = `http://127.0.0.1:${peerPort}`;
+  return startEtcdMember(port, peerPort, { "initial-cluster": `default=${loopbackUrl(peerPort)}` });
+}
+
+export function loopbackUrl(port: number): string {
+  return `http://127.0.0.1:${port}`;
+}
+
+export function startEtcdMember(
+  port: number,
+  peerPort: number,
+  flags: Readonly<Record<string, string>>,
+): EtcdMember {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-etcd-"));
   const options = {
     "data-dir": join(directory, "etcd"),
-    "listen-client-urls": address,
-    "advertise-client-urls": address,
-    "listen-peer-urls": peer,
-    "initial-advertise-peer-urls": peer,
-    "initial-cluster": `default=${peer}`,
+    "listen-client-urls": loopbackUrl(port),
+    "advertise-client-urls": loopbackUrl(port),
+    "listen-peer-urls": loopbackUrl(peerPort),
+    "initial-advertise-peer-urls": loopbackUrl(peerPort),
+    ...flags,
   };
   const etcdProcess = startChildProcess(
     "etcd",
