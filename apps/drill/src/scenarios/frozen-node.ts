@@ -12,6 +12,7 @@ const KEEPALIVE_US = 30 * SECOND_US;
 const FIRST_CALL_US_MAX = 10 * SECOND_US;
 /** Fewer calls may be waiting by coincidence. */
 const BACKLOG_MIN = 3;
+const CALLS_HANG = "calls-hang-on-frozen-node";
 
 export const FROZEN_NODE_SCENARIO: ScenarioScript = {
   name: "frozen-node",
@@ -34,7 +35,8 @@ export const FROZEN_NODE_SCENARIO: ScenarioScript = {
     // A longer freeze could cost the program a lease, which other scenarios test.
     if (checksCalls && run.models.every(({ leases }) => leases.leases().length === 0)) {
       const leftUs = Math.min(KEEPALIVE_US, pausedUs + KEEPALIVE_US + SECOND_US - nowUs());
-      await run.hold("waiting for the program to leave the frozen node", leftUs);
+      // A program that exits only now has given up on a call that hung.
+      await run.hold("waiting for the program to leave the frozen node", leftUs, CALLS_HANG);
     }
     const frozenUs = nowUs() - pausedUs;
     const limits = new Map(callers.map((model) => [model, backlogLimit(model, nodeId, frozenUs)]));
@@ -69,18 +71,21 @@ async function checkBacklog(
     const isServing = (): boolean =>
       run.models.some(({ traffic }) => traffic.lastNodeId === nodeId);
     await run.until(activity, () => total() > 0 || isServing(), FIRST_CALL_US_MAX);
-    for (let count = -1; count < total(); await run.hold(activity, RESUME_US)) count = total();
+    let count: number;
+    do {
+      count = total();
+      await run.hold(activity, RESUME_US);
+    } while (total() > count);
   }
   const frozen = formatUsAsSeconds(frozenUs);
   const [stuck] = [...limits].find(([model, limit]) => countOf(model) >= limit) ?? [];
   if (frozenUs >= KEEPALIVE_US && stuck !== undefined) {
-    const kind = "calls-hang-on-frozen-node";
     const summary = `the program's calls kept waiting for frozen node ${nodeId} for ${frozen}`;
     const evidence = [
       `Node ${nodeId} did not respond for ${frozen}, while the other nodes had a leader.`,
       `When the node resumed, the program was still waiting for ${countOf(stuck)} of its calls there.`,
     ];
-    run.report({ kind, summary, evidence, atUs: pausedUs, waitedUs: frozenUs }, stuck);
+    run.report({ kind: CALLS_HANG, summary, evidence, atUs: pausedUs, waitedUs: frozenUs }, stuck);
   } else if (frozenUs < KEEPALIVE_US_MIN || total() > 0) {
     const remark =
       frozenUs < KEEPALIVE_US

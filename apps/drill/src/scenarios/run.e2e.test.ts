@@ -314,8 +314,11 @@ test.each([
  *
  * @param backlogCount the calls that the frozen node finds waiting when it resumes.
  */
-async function freeze(backlogCount: number, { hasLease = false, isBlocked = false } = {}) {
-  const { run, report, cluster } = drillOf(PID, 0, hasLease);
+async function freeze(
+  backlogCount: number,
+  { hasLease = false, isBlocked = false, exitMs = Infinity } = {},
+) {
+  const { run, report, cluster, exit } = drillOf(PID, 0, hasLease);
   const range = { key: "config", rangeEnd: "" };
   const read = { kind: "read", range, revision: 2, serializable: false, partial: false } as const;
   const calls = { kind: "calls", durationUs: 500_000, okCount: 1, rejected: [] } as const;
@@ -337,6 +340,8 @@ async function freeze(backlogCount: number, { hasLease = false, isBlocked = fals
     setTimeout(() => report({ ...calls, backlogCount }, undefined, nodeId), 1000);
     if (backlogCount > 50) throw new ConnectError("the node is busy", Code.DeadlineExceeded);
   });
+  const startedMs = Date.now();
+  exit.mockImplementation(() => (Date.now() - startedMs >= exitMs ? "exit code 1" : null));
   return run("frozen-node");
 }
 
@@ -352,4 +357,12 @@ test.each([
     reason: expect.stringMatching(reason),
     findings: status === "warn" ? [{ kind: "calls-hang-on-frozen-node" }] : [],
   });
+});
+
+test.each([
+  ["before", "exited", 200],
+  ["during", "calls-hang-on-frozen-node", 20_000],
+  ["after", "exited", 32_000],
+])("an exit %s the extension of a freeze is reported as %s", async (_, kind, exitMs) => {
+  expect(await freeze(0, { exitMs })).toMatchObject({ status: "warn", findings: [{ kind }] });
 });
