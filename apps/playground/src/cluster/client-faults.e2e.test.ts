@@ -120,6 +120,21 @@ async function newClient(nodeId = followerId()) {
   return { id, nodeId, transport, kv, json, watch };
 }
 
+test("a watcher that is closed as jetcd does it is not reported as a rejected call", async () => {
+  const { id, transport, kv } = await newClient();
+  async function* requests() {
+    yield { requestUnion: { case: "createRequest", value: { key: bytes("closed") } } } as const;
+    yield { requestUnion: { case: "cancelRequest", value: {} } } as const;
+  }
+  const responses = createClient(Watch, transport).watch(requests());
+  await expect(Array.fromAsync(responses)).rejects.toThrow("watch canceled");
+  // This rejection is reported no earlier than the end of the stream.
+  await expect(kv.put({})).rejects.toThrow("key is not provided");
+  await expect
+    .poll(() => clientById(playground.stream.view(), id)?.rejected)
+    .toMatchObject([{ method: "Put" }]);
+});
+
 test("reads, writes, leases and locks are reported over gRPC and JSON", async () => {
   const { id, transport, kv, json } = await newClient();
   const { ID } = await createClient(Lease, transport).leaseGrant({ TTL: 60n });

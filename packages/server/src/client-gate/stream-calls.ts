@@ -240,7 +240,8 @@ class TappedWatch extends TappedStream implements WatchTap {
   }
 
   protected override onEnd(error: RpcError | undefined): void {
-    super.onEnd(error);
+    // CANCELLED only confirms that the client has closed its last watch, so it is not a rejection.
+    if (error?.code !== Status.CANCELLED) super.onEnd(error);
     const ending = { cause: "server", compactRevision: 0, reason: error?.details ?? "" } as const;
     this.context.connection.whenDelivered(() => this.#endAll(ending));
   }

@@ -162,3 +162,31 @@ test("an idle watch that asks for progress notifications gets them at the config
   expect(responses.slice(2, 4).map(seen)).toEqual([progress, progress]);
   call.cancel();
 });
+
+const CANCEL_FIRST: Union = { case: "cancelRequest", value: { watchId: 0n } };
+
+test("a half-closed stream ends after the response to the cancellation of its last watch", async () => {
+  await using node = await serveScriptedNode(1);
+  const { call, responses, ended, send } = openWatchStream(node);
+  for (const request of [create("a"), CANCEL_FIRST]) send(request);
+  call.end();
+  await expect.poll(() => ended).toMatchObject([{ code: Status.CANCELLED }]);
+  expect(responses).toMatchObject([{ created: true }, { canceled: true }]);
+});
+
+test.each([
+  ["a watch", [create("a")], 1],
+  ["a watch beside a canceled one", [create("b"), create("a"), CANCEL_FIRST], 1],
+  ["a watch after a canceled one", [create("b"), CANCEL_FIRST, create("a")], 1],
+  ["only a refused watch", [create("a", { startRevision: -1n })], 0],
+])("a half-closed stream with %s stays open", async (_title, requests, eventCount) => {
+  await using node = await serveScriptedNode(1);
+  const { call, responses, ended, send } = openWatchStream(node);
+  for (const request of requests) send(request);
+  call.end();
+  await expect.poll(() => responses.length).toBe(requests.length);
+  await put(node, "a", "1");
+  await expect.poll(() => responses.length).toBe(requests.length + eventCount);
+  node.services.close();
+  await expect.poll(() => ended).toMatchObject([{ code: Status.UNAVAILABLE }]);
+});

@@ -184,6 +184,9 @@ const LOGIN_REQUIRED = failed(
   "raftarium: this watch stream has no valid login; authenticate and open it again",
 );
 
+/** With the status OK, jetcd would call a closed watcher's `onCompleted` a second time. */
+const ALL_CANCELED = failed(Status.CANCELLED, "etcdserver: watch canceled");
+
 /** Adapts one gRPC Watch call to the store's `WatchStream`, which decides what is sent. */
 class WatchCallAdapter {
   readonly stream: WatchStream<WatchEventBatch>;
@@ -192,6 +195,7 @@ class WatchCallAdapter {
   readonly #account: StreamAccount;
   /** True while requests are paused until the client reads its responses. */
   #awaitsRead = false;
+  #wasLastRequestCancel = false;
 
   constructor(call: WatchCall, parts: StreamParts) {
     const account = parts.streamBudget.open(call);
@@ -203,10 +207,16 @@ class WatchCallAdapter {
     // Requests are taken one at a time and in the scheduler's time budget. HTTP/2 flow control holds
     // back the rest.
     call.onRequest((request) => {
+      this.#wasLastRequestCancel = request.requestUnion.case === "cancelRequest";
       call.pause();
       // Wait until acknowledged writes are applied, because a watch that starts now must not report
       // a write that this node has already acknowledged.
       parts.writes.acknowledged.whenApplied(() => parts.watches.run(this.#handle(request)));
+    });
+    // jetcd closes a watcher in this way, and the stream would count against its connection forever.
+    // Other empty streams stay open, because jetcd would take their end for a failure of the watcher.
+    call.onRequestsEnd(() => {
+      if (this.#wasLastRequestCancel && this.stream.size === 0) this.end(ALL_CANCELED);
     });
   }
 
