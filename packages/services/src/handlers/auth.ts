@@ -184,11 +184,7 @@ export class AuthService {
    * not checked, because it may have expired.
    */
   #authenticate(): Implementation["authenticate"] {
-    const { requests, writes, staleNode, requireLeader } = this.#parts;
-    const waiting = new Set<Rpc>();
-    requireLeader.whileLeaderless(() => {
-      for (const login of waiting) if (requireLeader.isStranded(login.call)) login.fail(NO_LEADER);
-    });
+    const { requests, writes, staleNode } = this.#parts;
     return (call, done) => {
       const request = new Rpc(requests, Auth.method.authenticate, call, done);
       request.start(() => ({ description: "log in", write: false, serializable: false }));
@@ -196,12 +192,9 @@ export class AuthService {
       // The request timeout does not apply. etcd's Go client ends its watches when logins keep
       // timing out, and a retry would start again at the end of the password queue.
       request.deadlineMs = Infinity;
-      const stopTracking = staleNode.track(call, (error) => request.fail(error));
-      const stopWaiting = (): void => {
-        stopTracking();
-        waiting.delete(request);
-      };
-      waiting.add(request);
+      const stopWaiting = staleNode.track(call, (error, cause) =>
+        request.fail(cause === "stale" ? error : NO_LEADER),
+      );
       call.onClose(stopWaiting);
       writes.dispatcher.read(request, () => {
         stopWaiting();

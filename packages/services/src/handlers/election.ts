@@ -34,7 +34,7 @@ export function electionService(
     }),
     observe(call) {
       const observing = observe(queues, call.request.name, call, budget.open(call));
-      spawn(queues.unlessStale(call, observing), undefined, (error) => {
+      spawn(queues.unlessMoved(call, observing), undefined, (error) => {
         if (!call.cancelled) call.end(toRpcError(error));
       });
     },

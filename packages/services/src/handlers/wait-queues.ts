@@ -33,6 +33,7 @@ const RETRY_DELAY_MS = 100;
  * wake thousands, and each then reads its queue.
  */
 const WAKE_UPS_PER_TURN_MAX = knob("waitQueues.wakeUpsPerTurnMax", 32, [1]);
+const NO_LEADER = unknown(ERROR_MESSAGES.noLeader, Status.UNAVAILABLE);
 
 export interface QueueEntryWithHeader extends QueueEntry {
   readonly header: ResponseHeader | undefined;
@@ -51,10 +52,10 @@ export class WaitQueues {
   readonly #watches: Watches;
   readonly #requireLeader: RequireLeaderCheck;
   readonly #staleNode: StaleNodeCheck;
-  /** The calls that were ended because this node is stale. */
+  /** The calls that were ended because this node is stale or has no leader. */
   readonly #moved = new WeakSet<Call>();
-  /** The waiting calls, by their wake-up functions. */
-  readonly #waiting = new Map<() => void, Call>();
+  /** The wake-up functions of the calls that wait for a change. */
+  readonly #waiting = new Set<() => void>();
   /** The calls that have seen a change and wait for their turn to continue. */
   readonly #woken = new FifoSet<() => void>();
   #isWaking = false;
@@ -73,11 +74,6 @@ export class WaitQueues {
     this.#watches = watches;
     this.#requireLeader = requireLeader;
     this.#staleNode = staleNode;
-    requireLeader.whileLeaderless(() => {
-      for (const [wake, call] of this.#waiting) {
-        if (requireLeader.isStranded(call)) this.#wakeInTurn(wake);
-      }
-    });
   }
 
   /**
@@ -86,7 +82,7 @@ export class WaitQueues {
    */
   close(): void {
     this.#isClosed = true;
-    for (const wake of this.#waiting.keys()) wake();
+    for (const wake of this.#waiting) wake();
   }
 
   /**
@@ -104,7 +100,7 @@ export class WaitQueues {
     const wasThere = !call.cancelled;
     try {
       const waiting = this.#run(waitUntilFirst(name, entry), call);
-      const { result: isFirst, header } = yield* this.unlessStale(call, waiting);
+      const { result: isFirst, header } = yield* this.unlessMoved(call, waiting);
       this.assertActive(call);
       if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
       return { ...entry, header };
@@ -117,15 +113,15 @@ export class WaitQueues {
     }
   }
 
-  /** Runs a wait, and fails if this node is stale, even during a read that has yet to time out. */
-  *unlessStale<Result>(call: Call, wait: Coroutine<Result>): Coroutine<Result> {
+  /** Runs a wait, and fails if the call has to continue at another node, even during a read. */
+  *unlessMoved<Result>(call: Call, wait: Coroutine<Result>): Coroutine<Result> {
     let stopTracking = ignore;
     try {
       return yield* waitFor<Result>((resolve, reject) => {
-        stopTracking = this.#staleNode.track(call, ({ details, code }) => {
+        stopTracking = this.#staleNode.track(call, ({ details, code }, cause) => {
           this.#moved.add(call);
           // The outcome is unknown, because the caller's entry stays in the queue for its retry.
-          reject(unknown(details, code, "stale"));
+          reject(cause === "stale" ? unknown(details, code, cause) : NO_LEADER);
         });
         spawn(wait, resolve, reject);
       });
@@ -184,7 +180,7 @@ export class WaitQueues {
     let stopListening = ignore;
     yield* waitFor((resolve) => {
       wake = resolve;
-      this.#waiting.set(wake, call);
+      this.#waiting.add(wake);
       stopListening = call.onClose(wake);
       const add = (): void => this.#wakeInTurn(wake);
       const listener = { isFull: false, add, flush: ignore, compacted: add, synced: ignore };
@@ -217,9 +213,7 @@ export class WaitQueues {
   assertActive(call: Call): void {
     if (call.cancelled || this.#moved.has(call)) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");
-    // The outcome is unknown, because the caller's entry stays in the queue for its retry.
-    if (this.#requireLeader.isStranded(call))
-      throw unknown(ERROR_MESSAGES.noLeader, Status.UNAVAILABLE);
+    if (this.#requireLeader.isStranded(call)) throw NO_LEADER;
   }
 
   /**

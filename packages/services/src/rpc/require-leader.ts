@@ -27,8 +27,6 @@ export class RequireLeaderCheck {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
   readonly #staleNode: StaleNodeCheck;
-  readonly #streams = new Set<ServerStreamCall>();
-  readonly #listeners: (() => void)[] = [];
   readonly #leaderless = new LeaderlessTimer();
   readonly close: Cancel;
   #isLeaderlessTooLong = false;
@@ -60,11 +58,6 @@ export class RequireLeaderCheck {
     return this.#node.basicStatus().leaderId === null && this.#host.frozen?.() !== true;
   }
 
-  /** Calls `listener` periodically while the node has had no leader for too long. */
-  whileLeaderless(listener: () => void): void {
-    this.#listeners.push(listener);
-  }
-
   /**
    * Admits a call, and tracks it if it is a stream.
    *
@@ -76,8 +69,7 @@ export class RequireLeaderCheck {
     if (isMissing && this.#host.frozen?.() !== true) throw this.#noLeaderError();
     if (!isStream) return;
     const stream = call as ServerStreamCall;
-    this.#streams.add(stream);
-    call.onClose(() => this.#streams.delete(stream));
+    call.onClose(this.#staleNode.track(call, (error) => stream.end(error), { endsIfStale: false }));
   }
 
   /**
@@ -102,10 +94,7 @@ export class RequireLeaderCheck {
       POLL_INTERVAL_MS,
       this.#host.requestTimeoutMs(),
     );
-    if (!this.#isLeaderlessTooLong) return;
-    for (const call of this.#streams) call.end(this.#noLeaderError());
-    this.#streams.clear();
-    for (const listener of this.#listeners) listener();
+    if (this.#isLeaderlessTooLong) this.#staleNode.endCallsThatRequireLeader(this.#noLeaderError());
   }
 
   #noLeaderError(): RpcError {
