@@ -41,11 +41,6 @@ const WRONG_PASSWORD = failed(
   Status.INVALID_ARGUMENT,
   "etcdserver: authentication failed, invalid user ID or password",
 );
-/** etcd's Go client retries this without limit, unlike "etcdserver: no leader". */
-const NO_LEADER = failed(
-  Status.UNAVAILABLE,
-  "raftarium: cannot log in, because this node has no leader; use another node",
-);
 const UNSUPPORTED_HASH = failed(
   Status.INVALID_ARGUMENT,
   "raftarium: expected hashedPassword to be a scrypt hash made by a node, got another format " +
@@ -184,7 +179,7 @@ export class AuthService {
    * not checked, because it may have expired.
    */
   #authenticate(): Implementation["authenticate"] {
-    const { requests, writes, staleNode } = this.#parts;
+    const { requests, writes, staleNode, requireLeader } = this.#parts;
     return (call, done) => {
       const request = new Rpc(requests, Auth.method.authenticate, call, done);
       request.start(() => ({ description: "log in", write: false, serializable: false }));
@@ -193,7 +188,7 @@ export class AuthService {
       // timing out, and a retry would start again at the end of the password queue.
       request.deadlineMs = Infinity;
       const stopWaiting = staleNode.track(call, (error, cause) =>
-        request.fail(cause === "stale" ? error : NO_LEADER),
+        request.fail(cause === "stale" ? error : requireLeader.turnAwayLogin(call)),
       );
       call.onClose(stopWaiting);
       writes.dispatcher.read(request, () => {

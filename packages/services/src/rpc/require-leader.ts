@@ -7,15 +7,20 @@ import type { DescService } from "@bufbuild/protobuf";
 import { LeaderlessTimer } from "@raftarium/node";
 import type { NodeApi } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
-import { withPrecheck } from "@raftarium/protocol/rpc";
+import { Status, withPrecheck } from "@raftarium/protocol/rpc";
 import type { Call, ServerStreamCall, ServiceHandlers, RpcError } from "@raftarium/protocol/rpc";
-import { failureOf, exclusionErrorOf } from "../base/errors.ts";
+import { failed, failureOf, exclusionErrorOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 import { requiresLeader, type StaleNodeCheck } from "./stale-node.ts";
 import type { Cancel } from "../base/event-loop.ts";
 
 /** The interval at which the node checks whether it has a leader. */
 const POLL_INTERVAL_MS = 500;
+/** etcd's Go client retries this without limit, unlike "etcdserver: no leader". */
+const CANNOT_LOG_IN = failed(
+  Status.UNAVAILABLE,
+  "raftarium: cannot log in, because this node has no leader; use another node",
+);
 
 /** The checks that send a waiting call to another node. */
 export interface FailoverChecks {
@@ -27,6 +32,8 @@ export class RequireLeaderCheck {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
   readonly #staleNode: StaleNodeCheck;
+  /** The connections whose waiting login was ended since this node lost its leader. */
+  readonly #turnedAwayPeers = new Set<string>();
   readonly #leaderless = new LeaderlessTimer();
   readonly close: Cancel;
   #isLeaderlessTooLong = false;
@@ -47,7 +54,7 @@ export class RequireLeaderCheck {
   wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
     return withPrecheck(service, handlers, (method) => (call) => {
       if (!requiresLeader(call)) return;
-      if (method === Auth.method.authenticate) this.#admitLogin();
+      if (method === Auth.method.authenticate) this.#admitLogin(call);
       else this.#admit(call, method.methodKind !== "unary");
     });
   }
@@ -56,6 +63,12 @@ export class RequireLeaderCheck {
   isStranded(call: Call): boolean {
     if (!this.#isLeaderlessTooLong || !requiresLeader(call)) return false;
     return this.#node.basicStatus().leaderId === null && this.#host.frozen?.() !== true;
+  }
+
+  /** Returns the error that ends a waiting login, and also its retries until there is a leader. */
+  turnAwayLogin({ caller }: Call): RpcError {
+    if (this.#hadLeader) this.#turnedAwayPeers.add(caller.peer);
+    return CANNOT_LOG_IN;
   }
 
   /**
@@ -75,13 +88,13 @@ export class RequireLeaderCheck {
   /**
    * Lets a login wait for a leader, as a stream does. etcd's Go client logs in before it reopens a
    * stream, using that stream's headers, and ends its watches if the login keeps failing. A login
-   * therefore waits during an election, and also after a restart, when etcd would not accept the
-   * connection yet.
+   * is therefore admitted during an election, and also after a restart, when etcd would not accept
+   * the connection yet.
    * @throws RpcError if this node lost its leader too long ago
    */
-  #admitLogin(): void {
-    const isMissing = this.#isLeaderlessTooLong && this.#node.basicStatus().leaderId === null;
-    if (isMissing && this.#hadLeader && this.#host.frozen?.() !== true) throw this.#noLeaderError();
+  #admitLogin(call: Call): void {
+    if (!this.#hadLeader || !this.isStranded(call)) return;
+    throw this.#turnedAwayPeers.has(call.caller.peer) ? CANNOT_LOG_IN : this.#noLeaderError();
   }
 
   #poll(): void {
@@ -89,6 +102,7 @@ export class RequireLeaderCheck {
     const { leaderId } = this.#node.basicStatus();
     this.#staleNode.poll(POLL_INTERVAL_MS, leaderId !== null);
     this.#hadLeader ||= leaderId !== null;
+    if (leaderId !== null) this.#turnedAwayPeers.clear();
     this.#isLeaderlessTooLong = this.#leaderless.update(
       leaderId,
       POLL_INTERVAL_MS,
