@@ -246,7 +246,7 @@ test("a held watch request starts after the writes that were made meanwhile", as
     .toMatchObject([
       { startRevision: 0, headerRevision: Number(header?.revision), requireLeader: true },
     ]);
-  expect(state.responses).toMatchObject([{ created: true }]);
+  await expect.poll(() => state.responses).toMatchObject([{ created: true }]);
 });
 
 test("a watch from a past revision is confirmed with the current revision, as in etcd", async () => {
