@@ -8,6 +8,7 @@ import { mkdtempSync } from "node:fs";
 import { connect as connectHttp2 } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { createClient, type Interceptor } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { NodeConnection } from "@raftarium/client/node-connection";
@@ -122,12 +123,12 @@ async function newClient(nodeId = followerId()) {
 
 test("a watcher that is closed as jetcd does it is not reported as a rejected call", async () => {
   const { id, transport, kv } = await newClient();
-  async function* requests() {
-    yield { requestUnion: { case: "createRequest", value: { key: bytes("closed") } } } as const;
-    yield { requestUnion: { case: "cancelRequest", value: {} } } as const;
-  }
-  const responses = createClient(Watch, transport).watch(requests());
-  await expect(Array.fromAsync(responses)).rejects.toThrow("watch canceled");
+  const requests = Readable.from([
+    { requestUnion: { case: "createRequest", value: { key: bytes("closed") } } },
+    { requestUnion: { case: "cancelRequest", value: {} } },
+  ]);
+  const responses = Readable.from(createClient(Watch, transport).watch(requests));
+  await expect(responses.toArray()).rejects.toThrow("watch canceled");
   // This rejection is reported no earlier than the end of the stream.
   await expect(kv.put({})).rejects.toThrow("key is not provided");
   await expect

@@ -29,7 +29,7 @@ function makeStale(node: ServedNode): void {
 
 /** Waits until the node has checked its leader and its freshness `count` more times. */
 async function awaitPolls(node: ServedNode, count: number): Promise<void> {
-  const { pollFreshness } = node.api;
+  const pollFreshness = node.api.pollFreshness?.bind(node.api);
   const poll = vi.fn(() => pollFreshness?.());
   node.api.pollFreshness = poll as never;
   await expect.poll(() => poll.mock.calls.length).toBeGreaterThanOrEqual(count);
