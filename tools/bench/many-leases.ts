@@ -18,7 +18,7 @@ const MEASURED_MS = 15_000;
 export interface LeasesResult {
   readonly leaseCount: number;
   /** The leader's CPU usage as a percentage of one core. */
-  readonly processorPercent: number;
+  readonly cpuPercent: number;
   readonly writesPerSecond: number;
 }
 
@@ -46,12 +46,12 @@ export async function measureLeases(
       const { pid } = (await members())[0]!;
       const startUs = cpuTimeUs(pid);
       await sleep(MEASURED_MS);
-      return { leaseCount, processorPercent: (cpuTimeUs(pid) - startUs) / MEASURED_MS / 10 };
+      return { leaseCount, cpuPercent: (cpuTimeUs(pid) - startUs) / MEASURED_MS / 10 };
     });
     results.push(result);
     log(
       `${name}: with ${leaseCount} leases and ${result.writesPerSecond.toFixed(0)} grants/s, ` +
-        `the leader used ${result.processorPercent.toFixed(1)} % of a core`,
+        `the leader used ${result.cpuPercent.toFixed(1)} % of a core`,
     );
   }
   return results;

@@ -1,8 +1,11 @@
 /** Sends requests at a fixed rate in the background of a measurement. */
 
+/** Without this limit, a slow host would build up a backlog that dominates the measurement. */
+const IN_FLIGHT_MAX = 32;
+
 /**
- * Calls `send` at a fixed rate, without waiting for responses, until `measure` ends. Adds the
- * achieved rate to the result, so that failed requests are visible.
+ * Calls `send` at a fixed rate until `measure` ends. Adds the achieved rate to the result, so that
+ * failed or delayed requests are visible.
  */
 export async function withSteadyLoad<Result extends object>(
   perSecond: number,
@@ -12,14 +15,13 @@ export async function withSteadyLoad<Result extends object>(
   const startMs = performance.now();
   const elapsedSeconds = (): number => (performance.now() - startMs) / 1000;
   const outcomes: Promise<boolean>[] = [];
+  let settledCount = 0;
   const timer = setInterval(() => {
-    while (outcomes.length < elapsedSeconds() * perSecond)
-      outcomes.push(
-        send(outcomes.length).then(
-          () => true,
-          () => false,
-        ),
-      );
+    const dueCount = Math.min(elapsedSeconds() * perSecond, settledCount + IN_FLIGHT_MAX);
+    while (outcomes.length < dueCount) {
+      const response = send(outcomes.length).finally(() => (settledCount += 1));
+      outcomes.push(response.then(() => true).catch(() => false));
+    }
   }, 1000 / perSecond);
   const result = await measure().finally(() => clearInterval(timer));
   const seconds = elapsedSeconds();
