@@ -70,5 +70,6 @@ function progressOf({ now, log }: Core, peer: Progress): PeerProgress {
     recentlyActive: peer.isActive(now),
     lastHeardTick: peer.lastHeardTick,
     gettingOn: peer.isGettingOn(now, log.lastIndex),
+    lagging: peer.isLagging(now, log.lastIndex),
   };
 }
