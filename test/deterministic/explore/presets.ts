@@ -198,6 +198,13 @@ export const READS_MEMBERS_PRESET: Preset = {
   start: TWO_AND_A_LEARNER,
 };
 
+export const READS_LATE_PRESET: Preset = {
+  name: "reads-late",
+  description: "a second read while a follower repeats its ReadIndex request",
+  bounds: { ...ONE_READ, terms: 1, timeouts: 0, reads: 2, ticks: 6, inFlight: 2 },
+  start: DEFAULT_LEADER,
+};
+
 export const PRESETS: readonly Preset[] = [
   EVERYTHING_PRESET,
   ELECTIONS_PRESET,
@@ -215,4 +222,5 @@ export const PRESETS: readonly Preset[] = [
   READS_PRE_VOTE_PRESET,
   READS_SNAPSHOT_PRESET,
   READS_MEMBERS_PRESET,
+  READS_LATE_PRESET,
 ];
