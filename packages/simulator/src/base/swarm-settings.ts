@@ -187,6 +187,8 @@ export interface Swarm extends NodeSettings {
   readonly network: NetworkSettings;
   /** The bandwidth of each link, also after healing. By default, it is unlimited. */
   readonly linkBytesPerSecond?: number;
+  /** The round trip that healed links keep. By default, they are fast. */
+  readonly healedRoundTripMs?: number;
   /** Number of unread messages at which a stream applies backpressure. */
   readonly unreadMax: number;
   /** Maximum number of messages queued for a stream that is under backpressure. */

@@ -16,6 +16,8 @@ export interface LeaseHolderPorts {
   readonly nodeOf: (attempt: number) => number | null;
   /** Returns true if the next renewal should use a keep-alive stream. */
   readonly usesStream?: () => boolean;
+  /** Returns the round trip between the leader and a quorum, if the client knows it. */
+  readonly roundTripMs?: () => number;
 }
 
 export interface LeaseHolderListener {
@@ -120,9 +122,11 @@ export class LeaseHolder {
   }
 
   #plan(): CallPlan {
-    const { nodeOf, fleet } = this.#ports;
+    const { nodeOf, fleet, roundTripMs } = this.#ports;
     const timeoutMs = this.#ttlUs / 1000;
-    const times = { timeoutMs, attemptMs: timeoutMs / 4, retryMs: RETRY_MS, attemptsMax: Infinity };
+    // A renewal can take two round trips, because it waits for the read round that is in flight.
+    const attemptMs = Math.max(timeoutMs / 4, 2.5 * (roundTripMs?.() ?? 0));
+    const times = { timeoutMs, attemptMs, retryMs: RETRY_MS, attemptsMax: Infinity };
     return { kind: "repeatable", nodeOf, nodeCount: fleet.all.length, ...times };
   }
 

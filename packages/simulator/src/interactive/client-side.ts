@@ -1,9 +1,8 @@
 /** The part of an interactive cluster that only requests need: its clients and the nodes' services. */
 import { OPERATOR_HEADER } from "@raftarium/protocol/headers";
-import type { VirtualClientPorts } from "../clients/virtual-client.ts";
 import { OPERATOR_KEY, startServer } from "../server/virtual-server.ts";
 import { InteractiveClient } from "./client.ts";
-import { LongLivedClients } from "./long-lived-clients.ts";
+import { LongLivedClients, type LongLivedClientPorts } from "./long-lived-clients.ts";
 import { createMaintenance } from "./maintenance.ts";
 import type { ClusterServices } from "./options.ts";
 import { createSimulatedSteadyWriter } from "./steady-writer.ts";
@@ -19,7 +18,7 @@ export interface ClientSide {
 export type ClientSideFactory = typeof createClientSide;
 
 export function createClientSide(
-  given: VirtualClientPorts,
+  given: LongLivedClientPorts,
   emit: ClusterServices["emit"],
 ): ClientSide {
   // The cluster may be a copy of one that has auth enabled.

@@ -2,5 +2,5 @@
 export { createRng } from "../base/rng.ts";
 export type { RaftStatus } from "@raftarium/raft";
 export { GroundTruth } from "./truth.ts";
-export { ObservedCluster } from "./observed-cluster.ts";
+export { ObservedCluster, PUT_REQUEST } from "./observed-cluster.ts";
 export { SessionDriver } from "./session-driver.ts";
