@@ -16,7 +16,7 @@ export interface LeaseHolderPorts {
   readonly nodeOf: (attempt: number) => number | null;
   /** Returns true if the next renewal should use a keep-alive stream. */
   readonly usesStream?: () => boolean;
-  /** Returns the round trip between the leader and a quorum, if the client knows it. */
+  /** Returns the time that link faults add to a round trip between the leader and a quorum. */
   readonly roundTripMs?: () => number;
 }
 
@@ -29,6 +29,7 @@ export interface LeaseHolderListener {
 
 const RENEWALS_PER_TTL = 3;
 const RETRY_MS = 200;
+const PAUSE_US_MIN = 50_000;
 
 export class LeaseHolder {
   readonly id: bigint;
@@ -94,12 +95,21 @@ export class LeaseHolder {
     for (const message of [request, request, null]) stream.send(message);
   }
 
+  /** A renewal can wait for three read rounds before its own. The fifth round trip is a margin. */
+  #renewalMsMax(): number {
+    return 5 * (this.#ports.roundTripMs?.() ?? 0);
+  }
+
   #scheduleRenewal(): void {
-    this.#ports.timeline.after(Math.round(this.#ttlUs / RENEWALS_PER_TTL), () => {
-      if (!this.isHolding) return;
-      if (this.isPaused) this.#scheduleRenewal();
-      else this.renew(() => this.#scheduleRenewal());
-    });
+    const slackUs = Math.max(PAUSE_US_MIN, this.#ttlUs - 1000 * this.#renewalMsMax());
+    this.#ports.timeline.after(
+      Math.round(Math.min(this.#ttlUs / RENEWALS_PER_TTL, slackUs)),
+      () => {
+        if (!this.isHolding) return;
+        if (this.isPaused) this.#scheduleRenewal();
+        else this.renew(() => this.#scheduleRenewal());
+      },
+    );
   }
 
   /**
@@ -122,10 +132,9 @@ export class LeaseHolder {
   }
 
   #plan(): CallPlan {
-    const { nodeOf, fleet, roundTripMs } = this.#ports;
+    const { nodeOf, fleet } = this.#ports;
     const timeoutMs = this.#ttlUs / 1000;
-    // A renewal can take two round trips, because it waits for the read round that is in flight.
-    const attemptMs = Math.max(timeoutMs / 4, 2.5 * (roundTripMs?.() ?? 0));
+    const attemptMs = Math.max(timeoutMs / 4, this.#renewalMsMax());
     const times = { timeoutMs, attemptMs, retryMs: RETRY_MS, attemptsMax: Infinity };
     return { kind: "repeatable", nodeOf, nodeCount: fleet.all.length, ...times };
   }

@@ -1,4 +1,5 @@
 /** Tests the long-lived watch and lock clients of an interactive cluster. */
+import { NO_LINK_FAULT } from "@raftarium/faults";
 import type { ClientFaultAction, ClusterAction, LongLivedClient } from "@raftarium/faults";
 import { clientById, createFold, locksOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
@@ -6,12 +7,12 @@ import { SimulatedCluster } from "./index.ts";
 
 const SECOND = 1_000_000;
 
-function createCluster() {
+function createCluster(nodeCount = 3) {
   const fold = createFold();
   const notifications: string[] = [];
   const cluster = new SimulatedCluster({
     seed: 7,
-    nodeCount: 3,
+    nodeCount,
     onObservation(observation) {
       fold.apply(observation);
       const { nodeId, body } = observation;
@@ -86,6 +87,26 @@ test("a lock passes to the next waiter when its holder pauses for longer than th
   client("second", "leave");
   run(1);
   expect(holders()).toEqual([]);
+});
+
+test.each([
+  [0, "paused"],
+  [100, "paused"],
+  [200, "running"],
+])("contenders keep their leases with a delay of %i ms and a %s leader", (delayMs, health) => {
+  const { cluster, run, client, queue } = createCluster(5);
+  for (const source of cluster.nodeIds)
+    for (const target of cluster.nodeIds.filter((id) => id !== source))
+      cluster.act({ kind: "link", link: { ...NO_LINK_FAULT, source, target, delayMs } });
+  const names = ["first", "second", "third"];
+  for (const [at, name] of names.entries()) {
+    client(name, "lock", "jobs", at + 1);
+    run(0.5);
+  }
+  run(2);
+  if (health === "paused") cluster.act({ kind: "pause", nodeId: cluster.leaderId! });
+  run(7);
+  expect(queue()).toEqual(names);
 });
 
 test("a lock client's requests carry its name, and its renewals carry its lease ID", () => {
