@@ -5,6 +5,7 @@ import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
 import { useSettingChange } from "../ui/use-setting-change.ts";
 import { NumberSelect, formatDelay, formatRate } from "../ui/number-select.tsx";
+import { ONE_LINK_DELAYS_MS, ONE_LINK_LOSSES } from "../ui/offered-values.ts";
 import { announce } from "../state/announcements.ts";
 import { useTimeline } from "../state/hooks.ts";
 import { FloatingBox, type AnchorRect } from "../ui/floating.tsx";
@@ -15,9 +16,6 @@ interface LinkPopoverProps {
   readonly anchor: AnchorRect;
   readonly onClose: () => void;
 }
-
-const DELAYS_MS = [0, 5, 20, 50, 100, 200, 500, 1000];
-const LOSSES = [0, 0.05, 0.1, 0.3, 0.5, 0.9];
 
 interface DirectionProps {
   readonly source: number;
@@ -46,7 +44,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
       <NumberSelect
         label="Delay"
         name={`Delay ${name}`}
-        values={DELAYS_MS}
+        values={ONE_LINK_DELAYS_MS}
         value={fault.delayMs}
         format={formatDelay}
         onChange={(delayMs) => onChange({ delayMs })}
@@ -54,7 +52,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
       <NumberSelect
         label="Loss"
         name={`Loss ${name}`}
-        values={LOSSES}
+        values={ONE_LINK_LOSSES}
         value={fault.dropRate}
         format={formatRate}
         onChange={(dropRate) => onChange({ dropRate })}
