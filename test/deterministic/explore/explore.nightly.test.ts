@@ -23,6 +23,7 @@ import {
   CHECK_QUORUM_PRESET,
   FIVE_VOTERS_PRESET,
   PRE_VOTE_PRESET,
+  READS_LATE_PRESET,
   READS_MEMBERS_PRESET,
   READS_PRE_VOTE_PRESET,
   READS_PRESET,
@@ -60,6 +61,7 @@ const SMALLER: readonly (readonly [
   [READS_PRE_VOTE_PRESET, {}, 25_000],
   [READS_SNAPSHOT_PRESET, {}, 180_000],
   [READS_MEMBERS_PRESET, {}, 10_000],
+  [READS_LATE_PRESET, {}, 300_000],
 ];
 
 describe("model checking of the other presets", () => {
@@ -162,6 +164,12 @@ describe("model checking of the tie-break, and of reads with other features", ()
       ],
       READS_SNAPSHOT_PRESET,
       /releases a read at index 2, but has applied only 0/,
+    ],
+    [
+      "a late ReadIndex response serves a newer read",
+      MUTANTS.find(({ bug }) => bug.includes("earlier ReadIndex request"))!.patches,
+      READS_LATE_PRESET,
+      /confirms a read without a response to a ReadIndex request/,
     ],
     [
       "a learner's ReadIndex request confirms the leader",

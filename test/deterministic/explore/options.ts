@@ -39,7 +39,7 @@ bounds of that preset. Where shown, "any" removes the bound.
   --changes N         membership changes (for example with --world members)
   --transfers N       leadership transfers
   --snapshots N       snapshots that nodes take
-  --ticks N           clock ticks, one node after the other (with --world check-quorum or leases)
+  --ticks N           clock ticks, one node after the other (with a --world that has ticks)
   --in-flight N       messages in flight at once (default: 4)
   --slow-disks        complete writes in separate steps, so that a crash can lose them
   --pre-vote          enable PreVote in every preset
