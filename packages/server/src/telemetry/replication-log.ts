@@ -23,8 +23,8 @@ export function createReplicationLog(
     log.warn(
       { peerIds: slow.map(({ nodeId }) => nodeId), uncommittedEntries: lastIndex - commitIndex },
       "writes take longer than the request timeout to commit, because this leader's uplink, or the " +
-        "links or disks of these followers, are too slow for the load; write less, or stop this " +
-        "node if only its uplink is slow",
+        "links or disks of these followers, are too slow for the load; write less, lower " +
+        "limits.uncommittedBytesMax, or stop this node if only its uplink is slow",
     );
   };
 }
