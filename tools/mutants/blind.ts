@@ -355,9 +355,7 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     // A node leads again and revokes a lease by its old expiry time, although the holder renewed
     // it with the leader in between.
     packageName: "kv",
-    patches: [
-      { file: "lease/lessor.ts", from: "      this.#timers = new WeakMap();\n", to: "" },
-    ],
+    patches: [{ file: "lease/lessor.ts", from: "      this.#timers = new WeakMap();\n", to: "" }],
   },
   {
     bug: "a key stays attached to its lease after a put without a lease",

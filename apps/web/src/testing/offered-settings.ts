@@ -33,27 +33,28 @@ const setTiming =
     timing: { ...timing, ...update(ms, timing) },
   });
 
-/** The page offers a heartbeat only below the election timeout, so each setter makes room first. */
-function listTimingSettings(): Setting[] {
-  const withTimeout = (ms: number, now: RaftTiming): Partial<RaftTiming> => ({
-    heartbeatMs:
-      ms > now.heartbeatMs ? now.heartbeatMs : offered.HEARTBEATS_MS.findLast((one) => one < ms)!,
-    electionTimeoutMinMs: ms,
-    electionTimeoutMaxMs: ms + now.electionTimeoutMaxMs - now.electionTimeoutMinMs,
-  });
-  const withHeartbeat = (ms: number, now: RaftTiming): Partial<RaftTiming> => ({
-    ...withTimeout(
-      Math.max(
-        now.electionTimeoutMinMs,
-        offered.TIMEOUTS_MS.find((one) => one > ms)!,
-      ),
-      now,
+// The page offers a heartbeat only below the election timeout, so each adjusts the other.
+const withTimeout = (ms: number, now: RaftTiming): Partial<RaftTiming> => ({
+  heartbeatMs:
+    ms > now.heartbeatMs ? now.heartbeatMs : offered.HEARTBEATS_MS.findLast((one) => one < ms)!,
+  electionTimeoutMinMs: ms,
+  electionTimeoutMaxMs: ms + now.electionTimeoutMaxMs - now.electionTimeoutMinMs,
+});
+const withHeartbeat = (ms: number, now: RaftTiming): Partial<RaftTiming> => ({
+  ...withTimeout(
+    Math.max(
+      now.electionTimeoutMinMs,
+      offered.TIMEOUTS_MS.find((one) => one > ms)!,
     ),
-    heartbeatMs: ms,
-  });
-  const withRange = (ms: number, now: RaftTiming): Partial<RaftTiming> => ({
-    electionTimeoutMaxMs: now.electionTimeoutMinMs + ms,
-  });
+    now,
+  ),
+  heartbeatMs: ms,
+});
+const withRange = (ms: number, now: RaftTiming): Partial<RaftTiming> => ({
+  electionTimeoutMaxMs: now.electionTimeoutMinMs + ms,
+});
+
+function listTimingSettings(): Setting[] {
   const { heartbeatMs, electionTimeoutMinMs: minMs, electionTimeoutMaxMs: maxMs } = DEFAULT_TIMING;
   const basicElections = setTiming(() => ({ preVote: false, checkQuorum: false }));
   return [
@@ -64,11 +65,22 @@ function listTimingSettings(): Setting[] {
   ];
 }
 
+const onAllLinks = (control: string, field: LinkSetting, values: readonly number[]): Setting[] =>
+  listValues(control, values, 0, (value, view) => setOnAllLinks(view, field, value));
+
+const onHost = (role: string, nodeId: number): Setting[] =>
+  HOST_FAULTS.flatMap((fault) => {
+    const { title, values, decode } = fault.dropdown;
+    // The other values stand for a disk that is healthy, full or failing.
+    const working = values.filter((value) => value > 0);
+    return listValues(`${title} of the ${role}`, working, 1, (value) =>
+      hostFaultAction(fault, nodeId, decode(value)),
+    );
+  });
+
 /** Lists each value other than the default. Node 1 leads, and the last node is the tested follower. */
 export function listSettings(nodeCount: number): Setting[] {
   const nodeIds = Array.from({ length: nodeCount }, (_, at) => at + 1);
-  const onAllLinks = (control: string, field: LinkSetting, values: readonly number[]): Setting[] =>
-    listValues(control, values, 0, (value, view) => setOnAllLinks(view, field, value));
   const onOneLink = (control: string, field: LinkSetting, values: readonly number[]): Setting[] =>
     listValues(control, values, 0, (value, { links }) => {
       const fault = links.get(linkKey(nodeCount, LEADER_ID)) ?? NO_LINK_FAULT;
@@ -76,15 +88,6 @@ export function listSettings(nodeCount: number): Setting[] {
         kind: "link",
         link: { ...fault, source: nodeCount, target: LEADER_ID, [field]: value },
       };
-    });
-  const onHost = (role: string, nodeId: number): Setting[] =>
-    HOST_FAULTS.flatMap((fault) => {
-      const { title, values, decode } = fault.dropdown;
-      // The other values stand for a disk that is healthy, full or failing.
-      const working = values.filter((value) => value > 0);
-      return listValues(`${title} of the ${role}`, working, 1, (value) =>
-        hostFaultAction(fault, nodeId, decode(value)),
-      );
     });
   return [
     ...listTimingSettings(),
