@@ -73,7 +73,7 @@ test("a lesson replaces the playground at once", async () => {
   });
   await page.route("**/*.js", (route) => download.then(() => route.fallback()));
   await link.click();
-  expect(await page.locator(".page").count()).toBe(0);
+  await nodeButton(5).waitFor({ state: "detached" });
   finishDownload();
   await page.getByText("Lesson 1 of").waitFor();
   expect(await page.getByRole("link", { name: "Exit lesson" }).getAttribute("href")).toBe(".");

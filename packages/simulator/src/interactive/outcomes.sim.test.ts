@@ -31,6 +31,14 @@ test("a crashed node shows its stale value and the write that it missed", () => 
   expect(said(b)).toBe("fruit = pear (stale); missed plum; 1 entry behind");
 });
 
+test("a mark has a shorter form only if it would repeat the node's value", () => {
+  const { sim, leaderId, a, put } = start();
+  const shorten = (nodeId: number) => nodeOutcomesOf(sim.view)[nodeId - 1]!.mark?.belowValue?.[0];
+  expect([leaderId, a].map(shorten)).toEqual(["committed, acknowledged by 3 nodes", "applied"]);
+  put("7");
+  expect([leaderId, a].map(shorten)).toEqual([undefined, undefined]);
+});
+
 test("a follower tells an entry that is only in its log from an applied value", () => {
   const { sim, leaderId, a, b, put, said } = start();
   sim.act({ kind: "links", links: [a, b].map((source) => ({ ...CUT, source, target: leaderId })) });
