@@ -88,7 +88,7 @@ for (const signal of ["SIGSTOP", "SIGKILL", "SIGTERM"] as const) {
       const holder = unwrap(await acquire(healthy));
       const turn = acquire(connectTo(servers));
       await expect.poll(readQueue).toHaveLength(2);
-      return { name, holder, turn, readQueue };
+      return { name, holder, turn, readQueue, formerQueue: await readQueue() };
     }
     // With the short TTL, a renewal notices a pause first, and with the long one, a ping does.
     const waiters = await Promise.all(
@@ -106,9 +106,11 @@ for (const signal of ["SIGSTOP", "SIGKILL", "SIGTERM"] as const) {
       follower.etcdProcess.child.kill("SIGCONT");
       await expect.poll(() => countEndedWaits(follower)).toBe(waiters.length);
     }
-    for (const { name, turn, readQueue } of waiters) {
+    for (const { name, turn, readQueue, formerQueue } of waiters) {
       const { fence, lost } = unwrap(await turn);
       expect([await readQueue(), lost.aborted], name).toEqual([[fence], false]);
+      // The resumed member's deletion can be lost, as with etcd 3.4, which would hide a reused key.
+      expect(formerQueue, name).not.toContain(fence);
     }
   });
 }
