@@ -93,3 +93,19 @@ test("a write fails without being sent if the password is wrong", async () => {
   expect(await clientOf("guess").put({ key })).toMatchObject(failure);
   expect(state.puts).toEqual([]);
 });
+
+test("a write is unknown if its connection fails with the same error as a login", async () => {
+  const lost = new ConnectError("PING timed out", Code.Unavailable);
+  const unary = vi
+    .fn<() => Promise<never>>()
+    .mockRejectedValueOnce(lost)
+    .mockResolvedValueOnce({ message: { token: "token" } } as never)
+    .mockRejectedValue(lost);
+  const client = createRaftClient({
+    endpoints: [{ name: "a", transport: { unary, stream: unary } }],
+    user: { name: "ann", password: "secret" },
+  });
+  // The first attempt ends at the login, and the second one sends the put.
+  const put = await client.put({ key }, { attemptsMax: 3 });
+  expect(put).toMatchObject({ outcome: "unknown", attempts: 2 });
+});
