@@ -21,9 +21,8 @@ test.each([
   ["grpc: received message larger than max (3000011 vs. 2097152)", "failed"],
   ["grpc: trying to send message larger than max (3000011 vs. 2097152)", "unknown"],
 ])("a write that ends with '%s' counts as %s", (details, outcome) => {
-  expect(outcomeOfAttempt({ code: Status.RESOURCE_EXHAUSTED, details, trailers: {} })).toBe(
-    outcome,
-  );
+  const error = { code: Status.RESOURCE_EXHAUSTED, details, trailers: {} };
+  expect(outcomeOfAttempt(error, () => 3_000_011)).toBe(outcome);
 });
 
 test.each(["UNAVAILABLE", "FAILED_PRECONDITION"] as const)(

@@ -63,10 +63,18 @@ const REJECTION_CODES: ReadonlySet<Status> = new Set([
 /**
  * Returns whether a write attempt that ended with `error` definitely failed or has an unknown
  * outcome.
+ *
+ * @param measureRequest returns the size of the encoded request in bytes
  */
-export function outcomeOfAttempt(error: AttemptError): "failed" | "unknown" {
+export function outcomeOfAttempt(
+  error: AttemptError,
+  measureRequest?: () => number,
+): "failed" | "unknown" {
   const outcome = error.trailers[OUTCOME_HEADER];
   if (outcome === "failed" || outcome === "unknown") return outcome;
+  // A proxy that uses grpc-go has the same error for the response of a write that was applied.
+  const bytes = /^grpc: received message larger than max \((\d+)/.exec(error.details)?.[1];
+  if (bytes !== undefined && Number(bytes) !== measureRequest?.()) return "unknown";
   if (error.isUnprocessed === true || isTooLargeForNode(error) || isFromLearner(error))
     return "failed";
   return REJECTION_CODES.has(error.code) ? "failed" : "unknown";
@@ -92,9 +100,8 @@ export function isFromLearner({ details }: { readonly details?: string }): boole
 }
 
 /**
- * Returns true if grpc-js or grpc-go rejected the request for its size. No handler ran, so the
- * trailers carry no outcome. Connect uses a different message for a response that is too large for
- * the client.
+ * Returns true if grpc-js or grpc-go rejected a message for its size, in which case the trailers
+ * carry no outcome. Connect uses a different error for a response that is too large for the client.
  */
 function isTooLargeForNode(error: AttemptError): boolean {
   return (
