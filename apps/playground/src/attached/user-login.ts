@@ -81,7 +81,9 @@ export class UserLogin {
       if (request.stream) return withToken(this.#token ?? "");
       const logIn: Authenticate = (user) =>
         authenticate(user, request.signal).catch((reason: unknown) => {
-          const error = ConnectError.from(reason);
+          // The error is copied, because all calls of a lost connection share it.
+          const { rawMessage, code, metadata, cause } = ConnectError.from(reason);
+          const error = new ConnectError(rawMessage, code, metadata, [], cause);
           // The login failed, so the original request was certainly not applied.
           error.metadata.set(OUTCOME_HEADER, "failed");
           throw error;
