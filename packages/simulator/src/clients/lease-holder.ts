@@ -30,6 +30,8 @@ export interface LeaseHolderListener {
 const RENEWALS_PER_TTL = 3;
 const RETRY_MS = 200;
 const PAUSE_US_MIN = 50_000;
+/** Up to this round trip, renewals need no extra time, which would change the runs of released links. */
+const FAST_ROUND_TRIP_MS_MAX = 200;
 
 export class LeaseHolder {
   readonly id: bigint;
@@ -97,7 +99,8 @@ export class LeaseHolder {
 
   /** A renewal can wait for three read rounds before its own. The fifth round trip is a margin. */
   #renewalMsMax(): number {
-    return 5 * (this.#ports.roundTripMs?.() ?? 0);
+    const roundTripMs = this.#ports.roundTripMs?.() ?? 0;
+    return roundTripMs > FAST_ROUND_TRIP_MS_MAX ? 5 * roundTripMs : 0;
   }
 
   #scheduleRenewal(): void {
@@ -120,7 +123,9 @@ export class LeaseHolder {
     this.#sendRenewal((isRenewed) => {
       if (isRenewed) renewed();
       if (!this.isHolding) return;
-      if (isRenewed || this.#ports.timeline.nowUs() < this.aliveUntilUs) return alive();
+      // On slow links, one attempt at a failed leader can last the whole TTL, which a new leader resets.
+      const giveUpUs = this.aliveUntilUs + 1000 * this.#renewalMsMax();
+      if (isRenewed || this.#ports.timeline.nowUs() < giveUpUs) return alive();
       this.isHolding = false;
       this.#listener.lost();
     });

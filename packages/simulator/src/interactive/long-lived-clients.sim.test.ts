@@ -93,6 +93,7 @@ test.each([
   [0, "paused"],
   [100, "paused"],
   [200, "running"],
+  [200, "paused"],
 ])("contenders keep their leases with a delay of %i ms and a %s leader", (delayMs, health) => {
   const { cluster, run, client, queue } = createCluster(5);
   for (const source of cluster.nodeIds)
