@@ -1,11 +1,13 @@
 /** Tests that no control overlaps another or is cut off on a laptop, in a newcomer's first states. */
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
+import { sampleInCi } from "../../support/repetitions.ts";
 import { boxesOf, findOverlaps, isInView, type Box } from "./bounding-boxes.ts";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
 
 const openPage = setUpSitePages();
 
+const NODE_COUNTS = sampleInCi([9, 5, 3], 3);
 const LAPTOPS = [
   { width: 1440, height: 900 },
   { width: 1366, height: 768 },
@@ -43,7 +45,7 @@ async function expectTidy(page: Page, state: string): Promise<void> {
   }
 }
 
-test.each([3, 5, 9])("with %i nodes, no control overlaps or is cut off", async (count) => {
+test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async (count) => {
   const page = await openPage();
   const click = (name: string | RegExp) => buttonOf(page, name).click();
   const openTab = (name: string) => page.getByRole("tab", { name }).click();
