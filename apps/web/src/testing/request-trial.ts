@@ -47,9 +47,9 @@ function tryLock(sim: ObservedCluster, followerId: number): boolean {
   sim.run(2.5);
   const areAlive = countContenders() === 2;
   act("first", "leave", LEADER_ID);
-  const isPassedOn = isHeld && areAlive && waitFor(sim, () => countReads("second") > 1);
+  const gotTurn = isHeld && areAlive && waitFor(sim, () => countReads("second") > 1);
   act("second", "leave", followerId);
-  return isPassedOn;
+  return gotTurn;
 }
 
 /** Returns the kinds of request that fail, or `leader` if the cluster does not keep a leader that commits. */
