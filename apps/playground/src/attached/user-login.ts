@@ -1,17 +1,17 @@
 /** The login of `attach --user`, whose token is shared by the connections to all nodes. */
-import { ConnectError, type Interceptor } from "@connectrpc/connect";
+import type { Interceptor } from "@connectrpc/connect";
 import {
   AUTH_FAILED_ERROR,
   AUTH_NOT_ENABLED_ERROR,
   LoginFallback,
   MISSING_TOKEN_ERROR,
   STALE_TOKEN_ERRORS,
+  copyAsFailed,
   nodeMessageOf,
   type ClientUser,
   type LoginCredentials,
 } from "@raftarium/client/login";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
-import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 
 /** Calls `Auth.Authenticate` at the node that the request is for. */
 type Authenticate = (user: LoginCredentials) => Promise<{ readonly token: string }>;
@@ -81,12 +81,7 @@ export class UserLogin {
       if (request.stream) return withToken(this.#token ?? "");
       const logIn: Authenticate = (user) =>
         authenticate(user, request.signal).catch((reason: unknown) => {
-          // The error is copied, because all calls of a lost connection share it.
-          const { rawMessage, code, metadata, cause } = ConnectError.from(reason);
-          const error = new ConnectError(rawMessage, code, metadata, [], cause);
-          // The login failed, so the original request was certainly not applied.
-          error.metadata.set(OUTCOME_HEADER, "failed");
-          throw error;
+          throw copyAsFailed(reason);
         });
       if (this.#token === undefined) await this.#logIn(logIn);
       return this.send(withToken, logIn);
