@@ -105,3 +105,20 @@ test("Back shows the cluster of each earlier step, even after a reload, and the 
   expect(await finished.innerText()).toContain("Log replication");
   expect(await button("Lessons").boundingBox()).toEqual(position);
 });
+
+test("a put in frozen time offers to let time run only on a narrow screen", async () => {
+  const laptop = { width: 1280, height: 720 };
+  const phone = { width: 390, height: 844 };
+  await page.setViewportSize(phone);
+  await visit("?simulate=42&at=2");
+  await button("Unfreeze").waitFor();
+  await button("Put").click();
+  await button("Let time run").waitFor();
+  await page.setViewportSize(laptop);
+  await button("Let time run").waitFor({ state: "detached" });
+  await page.setViewportSize(phone);
+  await button("Let time run").click();
+  const result = page.getByRole("region", { name: "Result" });
+  await expect.poll(() => result.innerText()).toContain("Committed");
+  await page.setViewportSize(laptop);
+});

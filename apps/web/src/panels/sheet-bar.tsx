@@ -1,7 +1,7 @@
 /** On narrow screens, this bar's buttons open panels as bottom sheets over the cluster diagram. */
 import { Button } from "../ui/button.tsx";
 import { useDismiss } from "../ui/escape.ts";
-import { useMediaQuery, useStore } from "../state/hooks.ts";
+import { useIsNarrow, useStore } from "../state/hooks.ts";
 import { openPanelsStore, useTabs } from "../state/open-panels.ts";
 
 const closeTab = (): void => openPanelsStore.change({ logOpen: false });
@@ -10,7 +10,7 @@ const closeTape = (): void => openPanelsStore.change({ tapeOpen: false });
 export function SheetBar() {
   const { logOpen, tapeOpen, tab } = useStore(openPanelsStore);
   const tabs = useTabs();
-  const hasSheets = useMediaQuery("(max-width: 860px)");
+  const hasSheets = useIsNarrow();
   const tabPosition = tabs.findIndex(([each]) => each === tab) + 1;
   useDismiss(closeTab, `.sheet-bar > :nth-child(${tabPosition})`, hasSheets && logOpen);
   useDismiss(closeTape, ".sheet-bar > :last-child", hasSheets && tapeOpen);

@@ -2,9 +2,10 @@
 import type { RequestLine } from "@raftarium/narration";
 import { proposalsOf, type ClusterView } from "@raftarium/observer";
 import { combineResults } from "../../commands/types.ts";
-import { useCommands } from "../../state/hooks.ts";
+import { useCommands, useIsNarrow } from "../../state/hooks.ts";
 import type { TrackedRequest } from "../../state/page-requests.ts";
 import { Button } from "../../ui/button.tsx";
+import { reportResult } from "../../ui/notices.tsx";
 import { useCommandClick } from "../../ui/use-command-click.ts";
 import { remedyFor } from "./remedy.ts";
 
@@ -18,6 +19,7 @@ export interface RequestProps {
 export default function RemedyButton({ line, view, tracked }: RequestProps) {
   const commands = useCommands();
   const click = useCommandClick();
+  const isNarrow = useIsNarrow();
   const request = view.requests.get(line.id);
   // A node may still hold a request after its client has given up.
   const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
@@ -32,6 +34,9 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
     view,
     holderIds.filter((id) => typeof id === "number"),
   );
+  // On a narrow screen, Unfreeze has scrolled out of view.
+  if (remedy === null && view.frozen && isNarrow)
+    return <Button onClick={() => reportResult(commands.thaw())}>Let time run</Button>;
   if (remedy === null) return null;
   const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
   return <Button onClick={(event) => click(event, repair)}>{remedy.label}</Button>;

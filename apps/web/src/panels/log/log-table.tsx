@@ -18,7 +18,7 @@ import { announce } from "../../state/announcements.ts";
 import { isSlide } from "../../state/framed.ts";
 import { Tooltip } from "../../ui/tooltip.tsx";
 import { uiStore, type EntryRef } from "../../state/ui.ts";
-import { useThrottledView, useMediaQuery, useSelector } from "../../state/hooks.ts";
+import { useThrottledView, useIsNarrow, useSelector } from "../../state/hooks.ts";
 import { describeEntry, logTableOf, SNAPSHOT_COLUMNS, type LogTable } from "./log-model.ts";
 import { ACTIVE_CELL_ID, HeaderRow, LogTableRow, type VisibleRange } from "./log-row.tsx";
 import { cellWidthFor, logSizesFor, type LogSizes } from "./log-sizes.ts";
@@ -203,7 +203,7 @@ function useCellSelection(view: ClusterView, table: LogTable, reveal: (index: nu
 
 /** Returns true if the table is shown in a bottom sheet, whose height follows the rows. */
 function useIsSheet(): boolean {
-  return useMediaQuery("(max-width: 860px)") && !isSlide();
+  return useIsNarrow() && !isSlide();
 }
 
 export function LogGrid() {
