@@ -26,6 +26,11 @@ export const NARROW_WINDOW_BYTES = 65_535;
  * because a server spends a scarce window on its oldest streams.
  */
 export const RESPONSE_CONNECTION_WINDOW_BYTES = 2 ** 31 - 1;
+/**
+ * Stream ids end at 2³¹ (RFC 9113, section 5.1.1), after which node:http2 fails each request but keeps
+ * the connection. Beyond this id, only requests that need the same connection still use it.
+ */
+export const STREAM_ID_MAX = 2 ** 31 - 2 ** 24;
 
 /**
  * Returns the stream window of a client's connection, whose busy watches share two wide windows.

@@ -1,9 +1,11 @@
-/** Starts test servers on free loopback ports. */
+/** Starts test servers on free loopback ports, and ages the connections to them. */
 import { once } from "node:events";
+import http2 from "node:http2";
+import { syncBuiltinESMExports } from "node:module";
 import type { AddressInfo, Server as NetServer } from "node:net";
 import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
-import { onTestFinished } from "vitest";
+import { onTestFinished, vi } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
 import { FastPath, RequestBudget, createAdmission } from "../index.ts";
 import type { ServiceHandlers } from "../index.ts";
@@ -36,4 +38,19 @@ export async function servePuts(
   new FastPath(server, createAdmission({ messageBytesMax, budget })).add(KV, handlers);
   onTestFinished(() => server.forceShutdown());
   return { server, address: await bindGrpcServer(server), budget };
+}
+
+/** Returns a function that sets the next stream id of the connections that were opened since this call. */
+export function controlStreamIds(): (id: number) => void {
+  const connect = vi.spyOn(http2, "connect");
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    connect.mockRestore();
+    syncBuiltinESMExports();
+  });
+  return (id) => {
+    // This method is undocumented, but the alternative is to send a billion requests.
+    for (const { value } of connect.mock.results)
+      (value as { setNextStreamID(id: number): void }).setNextStreamID(id);
+  };
 }
