@@ -7,7 +7,7 @@ import { createRaftClient } from "./client.ts";
 import type { Endpoint } from "./calls.ts";
 import { deferred } from "./http2-channel.ts";
 import { NO_RESPONSE_MESSAGE } from "./outcome.ts";
-import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
+import { withoutTimeout, useAttemptClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
 
@@ -117,10 +117,10 @@ describe("writes", () => {
 
   test("a write fails definitely if every endpoint rejects it until the timeout", async () => {
     const { endpoints, calls } = scripted({ a: noLeader, b: noLeader });
-    useSteppingClock();
+    useAttemptClock(calls);
     const result = await clientOf(endpoints.map(withoutTimeout), 50).put({ key: KEY });
     expect(result).toMatchObject({ outcome: "failed", message: "etcdserver: no leader" });
-    expect(calls.length).toBeGreaterThan(2);
+    expect(calls).toHaveLength(50);
   });
 
   test("a write is not retried if the retry delay would exceed the deadline", async () => {
@@ -179,10 +179,10 @@ test("a call fails before its timeout only if all its endpoints were removed fro
 });
 
 test("a call fails after connectMs if no endpoint accepts a connection", async () => {
-  const unary = (): Promise<never> => {
+  const unary = vi.fn((): Promise<never> => {
     const cause = Object.assign(new Error("refused"), { syscall: "connect" });
     return Promise.reject(new ConnectError("refused", Code.Unavailable, {}, undefined, cause));
-  };
+  });
   const transport = { unary } as unknown as Transport;
   const names = ["a", "b"];
   const client = createRaftClient({
@@ -191,11 +191,9 @@ test("a call fails after connectMs if no endpoint accepts a connection", async (
     connectMs: 20,
     retryMs: 1,
   });
-  const readMs = useSteppingClock();
+  useAttemptClock(unary.mock.calls);
   const result = await client.put({ key: KEY });
-  expect(result).toMatchObject({ outcome: "failed", message: "refused" });
-  expect((result as { attempts: number }).attempts).toBeGreaterThan(2);
-  expect(readMs()).toBeLessThan(30);
+  expect(result).toMatchObject({ outcome: "failed", message: "refused", attempts: 20 });
 });
 
 describe("reads", () => {

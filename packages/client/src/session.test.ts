@@ -5,7 +5,7 @@ import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
 import { createRaftClient } from "./client.ts";
 import { openSession, type WriteSession } from "./session.ts";
-import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
+import { withoutTimeout, useAttemptClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
 
@@ -94,7 +94,7 @@ describe("writes of a session", () => {
 
   test("a session write that times out after an indeterminate attempt has an unknown outcome", async () => {
     const server = node(["lost", ...Array.from({ length: 1000 }, () => "no leader" as const)]);
-    useSteppingClock();
+    useAttemptClock(server.headers);
     const session = await sessionOn(server, 100);
     expect(await session.put({ key: KEY })).toMatchObject({
       outcome: "unknown",
@@ -140,8 +140,9 @@ describe("writes of a session", () => {
   });
 
   test("a write that is always overtaken fails at its deadline", async () => {
-    useSteppingClock();
-    const session = await sessionOn(node(Array.from({ length: 1000 }, () => "discarded")), 100);
+    const server = node(Array.from({ length: 1000 }, () => "discarded"));
+    useAttemptClock(server.headers);
+    const session = await sessionOn(server, 100);
     expect(await session.put({ key: KEY })).toMatchObject({
       outcome: "failed",
       code: "already exists",

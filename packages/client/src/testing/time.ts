@@ -4,15 +4,12 @@ import { onTestFinished, vi } from "vitest";
 import type { Endpoint } from "../calls.ts";
 
 /**
- * Makes `performance.now()` advance by one millisecond per call until the test ends, so that
- * several attempts fit before a deadline even on a slow host. Returns a function that reads the
- * clock without advancing it.
+ * Makes `performance.now()` advance by one millisecond for each item of `attempts` until the test
+ * ends. Reading the clock does not advance it, because the timers of earlier tests read it too.
  */
-export function useSteppingClock(): () => number {
-  let nowMs = 0;
-  const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 1));
+export function useAttemptClock(attempts: readonly unknown[]): void {
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => attempts.length);
   onTestFinished(() => clock.mockRestore());
-  return () => nowMs;
 }
 
 /** Wraps an endpoint so that it ignores the timeout of each attempt. */
