@@ -72,7 +72,6 @@ export function withoutLastStep(
   for (let atUs = -1; atUs < cluster.nowUs && cluster.nowUs < endUs;) {
     atUs = cluster.nowUs;
     cluster.nextListed();
-    cluster.settle();
     if (cluster.nowUs === endUs) return { run, atUs };
   }
   return null;
