@@ -1,7 +1,7 @@
 /** Tests the signing and expiry of the built-in auth tokens. */
 import { expect, test } from "vitest";
 import { createKv, encodeCommand, type AuthRequest } from "@raftarium/kv";
-import { BuiltInTokenProvider } from "@raftarium/services";
+import { Authenticator, BuiltInTokenProvider } from "@raftarium/services";
 import { createCryptography } from "./cryptography.ts";
 
 const MINUTE_MS = 60_000;
@@ -98,4 +98,47 @@ test("a node stops sharing the use of a token once it has expired", () => {
   expect(nodes[0].uses()).toHaveLength(1);
   clock.nowMs = 5 * MINUTE_MS;
   expect(nodes[0].uses()).toEqual([]);
+});
+
+test("a follower forwards one token a second, which is valid for 299 to 300 seconds", () => {
+  const { kv, change, clock, nodes } = createFixture();
+  change("enable", { secret: "signs" });
+  const loop = { wallMs: () => clock.nowMs } as never;
+  const follower = new Authenticator(kv, { crypto: createCryptography(), loop });
+  const login = follower.issueToken(kv.users().get("root")!);
+  const forwarded = new Set<string>();
+  for (clock.nowMs = 1000; clock.nowMs < 4000; clock.nowMs += 37)
+    forwarded.add(follower.forwardingToken({ caller: { header: () => login } as never })!);
+  expect(forwarded.size).toBe(3);
+  const last = [...forwarded].at(-1)!;
+  clock.nowMs = 3999 + 299_000;
+  expect(nodes[0].read(last)).toMatchObject({ name: "root" });
+  clock.nowMs = 3000 + 300_000;
+  expect(nodes[1].read(last)).toBe(null);
+});
+
+test("a full cache evicts a token without changing when it expires", () => {
+  const { kv, clock } = createFixture();
+  let verifiedCount = 0;
+  const crypto = {
+    ...createCryptography(),
+    hmacSha256: () => new Uint8Array(1),
+    isEqual: () => (verifiedCount += 1) > 0,
+  };
+  const node = new BuiltInTokenProvider(
+    () => kv.users(),
+    crypto,
+    () => clock.nowMs,
+  );
+  const [active, idle] = [node.sign(kv.users().get("root")!), node.sign("cluster")];
+  clock.nowMs = 4 * MINUTE_MS;
+  for (const token of [active, idle, active]) node.read(token);
+  expect(verifiedCount).toBe(2);
+  for (let since = 0; since < 50_000; since += 1) node.read(node.sign({ name: "other", since }));
+  verifiedCount = 0;
+  clock.nowMs = 9 * MINUTE_MS - 1;
+  expect(node.read(active)).not.toBe(null);
+  expect(verifiedCount).toBe(1);
+  clock.nowMs += 1;
+  expect(node.read(idle)).toBe(null);
 });

@@ -119,7 +119,7 @@ export class Authenticator {
     const principal = this.authenticate(call);
     // Forward the client's original token, because this node may not yet know that auth is enabled.
     if (principal instanceof RpcError || principal === "nobody") return tokenIn(call);
-    return this.tokens.sign(principal);
+    return this.tokens.signForForwarding(principal);
   }
 
   #resolve(call: CallWithCredentials): Principal | RpcError {

@@ -21,6 +21,11 @@ const SHARED_AFTER_MS = 10_000;
  * shares a stream with Raft messages.
  */
 const SHARED_USES_MAX = 40_000;
+/**
+ * The cache is trimmed to `SHARED_USES_MAX` each second, and at this size. An evicted token is
+ * verified again, and its idle time then counts from its creation or its last shared use.
+ */
+const CACHED_TOKENS_MAX = 50_000;
 const DIGEST_BYTES = 16;
 
 export interface TokenUse {
@@ -43,6 +48,7 @@ export class BuiltInTokenProvider {
   readonly #cache = new Map<string, VerifiedToken>();
   /** The time of the last use at any node, by the token's digest. */
   readonly #sharedUseMs = new Map<string, number>();
+  #trimmedMs = -Infinity;
 
   constructor(users: () => AuthStore, crypto: Cryptography, nowMs: () => number) {
     this.#crypto = crypto;
@@ -54,10 +60,15 @@ export class BuiltInTokenProvider {
    * Issues a token. Tokens for "cluster" are used only between nodes, such as for a playground's
    * requests.
    */
-  sign(principal: Exclude<Principal, "nobody">): string {
+  sign(principal: Exclude<Principal, "nobody">, issuedMs: number = this.#nowMs()): string {
     const { name, since } = principal === "cluster" ? { name: "", since: 0 } : principal;
-    const payload = base64Encode(bytesOf(JSON.stringify([name, since, this.#nowMs()])), "url");
+    const payload = base64Encode(bytesOf(JSON.stringify([name, since, issuedMs])), "url");
     return `${payload}.${signatureOf(this.#crypto, payload, this.#users().secret)}`;
+  }
+
+  /** Issues the same token for all of a principal's calls in a second, because the leader caches it. */
+  signForForwarding(principal: Exclude<Principal, "nobody">): string {
+    return this.sign(principal, Math.floor(this.#nowMs() / USE_RESOLUTION_MS) * USE_RESOLUTION_MS);
   }
 
   /**
@@ -81,15 +92,23 @@ export class BuiltInTokenProvider {
       }
       this.#cache.delete(token);
       this.#cache.set(token, { ...found, usedMs: nowMs });
-      for (const [other, { usedMs }] of this.#cache) {
-        if (nowMs - usedMs < IDLE_TTL_MS) break;
-        this.#cache.delete(other);
-      }
+      this.#trimCache(nowMs);
     }
     const { principal } = found;
     const isValid =
       typeof principal === "string" || this.#users().get(principal.name)?.since === principal.since;
     return isValid ? principal : null;
+  }
+
+  /** Evicts tokens in batches, because each iteration of a Map walks over its deleted entries. */
+  #trimCache(nowMs: number): void {
+    const isDue = Math.abs(nowMs - this.#trimmedMs) >= USE_RESOLUTION_MS;
+    if (!isDue && this.#cache.size <= CACHED_TOKENS_MAX) return;
+    this.#trimmedMs = nowMs;
+    for (const [token, { usedMs }] of this.#cache) {
+      if (nowMs - usedMs < IDLE_TTL_MS && this.#cache.size <= SHARED_USES_MAX) break;
+      this.#cache.delete(token);
+    }
   }
 
   /** Lists the unexpired uses that this node has seen or learned of. */
