@@ -12,13 +12,19 @@ export interface ListLink<Value> {
  * elements alive until the next full garbage collection, for the reason that `SequenceMap` gives.
  */
 export class LinkedList<Value extends object> {
+  #first: ListLink<Value> | null = null;
   #last: ListLink<Value> | null = null;
   size = 0;
+
+  get first(): Value | null {
+    return this.#first?.value ?? null;
+  }
 
   /** Returns the link to pass to `remove`. */
   add(value: Value): ListLink<Value> {
     const link = { value, previous: this.#last, next: null };
     if (this.#last !== null) this.#last.next = link;
+    else this.#first = link;
     this.#last = link;
     this.size += 1;
     return link;
@@ -28,6 +34,7 @@ export class LinkedList<Value extends object> {
     const { value, previous, next } = link;
     if (value === null) return;
     if (previous !== null) previous.next = next;
+    else this.#first = next;
     if (next !== null) next.previous = previous;
     else this.#last = previous;
     // A removed link in the old generation must not keep younger ones alive.
@@ -38,7 +45,7 @@ export class LinkedList<Value extends object> {
   /** Visits the current elements, oldest first, except those that are removed in the meantime. */
   forEach(visit: (value: Value) => void): void {
     const links: ListLink<Value>[] = [];
-    for (let link = this.#last; link !== null; link = link.previous) links.push(link);
-    for (const { value } of links.toReversed()) if (value !== null) visit(value);
+    for (let link = this.#first; link !== null; link = link.next) links.push(link);
+    for (const { value } of links) if (value !== null) visit(value);
   }
 }

@@ -1,9 +1,11 @@
-/** Tests which proposals the embedded client repeats. */
+/** Tests which proposals the embedded client repeats, and how it queues them. */
 import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import { Status, pathOf, type RpcError, type UnaryMethod } from "@raftarium/protocol/rpc";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { ERROR_MESSAGES, failed, indeterminateErrorOf } from "../base/errors.ts";
+import type { RaftError } from "./errors.ts";
+import { LinkedList } from "./linked-list.ts";
 import { LocalClient } from "./local-client.ts";
 
 const { propose: method } = StateMachineService.method;
@@ -65,4 +67,72 @@ test("a proposal that may have taken effect is not repeated in a new session", (
 test("a proposal is repeated in its session if the leader is overloaded", () => {
   const overloaded = failed(Status.RESOURCE_EXHAUSTED, ERROR_MESSAGES.tooManyRequests);
   expect(propose([overloaded])).toEqual({ sessions: [1, 1], ends: [{ outcome: "ok" }] });
+});
+
+/** Creates node 1 with room for two proposals in flight. Its request for a session gets no response. */
+function createQueue(leaderId: number | null) {
+  const state = { leaderId, nowMs: 0 };
+  const status = () => ({
+    id: 1,
+    leaderId: state.leaderId,
+    role: state.leaderId === 1 ? "leader" : "follower",
+    configuration: { voters: [1, 2], votersOutgoing: [], learners: [] },
+  });
+  const every = vi.fn((_intervalMs: number, _task: () => void) => () => {});
+  const inFlight: ((outcome: object) => void)[] = [];
+  const client = new LocalClient({
+    node: { basicStatus: status, status },
+    host: { loop: { nowMs: () => state.nowMs, every }, observing: () => false },
+    methods: new Map([[pathOf(SessionService.method.openSession), { handle() {} }]]),
+    coordinator: { propose: (_command: Uint8Array, done: () => void) => inFlight.push(done) },
+    timeoutMs: 1000,
+    bytesMax: 2,
+  } as never);
+  /** The position of each applied proposal, or its error code, in the order in which they ended. */
+  const ends: (number | string)[] = [];
+  const message = { command: Uint8Array.of(1) };
+  return {
+    state,
+    ends,
+    add: (timeouts: readonly number[]) =>
+      timeouts.forEach((timeoutMs, position) =>
+        client.call({ kind: "proposal", action: "propose", method, message }, { timeoutMs })(
+          () => ends.push(position),
+          (error) => ends.push((error as RaftError).code),
+        ),
+      ),
+    applyNext: () => inFlight.shift()!({ kind: "applied" }),
+    tickAt: (nowMs: number) => {
+      state.nowMs = nowMs;
+      every.mock.lastCall![1]();
+    },
+  };
+}
+
+test("a burst keeps its order, and the timer visits it only when a deadline is due", () => {
+  const { add, applyNext, tickAt, ends } = createQueue(1);
+  const scan = vi.spyOn(LinkedList.prototype, "forEach");
+  onTestFinished(() => scan.mockRestore());
+  add([1000, 1000, 1000, 1000, 1000, 40, 1000, 80]);
+  for (let nowMs = 20; nowMs <= 120; nowMs += 20) {
+    tickAt(nowMs);
+    applyNext();
+  }
+  expect(ends).toEqual([0, "overloaded", 1, 2, "overloaded", 3, 4, 6]);
+  expect(scan).toHaveBeenCalledTimes(2);
+});
+
+test.each([
+  ["only for earlier proposals", 1, 1, ["timeout", "timeout", "overloaded"]],
+  ["for a leader", null, null, ["no-leader", "no-leader", "no-leader"]],
+  ["for a leader that came late", null, 1, ["timeout", "timeout", "no-leader"]],
+  ["at a leader that stepped down", 1, null, ["timeout", "timeout", "no-leader"]],
+  ["for a session from a silent leader", 2, 2, ["no-leader", "no-leader", "no-leader"]],
+])("the error code of an expired proposal says that it waited %s", (_, first, second, codes) => {
+  const { add, tickAt, state, ends } = createQueue(first);
+  add([1000, 1000, 1000]);
+  state.leaderId = second;
+  tickAt(980);
+  tickAt(1000);
+  expect(ends).toEqual(codes);
 });
