@@ -1,8 +1,12 @@
 /** Tests which voters count as unregistered, and how excluded peers are reported. */
 import type { RaftStatus } from "@raftarium/node";
 import { foundingConfiguration } from "@raftarium/node";
-import { expect, test } from "vitest";
-import { unregisteredVoters, withExcludedPeers } from "./registration-log.ts";
+import { expect, test, vi } from "vitest";
+import {
+  createRegistrationLog,
+  unregisteredVoters,
+  withExcludedPeers,
+} from "./registration-log.ts";
 
 const members = { voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} };
 
@@ -26,6 +30,19 @@ test("a voter is unregistered until it has reported its directory id and stored 
   const registered = { ...members, identities };
   expect(unregisteredVoters(leader(registered, { 2: reported, 3: stored }))).toEqual([2]);
   expect(unregisteredVoters(leader(registered, { 2: stored, 3: stored }))).toEqual([]);
+});
+
+test("a settled leader warns about an added voter that stays unregistered for the grace period", () => {
+  const log = { info: vi.fn<() => void>(), warn: vi.fn<() => void>() };
+  const report = createRegistrationLog(log);
+  const identities = { clusterId: 11, directories: { 1: 11, 2: 12 } };
+  const peers = { 2: { directoryId: 12, matchIndex: 5 } };
+  const settled = leader({ ...members, voters: [1, 2], identities }, peers);
+  const grown = { ...leader({ ...members, identities }, peers), configurationIndex: 5 };
+  for (let second = 0; second < 30; second++) report(second < 20 ? settled : grown, second * 1000);
+  expect(log.warn).not.toHaveBeenCalled();
+  for (let second = 30; second < 60; second++) report(grown, second * 1000);
+  expect(log.warn.mock.calls).toEqual([[{ nodeIds: [3] }, expect.stringContaining("undetected")]]);
 });
 
 test("a connected peer with a mismatched directory id is reported as unreachable", () => {
