@@ -51,9 +51,12 @@ test("nodes change their addresses in each documented way, and a stale copy that
   // Move all nodes at once, with every member's new address in all files.
   await cluster.stop("node-1", "moved-2", "node-3");
   peers = await unusedPeerAddresses(1, 2, 3);
-  for (const [at, name] of ["node-1", "moved-2", "node-3"].entries()) {
-    await cluster.start({ id: at + 1, address: peers[at + 1]!, name, peers });
-  }
+  await cluster.start({ id: 1, address: peers[1]!, name: "node-1", peers });
+  await cluster.start({ id: 2, address: peers[2]!, name: "moved-2", peers });
+  await expect
+    .poll(() => cluster.raftarium("client", "--endpoints", peers[1]!, "status"))
+    .toMatch(/Node 1 has no leader: .* every voter must run/);
+  await cluster.start({ id: 3, address: peers[3]!, name: "node-3", peers });
   await cluster.expectServing(peers);
 
   // Switch all files to host names for the same addresses, so that each node has two valid

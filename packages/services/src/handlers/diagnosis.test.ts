@@ -29,3 +29,11 @@ test("the diagnosis of a node without a leader describes the state of the electi
     "Node 1 asks for votes: it has 1 of the 3 that it needs",
   );
 });
+
+test("a pending move replaces the state of the election, but not a problem of the node's disk", () => {
+  const move = "every voter must run";
+  expect(diagnoseLocally(NODE, [], 0, move)).toBe("Node 1 has no leader: every voter must run");
+  expect(diagnoseLocally({ ...NODE, waitingSinceUs: 0 }, [], 2_100_000, move)).toBe(
+    "Node 1 waits for its disk, 2.1 s",
+  );
+});

@@ -25,11 +25,13 @@ const CUT = {
  * Returns the diagnosis as a sentence, or null if this node knows of no problem.
  *
  * @param inactivePeers on a leader, the peers that have not responded recently
+ * @param pendingMove explains a move that needs all votes, and replaces the count toward a quorum
  */
 export function diagnoseLocally(
   view: NodeView,
   inactivePeers: readonly number[],
   nowUs: number,
+  pendingMove: string | null = null,
 ): string | null {
   const { nodeId, configuration, role, leaderId } = view;
   const fold = createFold();
@@ -44,12 +46,10 @@ export function diagnoseLocally(
   emit(0, { kind: "links-changed", links });
   const diagnosis = diagnoseNode(fold.snapshot(), nodeId);
   if (diagnosis === null || diagnosis.kind === "few-copies") return null;
+  const isOwnProblem = diagnosis.kind === "disk-waits" || diagnosis.kind === "excluded";
+  if (pendingMove !== null && !isOwnProblem) return `Node ${nodeId} has no leader: ${pendingMove}`;
   // A follower does not know the state of other nodes, so it reports only its own problems.
   const follows = role !== "leader" && leaderId !== null;
-  if (
-    diagnosis.kind === "learns" ||
-    (follows && diagnosis.kind !== "disk-waits" && diagnosis.kind !== "excluded")
-  )
-    return null;
+  if (diagnosis.kind === "learns" || (follows && !isOwnProblem)) return null;
   return formatDiagnosis(diagnosis, nowUs);
 }

@@ -12,7 +12,7 @@ import { ERROR_MESSAGES, failed, kvFailure } from "../base/errors.ts";
 import { differenceText } from "../replica/reports.ts";
 import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
-import { unexpectedAddressText } from "../base/membership.ts";
+import { awaitedVotersText, unexpectedAddressText } from "../base/membership.ts";
 import { snapshotHandler } from "./snapshot-stream.ts";
 import { diagnoseLocally } from "./diagnosis.ts";
 import { pollUntil } from "../base/event-loop.ts";
@@ -119,7 +119,7 @@ function statusOf(
   const misplaced = unexpectedAddressText(status);
   const diagnosis =
     misplaced === null
-      ? diagnoseLocally(node.view(true), inactivePeers, host.nowUs())
+      ? diagnoseLocally(node.view(true), inactivePeers, host.nowUs(), awaitedVotersText(status))
       : `Node ${id} ${misplaced}`;
   const difference = hosted.kind === "custom" ? differenceText(hosted.node, hosted.replica) : null;
   const dbSize = host.diskBytes();
