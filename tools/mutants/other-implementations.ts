@@ -83,8 +83,8 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "replication.ts",
-        from: "    progress.isGettingOn(core.now, lastIndex)",
-        to: "    progress.isGettingOn(-Infinity, lastIndex)",
+        from: "    progress.isCaughtUp(core.now, lastIndex)",
+        to: "    progress.isCaughtUp(-Infinity, lastIndex)",
       },
     ],
   },

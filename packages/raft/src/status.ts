@@ -69,7 +69,7 @@ function progressOf({ now, log }: Core, peer: Progress): PeerProgress {
     directoryId: peer.directoryId,
     recentlyActive: peer.isActive(now),
     lastHeardTick: peer.lastHeardTick,
-    gettingOn: peer.isGettingOn(now, log.lastIndex),
+    gettingOn: peer.isCaughtUp(now, log.lastIndex),
     lagging: peer.isLagging(now, log.lastIndex),
   };
 }

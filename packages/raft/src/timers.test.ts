@@ -29,7 +29,7 @@ describe("waitsFor", () => {
 });
 
 describe("changing timeouts at run time", () => {
-  const times = { heartbeatTicks: 2, electionTicksMin: 50, electionTicksMax: 50 };
+  const times = { heartbeatTicks: 7, electionTicksMin: 50, electionTicksMax: 50 };
 
   test("new election and heartbeat timeouts take effect immediately", () => {
     const node = new Driver(optionsFor(1));
@@ -37,7 +37,7 @@ describe("changing timeouts at run time", () => {
     expect(node.raft.waitsFor().timerTicks).toBe(50);
     const leader = new Driver(optionsFor(1)).lead(2, 3);
     leader.raft.step({ kind: "times", times });
-    expect(leader.raft.waitsFor().timerTicks).toBeLessThanOrEqual(2);
+    expect(leader.raft.waitsFor().timerTicks).toBe(7);
   });
 
   test("the `times` input, which changes the timeouts, can also disable PreVote", () => {
