@@ -16,7 +16,7 @@ export function formatRpcError(error: unknown, description?: string): string {
   // A node that lacks an API, such as KV with a custom state machine, sends the outcome header and
   // its own message. Use the generic message only for other `Unimplemented` errors.
   if (code === Code.Unimplemented && !metadata.has(OUTCOME_HEADER))
-    return `${prefix}this is not built yet`;
+    return `${prefix}the server does not support this request`;
   const message = rawMessage.trim();
   if (message === "") return `${prefix}${Code[code] ?? "it failed"}`;
   // Add the name of the operation to the errors that lack it: those from the client library, which
