@@ -6,6 +6,8 @@ import { codeList } from "./markdown.ts";
 const EXPORT_LIST = /^export (type )?\{([^}]*)\}/gm;
 /** The comment that precedes the deprecated exports of an entry point. */
 const DEPRECATED = "// Deprecated aliases";
+/** A comment such as `// For hosts: …` begins a group of exports. */
+const GROUP_START = /^\/\/ (?=For \w+:)/m;
 
 function exportsOf(source: string): { readonly name: string; readonly isType: boolean }[] {
   return [...source.matchAll(EXPORT_LIST)].flatMap(([, type, list = ""]) =>
@@ -25,11 +27,11 @@ function sectionOf(file: string, source: string): string {
     );
   }
   const [current = "", deprecated = ""] = source.split(DEPRECATED);
-  const lists = {
-    Values: exportsOf(current).filter(({ isType }) => !isType),
-    "Deprecated aliases": exportsOf(deprecated),
-  };
-  const items = Object.entries(lists)
+  const groups = current.split(GROUP_START).map((group) => {
+    const title = /^For \w+/.exec(group)?.[0] ?? "Values";
+    return [title, exportsOf(group).filter(({ isType }) => !isType)] as const;
+  });
+  const items = [...groups, ["Deprecated aliases", exportsOf(deprecated)] as const]
     .filter(([, list]) => list.length > 0)
     .map(([title, list]) => {
       const names = list.map(({ name }) => name).toSorted((a, b) => a.localeCompare(b, "en"));
