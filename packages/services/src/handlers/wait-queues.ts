@@ -54,6 +54,8 @@ export class WaitQueues {
   readonly #staleNode: StaleNodeCheck;
   /** The calls that were ended because this node is stale or has no leader. */
   readonly #moved = new WeakSet<Call>();
+  /** The calls whose last read has failed. */
+  readonly #blocked = new WeakSet<Call>();
   /** The wake-up functions of the calls that wait for a change. */
   readonly #waiting = new Set<() => void>();
   /** The calls that have seen a change and wait for their turn to continue. */
@@ -118,11 +120,13 @@ export class WaitQueues {
     let stopTracking = ignore;
     try {
       return yield* waitFor<Result>((resolve, reject) => {
-        stopTracking = this.#staleNode.track(call, ({ details, code }, cause) => {
+        const end = ({ details, code }: RpcError, cause: "stale" | "leaderless"): void => {
           this.#moved.add(call);
           // The outcome is unknown, because the caller's entry stays in the queue for its retry.
           reject(cause === "stale" ? unknown(details, code, cause) : NO_LEADER);
-        });
+        };
+        const isBlocked = (): boolean => this.#blocked.has(call);
+        stopTracking = this.#staleNode.track(call, end, { isBlocked });
         spawn(wait, resolve, reject);
       });
     } finally {
@@ -226,9 +230,13 @@ export class WaitQueues {
     for (;;) {
       this.assertActive(call);
       try {
-        return yield* callInternally(KV.method.range, this.#kv.range, toRangeRequest(range), outer);
+        const request = toRangeRequest(range);
+        const found = yield* callInternally(KV.method.range, this.#kv.range, request, outer);
+        this.#blocked.delete(call);
+        return found;
       } catch (error) {
         if ((error as RpcError).code !== Status.UNAVAILABLE) throw error;
+        this.#blocked.add(call);
         yield* sleep(this.#host.loop, RETRY_DELAY_MS);
       }
     }
