@@ -14,7 +14,7 @@ import type { ConnectionIdentity } from "./connection.ts";
 import type { RequestDecoder } from "./decoding/decoder.ts";
 import { IDENTITY_HEADER } from "./http2-streams.ts";
 import { addService, type ServiceImplementation } from "./service.ts";
-import { toStatusError } from "./status-error.ts";
+import { toGrpcJsError } from "./status-error.ts";
 
 /**
  * The most general grpc-js call type. Each handler's own type exposes only the members that its
@@ -33,7 +33,7 @@ export function addHandlers<S extends DescService>(
     const handle = handlerOf(handlers, method);
     const adapt = (call: NativeCall, done: Respond<unknown>): void =>
       handle(new GrpcJsCall(call), (error, response) =>
-        done(error && toStatusError(error), response),
+        done(error && toGrpcJsError(error), response),
       );
     return [method.localName, adapt];
   });
@@ -89,7 +89,7 @@ class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, C
   end(error?: RpcError): void {
     if (this.#call.writableEnded) return;
     if (error === undefined) this.#call.end();
-    else this.#call.emit("error", toStatusError(error));
+    else this.#call.emit("error", toGrpcJsError(error));
   }
 
   onRequest(listener: (request: unknown) => void): void {

@@ -235,3 +235,22 @@ test("a handler is notified when the client cancels the call", async () => {
   expect(error.code).toBe(status.CANCELLED);
   await expect.poll(() => cancelled).toHaveBeenCalledWith(true);
 });
+
+test.each([
+  ["a text at the limit", "a".repeat(7168), "a".repeat(7168)],
+  ["a longer text", "a".repeat(7169), `${"a".repeat(7165)}...`],
+  ["a long text with escapes", "😀".repeat(100_000), `${"😀".repeat(597)}...`],
+])("an error with %s keeps its status and its start", async (_title, text, details) => {
+  const error = new StatusError(status.INVALID_ARGUMENT, text);
+  const { dial } = await serve(({ request }, done) => {
+    if (request.prevKv) throw error;
+    done(error);
+  });
+  // grpc-js serves a compressed request itself.
+  for (const client of [dial(), dial({ "grpc.default_compression_algorithm": 2 })]) {
+    for (const prevKv of [false, true]) {
+      const received = await errorOf(callUnary(client, KV.method.put, { key, prevKv }));
+      expect(received).toMatchObject({ code: status.INVALID_ARGUMENT, details });
+    }
+  }
+});
