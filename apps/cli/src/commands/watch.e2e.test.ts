@@ -1,8 +1,12 @@
-/** Tests that the commands that watch say why they print nothing. */
+/** Tests that the commands that watch say why they print nothing, and outlast an outage. */
 import { createServer } from "node:http2";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
+import { Election } from "@raftarium/protocol/election";
+import { KV, Watch } from "@raftarium/protocol/etcd";
 import { Status } from "@raftarium/protocol/rpc";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/run.ts";
 
 test.each(["watch", "elect"])("%s prints each cause of a retry once", async (command) => {
@@ -30,4 +34,43 @@ test.each(["watch", "elect"])("%s prints each cause of a retry once", async (com
     `Cannot watch at ${address} (retrying): stopped`,
     expect.stringContaining("denied"),
   ]);
+});
+
+test("elect prints the leader after an outage, and watches from before that read", async () => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  /** Returns a handler whose first response is an error after the call's deadline. */
+  const afterOutage = (response: object) =>
+    vi
+      .fn(() => response)
+      .mockImplementationOnce(() => {
+        vi.advanceTimersByTime(3_600_000);
+        throw new ConnectError("no leader", Code.Unavailable);
+      });
+  const interrupt = new AbortController();
+  let watched: unknown;
+  const handler = connectNodeAdapter({
+    routes({ service }) {
+      service(KV, { range: afterOutage({ header: { revision: 7n } }) });
+      service(Election, { leader: afterOutage({ kv: { value: Buffer.from("first") } }) });
+      service(Watch, {
+        async *watch(requests) {
+          for await (const { requestUnion } of requests) {
+            watched = requestUnion.value;
+            interrupt.abort();
+            yield {};
+          }
+        },
+      });
+    },
+  });
+  const server = createServer(handler);
+  onTestFinished(() => void server.close());
+  const address = `127.0.0.1:${await listenOnLoopback(server)}`;
+  const { signal } = interrupt;
+  expect(await runCli(["--endpoints", address, "elect", "job"], { signal })).toMatchObject({
+    output: "first\n",
+    stderr: `Cannot watch at ${address} (retrying): no leader\n`,
+  });
+  expect(watched).toMatchObject({ startRevision: 8n });
 });
