@@ -1,13 +1,16 @@
 /** Tests what `close()` ends, and what still works afterward. */
 import { createServer } from "node:http2";
-import type { HandlerContext } from "@connectrpc/connect";
+import { setImmediate } from "node:timers/promises";
+import { createRouterTransport, type HandlerContext } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
-import { KV, Lease, Watch } from "@raftarium/protocol/etcd";
+import { KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { createClient } from "./client.ts";
 import { connectNodes } from "./connect.ts";
 import { holdLease, lock } from "./lease.ts";
+import { NodeConnection } from "./node-connection.ts";
 import { watch } from "./watch.ts";
 
 const key = Uint8Array.of(1);
@@ -76,4 +79,38 @@ test("a client works after close(), until the next close()", async () => {
   close();
   expect(held.value.lost.aborted).toBe(true);
   expect(await held.value.revoke()).toMatchObject({ outcome: "ok" });
+});
+
+test("calls that start just before close() send nothing", async () => {
+  const { client, close } = await connect();
+  await holdLease(client);
+  const request = vi.spyOn(NodeConnection.prototype, "request");
+  onTestFinished(() => request.mockRestore());
+  const pending = [client.put({ key }), watch(client, { key }).next()];
+  close();
+  expect(await Promise.all(pending)).toMatchObject([
+    { outcome: "failed", code: "canceled" },
+    { done: true },
+  ]);
+  expect(request).not.toHaveBeenCalled();
+});
+
+test("close() during the search for the leader prevents a leadership transfer", async () => {
+  const moveLeader = vi.fn(() => ({}));
+  const transport = createRouterTransport(({ service }) => {
+    service(Maintenance, { status: () => ({ leader: 1n, header: { memberId: 1n } }), moveLeader });
+  });
+  let lifetime = new AbortController();
+  async function closeLater(): Promise<void> {
+    await setImmediate();
+    lifetime.abort();
+    lifetime = new AbortController();
+  }
+  const endpoints = [
+    { name: "a", transport },
+    { name: "b", transport, ready: closeLater },
+  ];
+  const client = createClient({ endpoints }, () => lifetime.signal);
+  expect(await client.moveLeader(2n)).toMatchObject({ outcome: "failed", code: "canceled" });
+  expect(moveLeader).not.toHaveBeenCalled();
 });

@@ -1,8 +1,11 @@
 /** Tests how the client logs in and refreshes its auth token. */
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
-import { Auth, KV } from "@raftarium/protocol/etcd";
-import { expect, test, vi } from "vitest";
+import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
+import { Lock } from "@raftarium/protocol/lock";
+import { OUTDATED_TOKEN_ERROR } from "@raftarium/services/client";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
+import { lock } from "./lease.ts";
 
 const key = Uint8Array.of(1);
 
@@ -108,4 +111,98 @@ test("a write is unknown if its connection fails with the same error as a login"
   // The first attempt ends at the login, and the second one sends the put.
   const put = await client.put({ key }, { attemptsMax: 3 });
   expect(put).toMatchObject({ outcome: "unknown", attempts: 2 });
+});
+
+const delay = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Creates a client of a fake node whose steps take fake time. */
+function createTimedClient(password: string | (() => Promise<string>) = "secret") {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const node = { loginMs: 0, callMs: 0, rejection: "", logins: [] as AbortSignal[] };
+  const respond =
+    <Response>(response: Response) =>
+    async (): Promise<Response> => {
+      await delay(node.callMs);
+      if (node.rejection !== "") throw new ConnectError(node.rejection, Code.InvalidArgument);
+      return response;
+    };
+  const transport = createRouterTransport(({ rpc }) => {
+    rpc(Auth.method.authenticate, async (_request, { signal }) => {
+      node.logins.push(signal);
+      await delay(node.loginMs);
+      return { token: "token" };
+    });
+    rpc(KV.method.put, respond({}));
+    rpc(KV.method.range, respond({ kvs: [{}] }));
+    rpc(Lease.method.leaseGrant, respond({ ID: 1n, TTL: 10n }));
+    rpc(Lock.method.lock, respond({}));
+  });
+  const user = { name: "ann", password };
+  return { node, client: createRaftClient({ endpoints: [{ name: "a", transport }], user }) };
+}
+
+test("a write and its login share one deadline", async () => {
+  const { node, client } = createTimedClient();
+  [node.loginMs, node.callMs] = [600, 600];
+  const put = client.put({ key }, { timeoutMs: 1000 });
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(await put).toMatchObject({ outcome: "unknown", code: "deadline exceeded" });
+});
+
+test("the wait for a password counts against neither a lock's deadline nor its lease", async () => {
+  const { node, client } = createTimedClient(() => delay(60_000).then(() => "secret"));
+  node.callMs = 100;
+  const locked = lock(client, key, { timeoutMs: 1000 });
+  await vi.advanceTimersByTimeAsync(61_000);
+  expect(await locked).toMatchObject({ outcome: "ok", value: { lost: { aborted: false } } });
+});
+
+test("an outdated token is replaced with a backoff until the deadline", async () => {
+  const { node, client } = createTimedClient();
+  node.rejection = OUTDATED_TOKEN_ERROR;
+  const short = client.put({ key }, { timeoutMs: 3000 });
+  await vi.advanceTimersByTimeAsync(3000);
+  expect(await short).toMatchObject({ outcome: "failed", code: "deadline exceeded" });
+  expect(node.logins).toHaveLength(9);
+  const long = client.put({ key });
+  await vi.advanceTimersByTimeAsync(5000);
+  node.rejection = "";
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(await long).toMatchObject({ outcome: "ok" });
+});
+
+test("an invalid token is replaced only once", async () => {
+  const { node, client } = createTimedClient();
+  node.rejection = "etcdserver: invalid auth token";
+  const put = client.put({ key });
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(await put).toMatchObject({ outcome: "failed", message: node.rejection });
+  expect(node.logins).toHaveLength(2);
+});
+
+test("a login ends with the last call that waits for it, and takes no call after its first has left", async () => {
+  const { node, client } = createTimedClient();
+  node.loginMs = 60_000;
+  const controllers = [new AbortController(), new AbortController()];
+  const puts = controllers.map(({ signal }) => client.put({ key }, { signal }));
+  await vi.advanceTimersByTimeAsync(1);
+  controllers[0]!.abort();
+  await puts[0];
+  void client.put({ key });
+  await vi.advanceTimersByTimeAsync(1);
+  expect(node.logins).toMatchObject([{ aborted: false }, { aborted: false }]);
+  controllers[1]!.abort();
+  await puts[1];
+  expect(node.logins).toMatchObject([{ aborted: true }, { aborted: false }]);
+});
+
+test("calls that keep timing out at a slow node start at most two logins per timeout", async () => {
+  const { node, client } = createTimedClient();
+  node.loginMs = 60_000;
+  for (let elapsedMs = 0; elapsedMs < 10_000; elapsedMs += 70) {
+    void client.put({ key }, { timeoutMs: 2000 });
+    await vi.advanceTimersByTimeAsync(70);
+  }
+  expect(node.logins.length).toBeLessThanOrEqual(10);
 });

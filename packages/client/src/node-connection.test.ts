@@ -1,10 +1,11 @@
 /** Tests `connectNodes` against nodes that are paused or that close their connections. */
 import { once } from "node:events";
 import { createServer as createHttp2Server, type ServerHttp2Session } from "node:http2";
-import { connect, createServer, type Socket } from "node:net";
+import { connect, createServer, Socket } from "node:net";
 import { listenOnLoopback, servePuts } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectNodes, type ConnectOptions } from "./connect.ts";
+import { NodeConnection } from "./node-connection.ts";
 
 const key = Uint8Array.of(1);
 
@@ -106,6 +107,23 @@ test("a connection that closes with many calls in flight prints no warning", asy
   for (const socket of sockets) socket.destroy();
   for (const put of puts) expect(await put).toMatchObject({ outcome: "unknown" });
   expect(warn).not.toHaveBeenCalled();
+});
+
+test("close() destroys the socket of a node that fell silent after a GOAWAY", async () => {
+  const settings = Buffer.from("000000040000000000", "hex");
+  const goaway = Buffer.from("0000080700000000007fffffff00000000", "hex");
+  const server = createServer({ allowHalfOpen: true }, (socket) => socket.write(settings));
+  const accepted = once(server, "connection");
+  const connection = new NodeConnection(`http://127.0.0.1:${await listenOnLoopback(server)}`);
+  const dial = vi.spyOn(Socket.prototype, "connect");
+  onTestFinished(() => dial.mockRestore());
+  (await connection.request("POST", "/", {}, {})).on("error", () => {});
+  const [far] = (await accepted) as [Socket];
+  onTestFinished(() => void [far.destroy(), server.close()]);
+  far.on("error", () => {}).write(goaway);
+  await expect.poll(() => connection.isDraining).toBe(true);
+  connection.close();
+  expect((dial.mock.contexts[0] as Socket).destroyed).toBe(true);
 });
 
 test("on older versions of Node.js, a response that arrives in one read succeeds", async () => {

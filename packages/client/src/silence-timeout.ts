@@ -1,7 +1,6 @@
 /** A timeout for one attempt of a read, which starts over whenever a part of its response arrives. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { onAbort, type Signal } from "@raftarium/services/client";
-import { TIMERS } from "./coroutines.ts";
+import { onAbort, type Signal, type Timers } from "@raftarium/services/client";
 
 export interface SilenceTimeout {
   /** Aborted after `silenceMs` without progress, after `totalMs`, or with the caller's signal. */
@@ -11,21 +10,22 @@ export interface SilenceTimeout {
 }
 
 export function startSilenceTimeout(
+  timers: Timers,
   silenceMs: number,
   totalMs: number,
   signal: Signal | undefined,
 ): SilenceTimeout {
   const controller = new AbortController();
-  const deadlineMs = TIMERS.nowMs() + totalMs;
+  const deadlineMs = timers.nowMs() + totalMs;
   const expire = (): void =>
     controller.abort(new ConnectError("the operation timed out", Code.DeadlineExceeded));
-  let cancel = TIMERS.after(silenceMs, expire);
+  let cancel = timers.after(silenceMs, expire);
   const stopListening = onAbort([signal], () => controller.abort(signal?.reason));
   return {
     signal: controller.signal,
     onProgress() {
       cancel();
-      cancel = TIMERS.after(Math.max(0, Math.min(silenceMs, deadlineMs - TIMERS.nowMs())), expire);
+      cancel = timers.after(Math.max(0, Math.min(silenceMs, deadlineMs - timers.nowMs())), expire);
     },
     end() {
       cancel();

@@ -6,11 +6,11 @@ import {
   LoginFallback,
   MISSING_TOKEN_ERROR,
   STALE_TOKEN_ERRORS,
-  copyAsFailed,
   nodeMessageOf,
   type ClientUser,
   type LoginCredentials,
 } from "@raftarium/client/login";
+import { copyAsFailed } from "@raftarium/client/outcome";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 
 /** Calls `Auth.Authenticate` at the node that the request is for. */

@@ -20,12 +20,14 @@ export class CompactedError extends CanceledError {
   }
 }
 
+/** Each change of users or roles outdates a JWT, even one that was just issued. */
+export const OUTDATED_TOKEN_ERROR = "etcdserver: revision of auth store is old";
 /**
  * The errors that mean that the token is stale, so the request can be retried after a new login.
  */
 export const STALE_TOKEN_ERRORS: readonly string[] = [
   "etcdserver: invalid auth token",
-  "etcdserver: revision of auth store is old",
+  OUTDATED_TOKEN_ERROR,
 ];
 /** Matches the prefix of the cancel reason of a watch that lacks a login or a permission. */
 const GO_ERROR_PREFIX = /^rpc error: code = \w+ desc = /;
