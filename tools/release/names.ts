@@ -52,16 +52,16 @@ function keysOf(schema: JsonSchema, path: string): string[] {
 
 /** The folders whose code reads the URLs of each server. */
 const URL_READERS = {
-  web: /^(apps\/web|packages\/protocol)\//,
+  web: /^(apps\/web|packages\/protocol)\/|\/link-switches\.ts$/,
   playground: /^apps\/playground\//,
   node: /^packages\/server\//,
 };
 
 const QUERY = String.raw`(?:\b(?:parameters|searchParams|query)|(?:URLSearchParams|queryParametersOf)\([^()]*\))`;
 const READS_PRESENCE = new RegExp(String.raw`${QUERY}\s*\.has\("([\w-]+)"`, "g");
-/** Matches `query.get("x")`, `helper(query, "x")` and a constant `PARAMETER = "x"`. */
+/** Matches `query.get("x")`, `helper(query, "x")`, `PARAMETER = "x"` and a table's `parameter: "x"`. */
 const READS_VALUE = new RegExp(
-  String.raw`(?:${QUERY}\s*\.get(?:All)?\(|\(\s*${QUERY},\s*|PARAMETER = )"([\w-]+)"`,
+  String.raw`(?:${QUERY}\s*\.get(?:All)?\(|\(\s*${QUERY},\s*|PARAMETER = |parameter: )"([\w-]+)"`,
   "g",
 );
 

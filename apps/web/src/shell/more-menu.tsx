@@ -1,5 +1,5 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
-import { EXTRA_DELAY_MS } from "@raftarium/faults";
+import { NEW_RUN_PARAMETERS } from "@raftarium/simulator/link-switches";
 import { useSelector, useServices, useStore } from "../state/hooks.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { openHelp, toggleHammer, uiStore } from "../state/ui.ts";
@@ -34,10 +34,9 @@ function NewSimulationForm({ simulation }: { readonly simulation: Simulation }) 
           />
         </label>
       ))}
-      <input type="hidden" name="delay" value={EXTRA_DELAY_MS} />
-      <input type="hidden" name="apply" value="whole" />
-      <input type="hidden" name="tiebreak" value="on" />
-      <input type="hidden" name="stale" value="end" />
+      {Object.entries(NEW_RUN_PARAMETERS).map(([name, value]) => (
+        <input key={name} type="hidden" name={name} value={value} />
+      ))}
       <button type="submit" className="button primary">
         Start
       </button>
