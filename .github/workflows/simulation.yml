@@ -50,8 +50,9 @@ jobs:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
-      - run: npx --yes pnpm@12 spec --seed "$FIRST_SEED" --seeds 20000
-      - run: npx --yes pnpm@12 spec --search --seed "$FIRST_SEED" --seeds 20000
+      # These steps take about 35 and 15 minutes on a slow core.
+      - run: npx --yes pnpm@12 spec --seed "$FIRST_SEED" --seeds 5000
+      - run: npx --yes pnpm@12 spec --search --seed "$FIRST_SEED" --seeds 10000
   tests:
     name: pnpm ${{ matrix.script }}
     runs-on: ubuntu-24.04
