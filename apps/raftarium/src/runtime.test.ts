@@ -41,7 +41,11 @@ function start(npm: string) {
   const args = ["--input-type=module", "--eval", RUN, "--", "simulate", "--seeds", "1"];
   const PATH = [join(directory, "bin"), process.env["PATH"]].join(delimiter);
   const env = { ...process.env, PATH, HOME: directory, XDG_CACHE_HOME: join(directory, "cache") };
-  return spawnSync(process.execPath, args, { env, encoding: "utf8" });
+  // Node.js warns about type stripping before 24.3.
+  return spawnSync(process.execPath, ["--disable-warning=ExperimentalWarning", ...args], {
+    env,
+    encoding: "utf8",
+  });
 }
 
 test("a newer Node.js is downloaded once and runs the same command line", ({ skip }) => {
