@@ -4,13 +4,14 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { EXIT_CODE } from "./exit-code.ts";
 import { runCli } from "./testing/run.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-cli-"));
 const server = createServer((request, response) => {
-  if (request.url === "/recording.jsonl.gz") response.end(Buffer.from([0x1f, 0x8b, 7]));
+  if (request.headers.authorization !== undefined) response.writeHead(403).end("wrong token");
+  else if (request.url === "/recording.jsonl.gz") response.end(Buffer.from([0x1f, 0x8b, 7]));
   else response.writeHead(404).end("nothing here");
 });
 let url = "";
@@ -29,6 +30,17 @@ test("--recording saves the playground's recording byte for byte", async () => {
   expect([...readFileSync(file)]).toEqual([0x1f, 0x8b, 7]);
 });
 
+test("--recording follows a redirect to another origin without the token", async () => {
+  const front = createServer((request, response) => {
+    response.writeHead(308, { location: `${url}${request.url}` }).end();
+  });
+  const address = `http://127.0.0.1:${await listenOnLoopback(front)}/?token=secret`;
+  onTestFinished(() => void front.close());
+  const file = join(directory, "redirected.jsonl.gz");
+  await runCli(["--playground", address, "--recording", file]);
+  expect([...readFileSync(file)]).toEqual([0x1f, 0x8b, 7]);
+});
+
 test("--recording exits with 1 and the cause if the file is unwritable or the playground is down", async () => {
   const file = join(directory, "no/such/place");
   const unwritable = await runCli(["--playground", url, "--recording", file]);
@@ -38,5 +50,5 @@ test("--recording exits with 1 and the cause if the file is unwritable or the pl
   server.closeAllConnections();
   const unreachable = await runCli(["--playground", url, "--recording", file]);
   expect(unreachable.exitCode).toBe(EXIT_CODE.failed);
-  expect(unreachable.stderr).toContain("fetch failed");
+  expect(unreachable.stderr).toContain("ECONNREFUSED");
 });
