@@ -50,7 +50,9 @@ async function observe(baseUrl: string): Promise<void> {
   const counts = { received: 0, omitted: 0, gaps: 0 };
   const report = () => process.send?.(counts);
   process.on("message", report);
-  const transport = createConnectTransport({ baseUrl, httpVersion: "1.1" });
+  // Node.js's global HTTP agent reads the proxy variables before we can exempt loopback.
+  const nodeOptions = { agent: false };
+  const transport = createConnectTransport({ baseUrl, httpVersion: "1.1", nodeOptions });
   for await (const { observations } of createClient(ObserverService, transport).observe({})) {
     const isFirst = counts.received === 0;
     counts.received += observations.length;

@@ -33,6 +33,7 @@ export const CONTENT_TYPES: Record<string, string> = {
 const CHROMIUM_ARGS = [
   // The browser sends no DNS query, and reaches only loopback.
   "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE *.localhost, EXCLUDE 127.*, EXCLUDE ::1",
+  "--no-proxy-server",
   "--disable-gpu",
   "--disable-quic",
   "--no-first-run",

@@ -1,5 +1,7 @@
 /** Starts, polls and stops child processes for tests and benchmarks. */
 import { spawn, type ChildProcess } from "node:child_process";
+// Benchmarks and other tools call the processes that they start, and run without Vitest.
+import "../../support/no-proxy.ts";
 
 /**
  * The default timeout of `eventually`. It is long enough for a loaded host to start nodes and elect

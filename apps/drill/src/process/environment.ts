@@ -3,6 +3,7 @@ import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { UsageError } from "@raftarium/system/command-line";
+import { exemptFromProxy } from "@raftarium/system/no-proxy";
 import type { UserCredentials } from "../scenarios/scenario.ts";
 
 const EXECUTABLE = "an executable";
@@ -25,14 +26,11 @@ export function environmentFor(
 ): NodeJS.ProcessEnv {
   // The operator key would give the program permissions that it does not have in production.
   const { [OPERATOR_VARIABLE]: _, ...env } = inherited;
-  // gRPC libraries send even loopback connections to an HTTP proxy.
-  const hasProxy = Object.keys(env).some((name) => /^(https?|grpc|all)_proxy$/i.test(name));
-  const noProxy = [env["no_proxy"] ?? env["NO_PROXY"] ?? "", "127.0.0.1"].filter(Boolean).join(",");
   return {
     // Python buffers output to a pipe, which would give its lines the wrong timestamps.
     PYTHONUNBUFFERED: "1",
     ...env,
-    ...(hasProxy && noProxy !== "*,127.0.0.1" && { no_proxy: noProxy, NO_PROXY: noProxy }),
+    ...exemptFromProxy(["127.0.0.1"], env),
     ETCD_ENDPOINTS: endpoints.join(","),
     ETCDCTL_ENDPOINTS: endpoints.join(","),
     ...(tls && { ETCDCTL_CACERT: tls.cacert, ETCDCTL_CERT: tls.cert, ETCDCTL_KEY: tls.key }),
