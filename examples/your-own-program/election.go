@@ -13,6 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
+	"google.golang.org/grpc"
 )
 
 var endpoints = []string{"127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"}
@@ -28,6 +29,8 @@ func main() {
 		// Pings detect a node that has stopped responding without closing its connections.
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: 5 * time.Second,
+		// gRPC would otherwise use https_proxy for nodes on other hosts.
+		DialOptions: []grpc.DialOption{grpc.WithNoProxy()},
 	})
 	if err != nil {
 		log.Fatal(err)

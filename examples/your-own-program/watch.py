@@ -10,8 +10,10 @@ ENDPOINTS = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]
 if os.environ.get("ETCD_ENDPOINTS"):
     ENDPOINTS = os.environ["ETCD_ENDPOINTS"].split(",")
 
-# Pings detect a node that has stopped responding without closing its connections.
-KEEPALIVE = {
+OPTIONS = {
+    # gRPC would otherwise use https_proxy, even for loopback.
+    "grpc.enable_http_proxy": 0,
+    # Pings detect a node that has stopped responding without closing its connections.
     "grpc.keepalive_time_ms": 10_000,
     "grpc.keepalive_timeout_ms": 5_000,
     "grpc.http2.ping_timeout_ms": 5_000,
@@ -32,7 +34,7 @@ async def main():
     revision = 1  # The next revision to receive, or None if it was compacted. 1 replays all history.
     for endpoint in itertools.cycle(ENDPOINTS):
         host, port = endpoint.rsplit(":", 1)
-        client = aetcd.Client(host, int(port), timeout=10, options=KEEPALIVE)
+        client = aetcd.Client(host, int(port), timeout=10, options=OPTIONS)
         # A node without a leader then ends the watch instead of falling behind silently.
         client.metadata = (("hasleader", "true"),)
         try:

@@ -12,3 +12,9 @@ test.each([...SNIPPETS, ...EXAMPLE_PROGRAMS])(
     expect(named).toEqual(snippet.name === "HTTP" ? addresses.slice(0, 1) : addresses);
   },
 );
+
+test("the etcdctl snippet disables the proxy only for nodes on other hosts", () => {
+  const { text } = SNIPPETS.find(({ name }) => name === "etcdctl")!;
+  expect(text(addresses)).toContain("\netcdctl put");
+  expect(text(["node1.example:7101"])).toContain("\nNO_PROXY='*' etcdctl put");
+});

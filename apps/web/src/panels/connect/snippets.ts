@@ -17,6 +17,12 @@ export interface Snippet {
 const quoted = (addresses: readonly string[], before = ""): string =>
   addresses.map((address) => `"${before}${address}"`).join(", ");
 
+/** etcdctl bypasses a proxy by itself only for loopback. */
+function etcdctl(addresses: readonly string[]): string {
+  const prefix = addresses.every((address) => address.startsWith("127.")) ? "" : "NO_PROXY='*' ";
+  return `export ETCDCTL_ENDPOINTS=${addresses.join(",")}\n${prefix}etcdctl put fruit pear`;
+}
+
 /**
  * The Go snippet. Like the other languages' snippets, it writes a key every second and survives the
  * crash of any node.
@@ -29,10 +35,14 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
 )
 
 func main() {
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{${quoted(addresses)}}})
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints:   []string{${quoted(addresses)}},
+		DialOptions: []grpc.DialOption{grpc.WithNoProxy()},
+	})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -54,7 +64,7 @@ async def main():
     for endpoint in itertools.cycle([${quoted(addresses)}]):
         host, port = endpoint.rsplit(":", 1)
         try:
-            async with aetcd.Client(host, int(port)) as client:
+            async with aetcd.Client(host, int(port), options={"grpc.enable_http_proxy": 0}) as client:
                 while True:
                     print(await client.put(b"fruit", b"pear"))
                     await asyncio.sleep(1)
@@ -67,7 +77,10 @@ asyncio.run(main())
 
 const nodeJs = (addresses: readonly string[]): string => `import { Etcd3 } from "etcd3";
 
-const client = new Etcd3({ hosts: [${quoted(addresses)}] });
+const client = new Etcd3({
+  hosts: [${quoted(addresses)}],
+  grpcOptions: { "grpc.enable_http_proxy": 0 },
+});
 setInterval(async () => {
   try {
     const { header } = await client.put("fruit").value("pear");
@@ -98,7 +111,7 @@ export const SNIPPETS: readonly Snippet[] = [
   {
     name: "etcdctl",
     prerequisite: "",
-    text: (addresses) => `export ETCDCTL_ENDPOINTS=${addresses.join(",")}\netcdctl put fruit pear`,
+    text: etcdctl,
   },
   {
     name: "Go",
@@ -130,7 +143,7 @@ export const SNIPPETS: readonly Snippet[] = [
     prerequisite: "",
     // The JSON gateway takes base64. These values encode "fruit" and "pear".
     text: ([first = ""]) =>
-      `curl http://${first}/v3/kv/put --data '{"key": "ZnJ1aXQ=", "value": "cGVhcg=="}'`,
+      `curl --noproxy '*' http://${first}/v3/kv/put --data '{"key": "ZnJ1aXQ=", "value": "cGVhcg=="}'`,
   },
 ];
 
