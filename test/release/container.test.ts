@@ -105,3 +105,10 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
   expect(await image.stop(nodes[0] as RunningProcess)).toBe(0);
   expect(await runClient("get", "fruit")).toBe("pear\n");
 });
+
+containerTest("the image's build refuses several tarballs", async () => {
+  writeFileSync(join(image.context, "raftarium-0.0.1.tgz"), "");
+  expect(image.build).toThrow(
+    "expected one tarball, found raftarium-0.0.0.tgz raftarium-0.0.1.tgz",
+  );
+});

@@ -45,6 +45,10 @@ export interface Mount {
 
 export class Image {
   readonly config: Config;
+  /** The directory from which the image is built. */
+  readonly context: string;
+  /** Builds the image again. Containers keep using the first build. */
+  readonly build: () => void;
   readonly #files: string;
 
   /** @param directory holds all build output; the caller must remove it */
@@ -53,7 +57,6 @@ export class Image {
     const buildah = (...args: readonly string[]): string =>
       execFileSync("buildah", [...stores, "--storage-driver", "vfs", ...args], {
         encoding: "utf8",
-        stdio: ["ignore", "pipe", "inherit"],
         maxBuffer: 1 << 26,
       }).trim();
     const debian = buildah("from", "scratch");
@@ -63,11 +66,17 @@ export class Image {
     buildah("copy", node, process.execPath, "/usr/local/bin/node");
     buildah("commit", node, NODE);
     const context = join(directory, "context");
-    cpSync(join(root, "container"), context, { recursive: true });
+    this.context = context;
+    cpSync(join(root, "container"), context, {
+      recursive: true,
+      filter: (path) => !path.endsWith(".tgz"),
+    });
     copyFileSync(packTarball(directory), join(context, "raftarium-0.0.0.tgz"));
     const file = join(context, "Containerfile");
     const buildFlags = ["--isolation", "chroot", "--pull-never", "--format", "docker"];
-    buildah("build", ...buildFlags, "--tag", "raftarium", "--file", file, context);
+    this.build = () =>
+      void buildah("build", ...buildFlags, "--tag", "raftarium", "--file", file, context);
+    this.build();
     const inspected = buildah("inspect", "--type", "image", "localhost/raftarium");
     this.config = (JSON.parse(inspected) as { Docker: { config: Config } }).Docker.config;
     this.#files = buildah("mount", buildah("from", "--pull-never", "localhost/raftarium"));
