@@ -248,6 +248,101 @@ describe("a compaction", () => {
   });
 });
 
+describe("a watch beside a wider one", () => {
+  const KEY = singleKey("config/a");
+
+  /** Returns a client that lost both of its watches, and has resumed only the wider one. */
+  function halfResumed(script = new ScriptedCluster()) {
+    for (const watch of [script.watch(), script.watch(KEY)]) watch.end("closed", "reset");
+    const startRevision = script.probe();
+    const wide = script.watch(CONFIG_RANGE, { startRevision });
+    wide.send(script.probe());
+    return { script, wide, startRevision };
+  }
+
+  test("a watch that is not resumed is reported although the wider watch receives its changes", () => {
+    const { script } = halfResumed();
+    expect(script.kindsAfter(35)).toEqual(["watch-not-resumed"]);
+    expect(script.findings()[0]?.evidence[1]).toContain("only the separate watch on config/*");
+  });
+
+  test.each([0.25, 1, 6, 40])(
+    "a watch that asks for a compacted revision every %d s is reported, even if it began late",
+    (seconds) => {
+      const script = new ScriptedCluster();
+      script.wait(20);
+      const { wide, startRevision } = halfResumed(script);
+      const retry = () => script.watch(KEY, { startRevision });
+      const sinceUs = script.nowUs;
+      retry().end("compacted");
+      script.read();
+      retry();
+      wide.send(script.probe());
+      for (let waited = 0; waited < 35; waited += seconds) {
+        retry().end("compacted");
+        script.wait(seconds);
+      }
+      retry();
+      expect(script.model.unconfirmed(sinceUs)).toBeNull();
+      script.event({ kind: "omitted", eventClass: "watch", count: 1 });
+      expect(script.kindsAfter(1)).toEqual(["compaction-ignored"]);
+      // Once the retries stop, the gap may hide a recovery.
+      script.wait(2);
+      expect(script.concerns()[0]?.doubt?.about).toBe("facts");
+    },
+  );
+
+  test.each<[string, (client: ReturnType<typeof halfResumed>) => unknown]>([
+    ["resumes from the wider watch's revision", ({ script }) => script.watch(KEY)],
+    ["is replaced by a watch on another key", ({ script }) => script.watch(singleKey("config/b"))],
+    [
+      "ends with its key",
+      ({ script, wide }) => {
+        script.write([{ ...put(KEY.key), deletes: true }], {}, "pid-8");
+        wide.send();
+      },
+    ],
+  ])("a watch that %s is not reported", (_title, react) => {
+    const client = halfResumed();
+    const { script, wide } = client;
+    react(client);
+    expect(script.concerns()).toEqual([]);
+    wide.send(script.probe());
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test.each([
+    ["began after the startup", 20, "other/a"],
+    ["the client has ended on purpose before", 5, KEY.key],
+  ])("a watch that %s need not be resumed", (_title, seconds, endedKey) => {
+    const script = new ScriptedCluster();
+    script.watch(singleKey(endedKey)).end("client");
+    script.wait(seconds);
+    expect(halfResumed(script).script.concerns()).toEqual([]);
+  });
+
+  test("a watch that the client cancels during a failure is not reported", () => {
+    const script = new ScriptedCluster();
+    const [wide, narrow] = [script.watch(), script.watch(KEY)];
+    script.crash(3);
+    narrow.end("client");
+    script.wait(5);
+    wide.send(script.probe());
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test("a watch that is replaced before its node notices the disconnection is not reported", () => {
+    const script = new ScriptedCluster();
+    const narrow = script.watch(KEY);
+    script.setFault("cut");
+    script.setFault();
+    const wide = script.watch();
+    narrow.end("closed", "connection");
+    wide.send(script.probe());
+    expect(script.concerns()).toEqual([]);
+  });
+});
+
 describe("a watch on an isolated node", () => {
   test("a watch on an isolated node is reported as stale once a change is 15 s late", () => {
     const script = new ScriptedCluster();
