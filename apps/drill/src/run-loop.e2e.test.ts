@@ -6,7 +6,7 @@ import { runScenarios, type DrillResults } from "./run-loop.ts";
 import type { UsageProfile, ScenarioResult } from "./scenarios/index.ts";
 
 /** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
-async function runLoop(startCount: number, instanceCount = 1) {
+async function runLoop(startCount: number, instanceCount = 1, note?: string) {
   const calls: string[] = [];
   const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
   const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
@@ -22,7 +22,7 @@ async function runLoop(startCount: number, instanceCount = 1) {
         async run({ name }) {
           calls.push(name);
           const result = { title: name, status: "ok", reason: "", outageMs: null, findings: [] };
-          return { ...result, needsRestart: name === "breaks" } as unknown as ScenarioResult;
+          return { ...result, note, needsRestart: name === "breaks" } as unknown as ScenarioResult;
         },
         close() {},
       },
@@ -77,4 +77,8 @@ test("the remaining scenarios are inconclusive if a restart fails", async () => 
     "inconclusive",
   ]);
   expect(problems).toMatchObject([{ message: expect.stringContaining("After a restart") }]);
+});
+
+test("a note that several scenarios return is reported once", async () => {
+  expect((await runLoop(Infinity, 1, "A note.")).notes).toEqual(["A note."]);
 });

@@ -66,6 +66,7 @@ export async function runScenarios(context: RunLoopContext, results: DrillResult
         // The scenario may have restarted the program.
         program.markSteady();
         needsRestart = result.needsRestart;
+        addNote(results, result.note);
         row = await rowOf(context, scenario, run, result);
       }
       results.rows.push(row);
@@ -73,6 +74,10 @@ export async function runScenarios(context: RunLoopContext, results: DrillResult
       progress.scenarioEnded(row);
     }
   }
+}
+
+function addNote({ notes }: DrillResults, note: string | undefined): void {
+  if (note !== undefined && !notes.includes(note)) notes.push(note);
 }
 
 /** Starts or restarts the program. Returns false after recording a problem. */
@@ -91,7 +96,7 @@ async function startProgram(context: RunLoopContext, results: DrillResults): Pro
     results.profile ??= startup.profile;
     if (startup.connectedCount !== null && startup.connectedCount < instanceCount) {
       const note = `Only ${startup.connectedCount} of ${instanceCount} instances connected during startup, so the drill may not have tested the rest. Use --ready to wait for each instance.`;
-      if (!results.notes.includes(note)) results.notes.push(note);
+      addNote(results, note);
     }
     return true;
   }

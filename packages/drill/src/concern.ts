@@ -40,6 +40,7 @@ export const SEVERITIES = {
 } as const;
 
 export type FindingKind = keyof typeof SEVERITIES;
+export type AdviceTopic = FindingKind | "lock-lost";
 
 export interface Moment {
   /** The time on the clock of the observations. */
@@ -61,6 +62,8 @@ export interface InconclusiveReason {
 /** A detected defect: a finding without the severity, the client id and the suggested fix. */
 export interface Defect {
   readonly kind: FindingKind;
+  /** Selects the impact and the fix, if those of `kind` do not fit. */
+  readonly advice?: AdviceTopic;
   readonly summary: string;
   readonly evidence: readonly string[];
   readonly atUs: number;

@@ -2,7 +2,7 @@
  * The impact and the usual fix of each kind of finding. The advice for a language is for its common
  * library: clientv3 (Go), jetcd (Java), and the two packages named etcd3 (Python and Node.js).
  */
-import type { FindingKind } from "./concern.ts";
+import type { AdviceTopic } from "./concern.ts";
 
 export type Language = "Go" | "Java" | "Python" | "Node.js";
 
@@ -36,6 +36,16 @@ interface Fix extends Readonly<Partial<Record<Language, string>>> {
   readonly protocol?: string;
 }
 
+const LOST_LEASE_FIX: Fix = {
+  impact: "Other programs can no longer tell from the key whether this instance is alive.",
+  general:
+    "When the lease is lost, grant a new one, put the key again and renew it. Retry indefinitely, with backoff.",
+  protocol: "Renewing a lost lease is not an error: the response has a TTL of 0, or none in JSON.",
+  Go: "The lease is lost when the `KeepAlive` channel or `Session.Done()` closes.",
+  Java: "Do this at the first `onError` or `onCompleted` of the `keepAlive` observer, and `close()` the old `keepAlive` first, because jetcd may resume it.",
+  Python: "The lease is lost when `refresh()` raises an exception or returns a TTL of 0.",
+  "Node.js": "Do this in a handler for the lease's `lost` event.",
+};
 const DUPLICATE_FIX: Fix = {
   impact:
     "Each extra watch repeats every event, and each extra lease loads etcd and may register the instance twice.",
@@ -58,17 +68,14 @@ const FROZEN_NODE_FIX: Fix = {
 const LIBRARY_ADVICE =
   "If a library or framework makes these calls, check whether a newer version fixes this.";
 
-const FIXES: Readonly<Record<FindingKind, Fix>> = {
-  "registration-lost": {
-    impact: "Other programs can no longer tell from the key whether this instance is alive.",
+const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
+  "registration-lost": LOST_LEASE_FIX,
+  "lock-lost": {
+    ...LOST_LEASE_FIX,
+    impact:
+      "The program may still act as the lock's holder or the leader after another instance has taken over. If it has stopped, it never takes over again.",
     general:
-      "When the lease is lost, grant a new one, put the key again and renew it. Retry indefinitely, with backoff.",
-    protocol:
-      "Renewing a lost lease is not an error: the response has a TTL of 0, or none in JSON.",
-    Go: "The lease is lost when the `KeepAlive` channel or `Session.Done()` closes.",
-    Java: "Do this at the first `onError` or `onCompleted` of the `keepAlive` observer, and `close()` the old `keepAlive` first, because jetcd may resume it.",
-    Python: "The lease is lost when `refresh()` raises an exception or returns a TTL of 0.",
-    "Node.js": "Do this in a handler for the lease's `lost` event.",
+      "When the lease is lost, stop the work that the lock protects. Then grant and renew a new lease, and campaign or acquire the lock again before you resume that work.",
   },
   "watch-not-resumed": {
     impact: "The program works with outdated data until it is restarted.",
@@ -191,14 +198,14 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
 };
 
 /** Returns the usual fix for a client with these user agents. */
-export function suggestedFixFor(kind: FindingKind, agents: readonly string[]): string {
-  const fix = FIXES[kind];
+export function suggestedFixFor(topic: AdviceTopic, agents: readonly string[]): string {
+  const fix = FIXES[topic];
   const language = usesLibrary(agents) ? languageOf(agents, "") : null;
   const specific = language && fix[language] ? `${language}: ${fix[language]}` : fix.protocol;
   return [fix.general, specific, LIBRARY_ADVICE].filter(Boolean).join(" ");
 }
 
 /** Returns one sentence that says why a finding matters. */
-export function impactOf(kind: FindingKind): string {
-  return FIXES[kind].impact;
+export function impactOf(topic: AdviceTopic): string {
+  return FIXES[topic].impact;
 }

@@ -78,6 +78,7 @@ export function lostKeyConcern(
   return {
     id,
     kind,
+    advice: lock === null ? kind : "lock-lost",
     awaited: `${name} to be ${verb} again`,
     summary: isFlapping
       ? `${name} keeps expiring, because its new leases are not renewed`

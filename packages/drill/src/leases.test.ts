@@ -20,6 +20,20 @@ function registered(
   return script;
 }
 
+test("a lost lock gets the advice to stop the protected work, and only evidence that the client received", () => {
+  const script = registered(`scheduler/${OLD}`, { isLock: true });
+  script.revoke(OLD);
+  script.calls(1, "NOT_FOUND", "LeaseKeepAlive");
+  script.calls(1, "NOT_FOUND", "Put");
+  expect(script.kindsAfter(35)).toEqual(["registration-lost"]);
+  const { evidence, fix } = script.model.findingOf(script.findings()[0]!);
+  expect(fix).toMatch(/stop the work.*campaign.*`Session.Done\(\)`/u);
+  expect(evidence.slice(3)).toEqual([
+    "The nodes rejected its Put calls with NOT_FOUND.",
+    expect.stringContaining("another instance has taken over"),
+  ]);
+});
+
 describe("a registration", () => {
   test("a key is reported as lost if its lease is revoked and it is not put again within 35 s", () => {
     const script = registered();

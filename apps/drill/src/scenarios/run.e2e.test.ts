@@ -109,6 +109,7 @@ function drillOf(pid = PID, load = 0, registers = true) {
   }
   return {
     drill,
+    view,
     program,
     run,
     awaitHook,
@@ -208,6 +209,18 @@ test("a scenario's result notes that watches were not checked if no watched key 
   const result = await run("lease-revoked", () => register("2f"));
   expect(result.status).toBe("ok");
   expect(result.reason).toContain("its watches were not checked");
+});
+
+test.each([
+  ["a renewed lease without keys gets a note", true, 0, expect.stringContaining("without keys")],
+  ["a lease that is not renewed gets no note", false, 0, undefined],
+  ["a lease whose key only the leader knows gets no note", true, 1, undefined],
+])("%s", async (_title, isRenewed, keyCount, note) => {
+  const { run, view, report, register } = drillOf();
+  report({ kind: isRenewed ? "lease-renewed" : "lease-granted", leaseId: "9f", ttlSeconds: 60 });
+  Object.assign(view, { leases: { leases: [{ leaseId: "9f", keyCount }] } });
+  const result = await run("lease-revoked", () => register("2f"));
+  expect(result).toMatchObject({ status: "ok", findings: [], note });
 });
 
 test("the compaction scenario is not exercised if the program got no compaction error and did not read again", async () => {
@@ -364,5 +377,7 @@ test.each([
   ["during", "calls-hang-on-frozen-node", 20_000],
   ["after", "exited", 32_000],
 ])("an exit %s the extension of a freeze is reported as %s", async (_, kind, exitMs) => {
-  expect(await freeze(0, { exitMs })).toMatchObject({ status: "warn", findings: [{ kind }] });
+  const impact = expect.stringContaining("until something restarts it");
+  const findings = [{ kind, impact, fix: expect.stringContaining("retry transient errors") }];
+  expect(await freeze(0, { exitMs })).toMatchObject({ status: "warn", findings });
 });

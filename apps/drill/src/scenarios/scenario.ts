@@ -131,6 +131,8 @@ export interface ScenarioResult {
   readonly findings: readonly DrillFinding[];
   /** True if the program exited or is damaged, and must be restarted before the next scenario. */
   readonly needsRestart: boolean;
+  /** A note on the whole drill, which follows its verdict. */
+  readonly note?: string | undefined;
   /** The start of the scenario, on the clock of the observations. */
   readonly startedUs: number;
   readonly durationMs: number;

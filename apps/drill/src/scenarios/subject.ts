@@ -2,7 +2,13 @@
  * Tracks the program under test in the observations. Concurrent processes are modeled as separate
  * clients, and a process that replaces an exited one inherits its model.
  */
-import { ClientDefectDetector, keyText, rangeText, type ClientModel } from "@raftarium/drill";
+import {
+  ClientDefectDetector,
+  keyText,
+  rangeText,
+  type ClientModel,
+  type Lease,
+} from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
 import {
   dropOldest,
@@ -71,6 +77,15 @@ export class ProgramUnderTest {
     const identities = this.models().map((model) => this.identityOf(model));
     const pids = new Set(identities.map(({ pid, programPid = pid }) => programPid));
     return pids.has(0) ? null : pids.size;
+  }
+
+  /** Returns the program's leases that have had no key so far. */
+  keylessLeases(): readonly Lease[] {
+    // Only the leader's list shows a key that another process or a waiting Lock call has attached.
+    const listed = this.#context.playground.stream.view().leases?.leases ?? [];
+    const emptyIds = new Set(listed.filter((it) => it.keyCount === 0).map((it) => it.leaseId));
+    const all = this.models().flatMap(({ leases }) => leases.leases());
+    return all.filter(({ leaseId, group }) => group === null && emptyIds.has(leaseId));
   }
 
   advance(): void {
