@@ -46,7 +46,10 @@ export function parseState(
   if (head?.term === null && (term ?? 0) > 0) conventions.doubtPlaceholder();
   const isHeadCommitted = commit === entries?.length || (term === 0 && commit === 1);
   const log = conventions.log(first ?? null, from ?? null, entries, isHeadCommitted);
-  if (log.entries.some((entry) => entry.term <= 0)) return SKIP_REASONS.badLog;
+  if (log.entries.some((entry) => entry.term <= 0)) {
+    const lacksTerm = list?.some((entry) => splitEntry(entry, vocabulary).term === null);
+    return lacksTerm === true ? SKIP_REASONS.badLog : SKIP_REASONS.unusedSlots;
+  }
   if (conventions.isPlaceholderRefuted(commit ?? 0)) return SKIP_REASONS.badLog;
   const vote = parseVote(event["vote"]);
   return { role, term: term === undefined ? term : Math.max(0, term), vote, commit, log };

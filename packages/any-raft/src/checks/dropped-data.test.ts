@@ -108,6 +108,15 @@ test.each([0, 1])("a log that begins with {} in term %i has a placeholder", (ter
   expect(verdictOn(text)).toBe("no violation");
 });
 
+test.each([
+  ["[0,null]", "--bind 'log="],
+  ["{}", "--map NAME=term"],
+])("a log that ends with the entry %s gets the advice %s", (entry, advice) => {
+  const text = clusterWith("x").text.replaceAll('[1,"x"]', `$&,${entry}`);
+  expect(verdictOn(text)).toBe("inconclusive");
+  expect(runsOf(text)[0]?.skipped).toMatchObject([{ advice: expect.stringContaining(advice) }]);
+});
+
 test("long commands that differ only at their end are different", () => {
   const cluster = new PrintedCluster();
   for (const node of [0, 1])

@@ -171,6 +171,18 @@ test("a deadlock names the holder's lines and the waiters", () => {
   );
 });
 
+test("an election right after a snapshot gets advice about InstallSnapshot", () => {
+  const text = print(STALLS["needless election"])
+    .replaceAll(
+      '"PrevLogIndex":0,"PrevLogTerm":0,"Entries":[]',
+      '"LastIncludedIndex":0,"LastIncludedTerm":0',
+    )
+    .replaceAll(',"Success":true', "");
+  expect(runOf(text).findings).toMatchObject([
+    { name: "needless election", cause: expect.stringContaining("InstallSnapshot") },
+  ]);
+});
+
 test("the steps of slow backtracking show nextIndex falling, and the line that sends it", () => {
   const [finding] = runOf(print(STALLS["slow backtracking"])).findings;
   expect(finding?.steps.slice(-3).map(({ label }) => label)).toEqual(["36", "35", "no"]);

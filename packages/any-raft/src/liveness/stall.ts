@@ -43,7 +43,7 @@ const PROBLEMS: Readonly<Record<LivenessProblem, readonly [Link, string]>> = {
   "silent leader": [HEARTBEAT, "Are heartbeats frequent, and sent without waiting for a reply?"],
   "needless election": [
     HEARTBEAT,
-    "Does each AppendEntries of the leader reset the timer, even if it is rejected? Is the timeout several heartbeats long, and checked again under the lock?",
+    "Does each AppendEntries and InstallSnapshot of the leader reset the timer, even if it is rejected? Is the timeout several heartbeats long, and checked again under the lock?",
   ],
   "needless step-down": [HEARTBEAT, "Does a leader ignore its election timer, and equal terms?"],
   "refused entries": [REPAIR, "Does a follower store the entries whenever prevLogTerm matches?"],
