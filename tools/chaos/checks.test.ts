@@ -37,10 +37,16 @@ function fakeClient(store: Map<string, StoredValue>): RaftClient {
 }
 
 describe("acknowledged writes", () => {
-  async function checkAfter(corrupt: (store: Map<string, StoredValue>) => void) {
+  async function checkAfter(
+    corrupt: (store: Map<string, StoredValue>) => void,
+    userOutcome = "ok",
+  ) {
     const store = new Map<string, StoredValue>();
     const client = fakeClient(store);
-    const writers = new UniqueWriteWorkload([client, client], client, () => {});
+    const put: RaftClient["put"] = async (request) =>
+      ({ ...(await client.put(request)), outcome: userOutcome }) as never;
+    const cluster = { clients: [client, client], anyNode: client, userClient: { ...client, put } };
+    const writers = new UniqueWriteWorkload(cluster, () => {});
     await eventually("four acknowledged writes", () => writers.acknowledged.size >= 4);
     await writers.stop();
     corrupt(store);
@@ -49,6 +55,13 @@ describe("acknowledged writes", () => {
 
   test("the write check passes if every acknowledged write was applied exactly once", async () => {
     expect(await checkAfter(() => {})).toEqual([]);
+  });
+
+  test("the write check names a failed write that is in the store, but no unknown one", async () => {
+    expect(await checkAfter(() => {}, "failed")).toContain(
+      "once-user-0 was reported as failed but applied",
+    );
+    expect(await checkAfter(() => {}, "unknown")).toEqual([]);
   });
 
   test("the write check counts and names lost writes", async () => {

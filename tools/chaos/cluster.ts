@@ -5,6 +5,7 @@ import { connectNodes } from "@raftarium/client/connect";
 import { print } from "../../test/support/command.ts";
 import { openNetwork, type Network } from "../../test/e2e/network/network.ts";
 import { nodeProgram } from "../../test/e2e/processes/cluster.ts";
+import { USER, signLastingToken } from "./auth.ts";
 import { isQuorumConnected } from "./availability.ts";
 import { addressOf, ChaosNode } from "./node.ts";
 import type { Options } from "./options.ts";
@@ -19,6 +20,8 @@ export interface ChaosCluster {
   readonly clients: readonly RaftClient[];
   /** A client that fails over among all nodes. */
   readonly anyNode: RaftClient;
+  /** Like `anyNode`, but it logs in, and its tokens expire within seconds. */
+  readonly userClient: RaftClient;
   /** Records whether a quorum is connected. The cluster also calls this after every change. */
   recordQuorum(): void;
   /** Closes the clients and kills the nodes. */
@@ -62,8 +65,13 @@ export async function startChaosCluster(
   );
   const addresses = nodes.map(({ address }) => address);
   const connections = [...addresses.map((one) => [one]), addresses].map((endpoints) =>
-    connectNodes(endpoints, { timeoutMs: CALL_TIMEOUT_MS, program: "chaos" }),
+    connectNodes(endpoints, {
+      timeoutMs: CALL_TIMEOUT_MS,
+      program: "chaos",
+      token: signLastingToken(),
+    }),
   );
+  const asUser = connectNodes(addresses, { program: "chaos", user: USER });
   const clients = connections.map(({ client }) => client);
   for (const node of nodes) {
     await node.mountDisk();
@@ -74,9 +82,10 @@ export async function startChaosCluster(
     nodes,
     clients: clients.slice(0, -1),
     anyNode: clients.at(-1) as RaftClient,
+    userClient: asUser.client,
     recordQuorum,
     async stop() {
-      for (const connection of connections) connection.close();
+      for (const connection of [...connections, asUser]) connection.close();
       await Promise.all(nodes.map((node) => node.kill()));
     },
     async close(keepData) {

@@ -17,6 +17,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
 import type { Host } from "../../test/e2e/network/network.ts";
+import { JWT_SECRET, TOKEN_TTL_MS } from "./auth.ts";
 
 const PORT = 7101;
 /** The disk size, which fits the WAL, two snapshots and the node's reserved space. */
@@ -126,6 +127,8 @@ export class ChaosNode {
     if (this.#process !== null) return;
     const { host, program, directory } = this.#options;
     const config = join(directory, `host-${host.id}.yaml`);
+    const privKeyFile = join(directory, `host-${host.id}.secret`);
+    writeFileSync(privKeyFile, JWT_SECRET);
     writeFileSync(
       config,
       stringify({
@@ -134,6 +137,7 @@ export class ChaosNode {
         listen: this.address,
         dataDir: join(this.#disk, "data"),
         limits: LIMITS,
+        jwt: { signMethod: "HS256", privKeyFile, ttlMs: TOKEN_TTL_MS },
         peerTransport: this.#options.peerTransport,
         ...this.#config,
       }),

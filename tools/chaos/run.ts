@@ -6,6 +6,7 @@ import { mkdirSync } from "node:fs";
 import { resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { print } from "../../test/support/command.ts";
+import { enableAuth } from "./auth.ts";
 import { injectFault } from "./nemesis.ts";
 import { startChaosCluster, type ChaosCluster } from "./cluster.ts";
 import { checkCluster, checkHistory } from "./checks.ts";
@@ -54,10 +55,11 @@ async function main(options: Options): Promise<number> {
     print(`inconclusive: some nodes did not start serving; their logs are in ${directory}`);
     return EXIT_INCONCLUSIVE;
   }
+  await enableAuth(cluster.anyNode, START_TIMEOUT_MS);
   await untilLogStopsGrowing(cluster.anyNode, isLate);
   runLog.begin();
   const registers = new RegisterWorkload(cluster.clients, seed, runLog.nowNs);
-  const writers = new UniqueWriteWorkload(cluster.clients, cluster.anyNode, () =>
+  const writers = new UniqueWriteWorkload(cluster, () =>
     runLog.availability.recordWrite(runLog.nowMs()),
   );
   const watchesAndLocks = new WatchAndLockWorkload(cluster.anyNode, Number(revision), nodes);

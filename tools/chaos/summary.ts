@@ -18,7 +18,7 @@ const secondsOf = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
 export function summaryOf(
   runLog: RunLog,
   { operations }: RegisterWorkload,
-  { acknowledged, retriedCount }: UniqueWriteWorkload,
+  { acknowledged, retriedCount, failed, abortedCount }: UniqueWriteWorkload,
   { eventCount, lockedCount }: WatchAndLockWorkload,
 ): readonly string[] {
   const { longest, recoveryP99Ms, connectedShare } = runLog.availability.summary(runLog.nowMs());
@@ -34,6 +34,7 @@ export function summaryOf(
     `faults: ${runLog.faults.length}; a quorum was connected for ${Math.round(connectedShare * 100)} % of the time`,
     `${succeeded} of ${operations.length} operations on shared keys succeeded; ` +
       `${acknowledged.size} writes to unique keys were acknowledged, and ${retriedCount} were retried in a session`,
+    `${failed.size} writes to unique keys failed; ${abortedCount} writes of a user with short-lived tokens were aborted`,
     `watches received ${eventCount} events; locks were acquired ${lockedCount} times`,
     `longest time without a write while a quorum was connected: ${secondsOf(longest.durationMs)}, ` +
       `starting at ${secondsOf(longest.fromMs)} (${during.join(", ") || "no fault"})`,

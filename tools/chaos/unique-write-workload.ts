@@ -1,10 +1,11 @@
 /**
  * A workload that writes each key only once. At the end, every acknowledged write must be present,
- * and no write may have been applied twice.
+ * every failed write must be absent, and no write may have been applied twice.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type { WatchedEvent } from "@raftarium/checker";
 import { openSession, type RaftClient, type WriteSession } from "@raftarium/client";
+import type { ChaosCluster } from "./cluster.ts";
 import { bytesOf, textOf } from "./text.ts";
 
 /**
@@ -20,6 +21,8 @@ const TIMEOUT_MS = 1000;
 const SESSION_TIMEOUT_MS = 30_000;
 const SESSION_THINK_TIME_MS = 50;
 const PAGE_SIZE = 1000n;
+/** This error would prove that a write was not sent, if it were the write's own. */
+const ABORT_REASON = Object.assign(new Error("connect ECONNREFUSED"), { syscall: "connect" });
 
 export const UNIQUE_KEY_PREFIX = "once-";
 const UNIQUE_KEY_RANGE_END = "once.";
@@ -27,21 +30,23 @@ const valueOf = (key: string): string => `value of ${key}`;
 
 export class UniqueWriteWorkload {
   readonly acknowledged = new Set<string>();
+  readonly failed = new Set<string>();
+  abortedCount = 0;
   /** The number of session writes that were sent more than once. */
   retriedCount = 0;
   readonly #onAcknowledged: () => void;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[];
 
-  /**
-   * @param clients one client per node
-   * @param anyNode a client that fails over among all nodes, used for the session writes
-   * @param onAcknowledged called for each acknowledged write
-   */
-  constructor(clients: readonly RaftClient[], anyNode: RaftClient, onAcknowledged: () => void) {
+  /** @param onAcknowledged called for each acknowledged write */
+  constructor(
+    { clients, anyNode, userClient }: Pick<ChaosCluster, "clients" | "anyNode" | "userClient">,
+    onAcknowledged: () => void,
+  ) {
     this.#onAcknowledged = onAcknowledged;
     this.#loops = [
-      ...clients.map((client, index) => this.#write(client, index + 1)),
+      ...clients.map((client, index) => this.#write(client, `${index + 1}`)),
+      this.#write(this.#withRandomAborts(userClient), "user"),
       this.#writeInSessions(anyNode),
     ];
   }
@@ -51,10 +56,24 @@ export class UniqueWriteWorkload {
     await Promise.all(this.#loops);
   }
 
-  async #write(client: RaftClient, hostId: number): Promise<void> {
+  #withRandomAborts(client: RaftClient): Pick<RaftClient, "put"> {
+    return {
+      put: async (request, options) => {
+        const controller = new AbortController();
+        // The delays are log-uniform, so that aborts hit both fast writes and slow logins.
+        const timer = setTimeout(() => controller.abort(ABORT_REASON), TIMEOUT_MS ** Math.random());
+        const response = await client.put(request, { ...options, signal: controller.signal });
+        clearTimeout(timer);
+        if (controller.signal.aborted) this.abortedCount += 1;
+        return response;
+      },
+    };
+  }
+
+  async #write(client: Pick<RaftClient, "put">, writer: string): Promise<void> {
     const inFlight = new Set<Promise<void>>();
     for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
-      const key = `${UNIQUE_KEY_PREFIX}${hostId}-${round}`;
+      const key = `${UNIQUE_KEY_PREFIX}${writer}-${round}`;
       const write = this.#put(client, key, TIMEOUT_MS).then(() => void inFlight.delete(write));
       inFlight.add(write);
       await pause(WRITE_INTERVAL_MS);
@@ -80,6 +99,7 @@ export class UniqueWriteWorkload {
     const pair = { key: bytesOf(key), value: bytesOf(valueOf(key)) };
     const response = await client.put(pair, { timeoutMs });
     if (timeoutMs === SESSION_TIMEOUT_MS && response.attempts > 1) this.retriedCount += 1;
+    if (response.outcome === "failed") this.failed.add(key);
     if (response.outcome !== "ok") return false;
     this.acknowledged.add(key);
     this.#onAcknowledged();
@@ -90,8 +110,8 @@ export class UniqueWriteWorkload {
   readonly found: WatchedEvent[] = [];
 
   /**
-   * Returns descriptions of lost, duplicated and altered writes, or null if the store did not
-   * respond.
+   * Returns descriptions of lost, duplicated, altered and wrongly failed writes, or null if the store
+   * did not respond.
    */
   async check(client: RaftClient): Promise<readonly string[] | null> {
     const missing = new Set(this.acknowledged);
@@ -110,6 +130,7 @@ export class UniqueWriteWorkload {
         from = textOf(key);
         this.found.push({ key: from, value: textOf(value), revision: Number(modRevision) });
         missing.delete(from);
+        if (this.failed.has(from)) violations.push(`${from} was reported as failed but applied`);
         if (version !== 1n)
           violations.push(`${from} was written once but applied ${version} times`);
         if (textOf(value) !== valueOf(from))
