@@ -1,7 +1,7 @@
 /** Tests what `close()` ends, and what still works afterward. */
 import { createServer } from "node:http2";
 import { setImmediate } from "node:timers/promises";
-import { createRouterTransport, type HandlerContext } from "@connectrpc/connect";
+import { Code, createRouterTransport, type HandlerContext } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
@@ -86,11 +86,13 @@ test("calls that start just before close() send nothing", async () => {
   await holdLease(client);
   const request = vi.spyOn(NodeConnection.prototype, "request");
   onTestFinished(() => request.mockRestore());
-  const pending = [client.put({ key }), watch(client, { key }).next()];
+  const { signal } = new AbortController();
+  const stream = client.streams(0)(Watch.method.watch, signal, async function* () {});
+  const pending = [client.put({ key }), stream.catch((error: unknown) => error)];
   close();
   expect(await Promise.all(pending)).toMatchObject([
     { outcome: "failed", code: "canceled" },
-    { done: true },
+    { code: Code.Canceled },
   ]);
   expect(request).not.toHaveBeenCalled();
 });

@@ -197,12 +197,13 @@ test("a login ends with the last call that waits for it, and takes no call after
   expect(node.logins).toMatchObject([{ aborted: true }, { aborted: false }]);
 });
 
-test("calls that keep timing out at a slow node start at most two logins per timeout", async () => {
+test("calls that time out one after another at a slow node do not each start a login", async () => {
   const { node, client } = createTimedClient();
   node.loginMs = 60_000;
-  for (let elapsedMs = 0; elapsedMs < 10_000; elapsedMs += 70) {
+  for (let elapsedMs = 0; elapsedMs < 1900; elapsedMs += 70) {
     void client.put({ key }, { timeoutMs: 2000 });
     await vi.advanceTimersByTimeAsync(70);
   }
-  expect(node.logins.length).toBeLessThanOrEqual(10);
+  await vi.advanceTimersByTimeAsync(3000);
+  expect(node.logins).toHaveLength(2);
 });
