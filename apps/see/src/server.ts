@@ -42,6 +42,8 @@ export async function startSeeServer(
       return;
     }
     const { url = "/" } = request;
+    // "Exit lesson" leads here, and a page without a query would look for a playground.
+    if (url === "/") return void response.writeHead(302, { location: `?${query}` }).end();
     const output = url.startsWith(PATH) ? outputs[Number(url.slice(PATH.length))] : undefined;
     if (output === undefined) return webUi.handle(request, response);
     wasOpened = true;

@@ -94,6 +94,7 @@ test("see serves the input file to the web UI and keeps running until SIGINT", a
   const { searchParams, origin } = new URL(address);
   const output = await fetch(new URL(searchParams.get("output") ?? "", origin));
   expect(await output.text()).toBe(BAD);
+  expect((await fetch(origin)).url, "the bare address").toBe(`${origin}/?output=/output/0`);
   running.child.kill("SIGINT");
   expect(await running.ended).toBe(0);
 });
