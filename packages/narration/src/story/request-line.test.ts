@@ -92,6 +92,14 @@ test("a canceled write speaks of another attempt only if there was one", () => {
   expect(noteAfter([2, started], [2, finished("unknown")], ...held)).toMatch(/^Another attempt/);
 });
 
+test("a recorded write, which may have been canceled, does not announce a retry", () => {
+  const held = [...attempt(1, 1, 1), ...commit(1, 2)];
+  expect(lineAfter(...held).note).toContain("may retry it");
+  const view = clusterOf(3, held);
+  const recorded = reportedAccountOf(view.requests.get(requestId)!);
+  expect(requestLineOf(view, recorded).note).not.toContain("retry");
+});
+
 test("the client's error is quoted only until the logs decide the outcome", () => {
   expect(lineAfter(...ABANDONED).note).toContain("unknown to the client: timed out.");
   expect(lineAfter(...ABANDONED, ...commit(1, 1)).note).toBe("The client got no response.");
