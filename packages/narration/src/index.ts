@@ -14,6 +14,7 @@ export { describeNextEvent, StepReport } from "./step-report.ts";
 export { isFromWebUi } from "@raftarium/observer";
 export { formatDiagnosis } from "./format-diagnosis.ts";
 export {
+  findQueueReader,
   isLeaseMaintenance,
   clientName,
   contenderName,

@@ -159,6 +159,20 @@ export function isLockKey(range: string, view: ClusterView): boolean {
   return view.leases?.leases.some(({ leaseId }) => range.endsWith(leaseId)) === true;
 }
 
+/** Returns the lease of a lock contender, if the request is its read of that lock's wait queue. */
+export function findQueueReader(
+  { client, description }: RequestView,
+  view: ClusterView,
+): LeaseView | undefined {
+  if (client === undefined || !description.endsWith("/*")) return undefined;
+  return view.leases?.leases.find(
+    ({ leaseId, keys, client: holder }) =>
+      keys.some(({ key }) => `get ${key}` === description.slice(0, -1) + leaseId) &&
+      holder !== undefined &&
+      programKey(holder, false, view) === programKey(client, false, view),
+  );
+}
+
 /**
  * Returns the key that groups clients into programs. An identified, long-lived client is a program
  * by itself. Otherwise, unnamed watchers are kept separate from unnamed requesters, which may be
@@ -210,9 +224,9 @@ export function programsOf(view: ClusterView): readonly ClientProgram[] {
   for (const request of view.requests.values()) {
     if (request.client === undefined || isFromWebUi(request) || isLeaseMaintenance(request))
       continue;
-    // Skip a lock contender's reads of its own lock key, because the contender is already shown in
+    // Skip a lock contender's reads of its lock's keys, because the contender is already shown in
     // the lock's wait queue.
-    if (isLockKey(request.description, view)) continue;
+    if (isLockKey(request.description, view) || findQueueReader(request, view)) continue;
     const draft = draftOf(request.client, request.nodeId, false);
     draft.requests.push(request);
     if (request.outcome === null) count(draft, request.client, request.nodeId);

@@ -147,21 +147,36 @@ test("a lock holder is not listed again among the idle clients", () => {
   expect(names).toEqual(["This page", "backup has the lock"]);
 });
 
-test("a client that reads its own lock key is drawn in the lock's row of the client list and gets no second row", () => {
-  const client = { agent: "backup grpc-go/1.79.1", address: "127.0.0.1:50001" };
-  const key = { key: "db/1a", value: "", revision: 2 };
-  const lease = { leaseId: "1a", ttlMs: 60_000, leftMs: 60_000, client, keys: [key], keyCount: 1 };
-  const leased = { kind: "leases-changed", leases: [lease], otherCount: 0, expired: [] } as const;
-  const asked = { kind: "request-started", requestId: "1", write: false, client } as const;
-  const view = clusterOf(3, [
-    [1, leased, 1],
-    [1, { ...asked, description: "get db/1a" }, 2],
-  ]);
-  const { stage, clientMotion } = sceneOf(view, 3, SIZE, OPTIONS);
-  const { rows } = clientsOf(view, 3, stage.layout);
-  expect(rows.map(({ name }) => name)).toEqual(["This page", "backup has the lock"]);
-  expect(clientMotion.requests[0]?.route.from.y).toBe(rows[1]?.y);
-});
+test.each([
+  ["get db/1a", []],
+  ["get db/*", []],
+  ["get other/*", ["backup"]],
+])(
+  "a lock holder that sends %s is counted once, and has the further rows %j",
+  (description, more) => {
+    const client = { agent: "backup grpc-go/1.79.1", address: "127.0.0.1:50001" };
+    const key = { key: "db/1a", value: "", revision: 2 };
+    const lease = {
+      leaseId: "1a",
+      ttlMs: 60_000,
+      leftMs: 60_000,
+      client,
+      keys: [key],
+      keyCount: 1,
+    };
+    const leased = { kind: "leases-changed", leases: [lease], otherCount: 0, expired: [] } as const;
+    const asked = { kind: "request-started", requestId: "1", write: false, client } as const;
+    const view = clusterOf(3, [
+      [1, leased, 1],
+      [1, { ...asked, description }, 2],
+    ]);
+    const { stage, clientMotion } = sceneOf(view, 3, SIZE, OPTIONS);
+    const { rows, title } = clientsOf(view, 3, stage.layout);
+    expect(title?.count).toBe("2");
+    expect(rows.map(({ name }) => name)).toEqual(["This page", "backup has the lock", ...more]);
+    expect(clientMotion.requests[0]?.route.from.y).toBe(rows.at(-1)?.y);
+  },
+);
 
 test("the row for unidentified clients disappears a few seconds after their last response", () => {
   const asked = { kind: "request-started", requestId: "1", write: true } as const;

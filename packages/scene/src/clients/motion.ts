@@ -10,7 +10,7 @@ import {
   type ClusterView,
   type RequestView,
 } from "@raftarium/observer";
-import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/narration";
+import { findQueueReader, isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/narration";
 import { laneOf } from "../lanes.ts";
 import type { Layout, Stage } from "../types.ts";
 import { routeOriginOf, clientsOf } from "./column.ts";
@@ -69,8 +69,9 @@ function keyOf(request: RequestView, rows: readonly ClientMark[], view: ClusterV
   if (isFromWebUi(request)) return WEB_UI_ROW_ID;
   if (request.client === undefined) return anonymousRowIdOf(view, request);
   const { intent, description } = request;
+  const ownLeaseId = intent?.leaseId ?? findQueueReader(request, view)?.leaseId;
   const isOf = ({ leaseId }: LockQueueMark) =>
-    leaseId === intent?.leaseId || description.endsWith(`/${leaseId}`);
+    leaseId === ownLeaseId || description.endsWith(`/${leaseId}`);
   const row = rows.find(({ lockQueue }) => lockQueue !== null && isOf(lockQueue));
   const key = row?.key ?? programKey(request.client, false, view);
   // If a client's only row is in a lock's wait queue, draw its other requests from that row.
