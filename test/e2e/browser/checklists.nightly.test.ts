@@ -1,5 +1,6 @@
 /** Follows long lessons on the static site by their checklists, in the layouts with the least room. */
 import { expect, test } from "vitest";
+import { boxesOf, findOverlaps } from "./bounding-boxes.ts";
 import { followLesson } from "./lesson-page.ts";
 import { collectConsoleErrors } from "./recorded-page.ts";
 import { setUpSitePages } from "./site-pages.ts";
@@ -28,3 +29,22 @@ test("presentation mode shows every control that a checklist names", async () =>
   // This lesson needs the toolbar, the settings, the nodes' menus and the options of the form.
   expect(await follow("?lesson=a-snapshot&lecture", 1280, 720)).toHaveLength(4);
 });
+
+test.each(["log-matching", "a-snapshot"])(
+  "on a tablet, the power buttons cover nothing in the logs of the lesson %s",
+  async (lesson) => {
+    const page = await openPage({ hasTouch: true, isMobile: true });
+    await page.goto(`?lesson=${lesson}`);
+    await page.locator(".large-log .power").first().waitFor();
+    const findCovered = async () =>
+      findOverlaps(await boxesOf(page, ".large-log :is(.power, .role, .slot)"));
+    for (const viewport of [
+      { width: 1180, height: 820 },
+      { width: 820, height: 1180 },
+      { width: 1024, height: 768 },
+    ]) {
+      await page.setViewportSize(viewport);
+      await expect.poll(findCovered, { message: `at ${viewport.width}` }).toEqual([]);
+    }
+  },
+);

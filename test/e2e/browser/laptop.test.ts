@@ -3,6 +3,7 @@ import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { sampleInCi } from "../../support/repetitions.ts";
 import { boxesOf, findOverlaps, isInView, type Box } from "./bounding-boxes.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
 
 const openPage = setUpSitePages();
@@ -13,6 +14,15 @@ const LAPTOPS = [
   { width: 1366, height: 768 },
   { width: 1280, height: 720 },
 ];
+/** A window on a screen of 1366×768, one whose toolbar wraps, and one with fractional columns. */
+const SMALL_WINDOWS = sampleInCi(
+  [
+    { width: 1366, height: 657 },
+    { width: 1024, height: 768 },
+    { width: 1280, height: 657 },
+  ],
+  3,
+);
 
 /** Measures the controls and the log's indexes, except those that a list has scrolled out of view. */
 const MEASURE = `[...document.querySelectorAll(
@@ -33,13 +43,13 @@ const MEASURE = `[...document.querySelectorAll(
   return { name: control.ariaLabel ?? control.textContent, x, y, width, height, isClipped };
 })`;
 
-async function expectTidy(page: Page, state: string): Promise<void> {
+async function expectTidy(page: Page, state: string, viewports = LAPTOPS): Promise<void> {
   const findProblems = async (): Promise<string[]> => {
     const boxes = await page.evaluate<(Box & { isClipped: boolean })[]>(MEASURE);
     const clipped = boxes.filter(({ isClipped }) => isClipped);
     return [...findOverlaps(boxes), ...clipped.map(({ name }) => `${name} is cut off`)];
   };
-  for (const viewport of LAPTOPS) {
+  for (const viewport of viewports) {
     await page.setViewportSize(viewport);
     await expect.poll(findProblems, { message: `${state} at ${viewport.width}` }).toEqual([]);
   }
@@ -51,7 +61,7 @@ test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async
   const openTab = (name: string) => page.getByRole("tab", { name }).click();
   const result = page.getByRole("region", { name: "Result" });
   const waitForResult = (text: string) => result.getByText(text).first().waitFor();
-  await page.goto(`?simulate=42&nodes=${count}`);
+  await page.goto(newcomerUrl(count));
   await leaderOf(page).waitFor();
   await expectTidy(page, "start");
 
@@ -99,3 +109,32 @@ test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async
   await waitForResult("Stop waiting");
   await expectTidy(page, "no quorum");
 });
+
+test.each(SMALL_WINDOWS)(
+  "at $width by $height, the newest event and a lock stay in view",
+  async (viewport) => {
+    const page = await openPage({ viewport });
+    const click = (name: string) => buttonOf(page, name).click();
+    await page.goto(newcomerUrl());
+    await leaderOf(page).waitFor();
+    await page.getByLabel("Speed").selectOption("0.2");
+    await click("Put");
+    await page.getByRole("region", { name: "Result" }).getByText("Committed").first().waitFor();
+    for (const name of ["Freeze", "Crash the leader"]) await click(name);
+    const crash = page.locator(".story-panel .story-title", { hasText: "crashed" });
+    await expect.poll(() => isInView(crash)).toBe(true);
+    await expectTidy(page, "frozen crash", [viewport]);
+
+    for (const name of ["Unfreeze", "Faults and settings", "add a lock contender"])
+      await click(name);
+    await click("Faults and settings");
+    const holder = page.locator(".stage").getByText("worker-1 has the lock");
+    await holder.waitFor();
+    for (const [name, content] of Object.entries({ Time: ".time-field", Outages: ".outages" })) {
+      await page.getByRole("tab", { name }).click();
+      await page.locator(content).waitFor();
+      await expectTidy(page, name, [viewport]);
+      expect(await holder.isVisible(), name).toBe(true);
+    }
+  },
+);
