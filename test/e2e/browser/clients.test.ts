@@ -5,6 +5,7 @@ import { programs } from "../../support/fixtures/scenarios.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { buildPage, launchBrowser, openBuiltPage, openRecording } from "./recorded-page.ts";
 import type { BuiltPage } from "./recorded-page.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const DESKTOP = { viewport: { width: 1440, height: 900 } };
 
@@ -21,7 +22,7 @@ beforeAll(async () => {
 
 test("a client can be named, cut off and restored by keyboard, and its outage is listed", async () => {
   const { page, visit, consoleErrors } = await openBuiltPage(browser, built, DESKTOP);
-  await visit("?simulate=42&nodes=3");
+  await visit(newcomerUrl(3));
   const button = (name: string) => page.getByRole("button", { name, exact: true });
   const choose = (name: string) => page.getByRole("menuitem", { name }).press("Enter");
   const inspector = page.getByRole("region", { name: "Inspector" });

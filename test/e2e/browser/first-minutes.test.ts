@@ -1,6 +1,7 @@
 /** Tests how a newcomer moves between the playground and the lessons, on a simulated cluster. */
 import { expect, test } from "vitest";
 import { nodeButton, page, useSimulatedPage } from "./live-page.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 useSimulatedPage(5);
 
@@ -47,7 +48,7 @@ test("a drag that ends below the stage cuts the links that it crossed", async ()
 });
 
 test("the autopilot keeps injecting faults after its panel closes, until it is stopped", async () => {
-  await visit("?simulate=42");
+  await visit(newcomerUrl());
   await nodeButton("\\d", "leader").waitFor();
   // The autopilot waits while time is frozen, so its first fault comes after the panel has closed.
   for (const name of ["Freeze", "Faults and settings", "Autopilot", "close", "Unfreeze"])
@@ -62,7 +63,7 @@ test("the autopilot keeps injecting faults after its panel closes, until it is s
 });
 
 test("a lesson replaces the playground at once", async () => {
-  await visit("?simulate=42");
+  await visit(newcomerUrl());
   await nodeButton(1).waitFor();
   await button("Lessons").click();
   const link = page.getByRole("link", { name: "Why consensus" });
@@ -110,7 +111,7 @@ test("a put in frozen time offers to let time run only on a narrow screen", asyn
   const laptop = { width: 1280, height: 720 };
   const phone = { width: 390, height: 844 };
   await page.setViewportSize(phone);
-  await visit("?simulate=42&at=2");
+  await visit(newcomerUrl(5, { at: "2" }));
   await button("Unfreeze").waitFor();
   await button("Put").click();
   await button("Let time run").waitFor();

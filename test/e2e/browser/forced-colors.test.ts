@@ -2,6 +2,7 @@
 import type { Locator } from "playwright-core";
 import { expect, test } from "vitest";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const openPage = setUpSitePages();
 
@@ -43,7 +44,7 @@ test("inverted labels are legible in light and dark forced colors", async () => 
           .toBeGreaterThan(4.5);
     }
   };
-  await page.goto("?simulate=42&nodes=3");
+  await page.goto(newcomerUrl(3));
   await leaderOf(page).click();
   const crash = page.getByRole("menuitem", { name: "Crash", exact: true });
   await expectLegible(crash, buttonOf(page, "Put"));

@@ -1,6 +1,7 @@
 /** Tests touch gestures, and imitates how Safari reports input methods and focuses buttons. */
 import { expect, test } from "vitest";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const openPage = setUpSitePages();
 
@@ -8,7 +9,7 @@ const TABLET = { viewport: { width: 820, height: 1180 }, hasTouch: true };
 
 test("a second click or tap on a menu's button closes the menu", async () => {
   const page = await openPage(TABLET);
-  await page.goto("?simulate=42&at=1");
+  await page.goto(newcomerUrl(5, { at: "1" }));
   // The menu avoids the nodes, which must not push it over its button.
   await leaderOf(page).waitFor();
   for (const press of ["click", "tap"] as const) {
@@ -21,7 +22,7 @@ test("a second click or tap on a menu's button closes the menu", async () => {
 
 test("on a tablet, fingers zoom and pan the time diagram, whose search field is usable", async () => {
   const page = await openPage(TABLET);
-  await page.goto("?simulate=42&at=3");
+  await page.goto(newcomerUrl(5, { at: "3" }));
   await leaderOf(page).waitFor();
   await buttonOf(page, "Time").tap();
   expect((await page.locator(".time-finder input").boundingBox())!.width).toBeGreaterThan(120);
@@ -51,7 +52,7 @@ test("on a tablet, fingers zoom and pan the time diagram, whose search field is 
 
 test("the Enter that confirms an input method's text sends no request", async () => {
   const page = await openPage();
-  await page.goto("?simulate=42&at=1");
+  await page.goto(newcomerUrl(5, { at: "1" }));
   await leaderOf(page).waitFor();
   const value = page.getByRole("textbox", { name: "Value" });
   await value.fill("梨");
@@ -64,7 +65,7 @@ test("the Enter that confirms an input method's text sends no request", async ()
 
 test("Escape closes a link's popover after a click that focuses no button", async () => {
   const page = await openPage();
-  await page.goto("?simulate=42&at=1");
+  await page.goto(newcomerUrl(5, { at: "1" }));
   await page.locator(".stage svg [aria-haspopup=dialog]").first().press("Enter");
   const popover = page.getByRole("dialog");
   await popover.getByRole("heading").click();

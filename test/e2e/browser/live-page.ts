@@ -6,6 +6,7 @@ import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect } from "vitest";
 import { buildPage, launchBrowser, openBuiltPage, openPage } from "./recorded-page.ts";
 import { startStablePlayground, type StablePlayground } from "../processes/stable-playground.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 export let playground: StablePlayground;
 export let page: Page;
@@ -43,7 +44,7 @@ export function useSimulatedPage(nodeCount: number): void {
     const browser = await launchBrowser();
     const opened = await openBuiltPage(browser, built, { viewport: { width: 1440, height: 900 } });
     page = opened.page;
-    await opened.visit(`?simulate=42&nodes=${nodeCount}`);
+    await opened.visit(newcomerUrl(nodeCount));
     await page.getByLabel("Speed").selectOption("0.5");
     await nodeButton("\\d+", "leader").waitFor();
     return async () => {

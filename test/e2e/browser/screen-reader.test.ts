@@ -3,10 +3,11 @@ import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
 import { buttonOf, setUpSitePages } from "./site-pages.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const openPage = setUpSitePages();
 
-const FROZEN_CLUSTER = "?simulate=42&at=1&nodes=3";
+const FROZEN_CLUSTER = newcomerUrl(3, { at: "1" });
 
 /** Records the text of each status region that changes. A duration depends on the test's pace. */
 const RECORD_STATUS = `window.transcript = [];
@@ -52,11 +53,11 @@ test("Step announces each event of an election, and the next one", async () => {
   expect(await stepAfter(page, "Crash the leader", "won term")).toMatchInlineSnapshot(`
     [
       "Frozen. No leader. The first election timeout starts an election. Writes must wait.",
-      "Node 2 was killed (SIGKILL). Next: Heartbeat 2 to 3.",
-      "Node 3 received Heartbeat from node 2. Next: Heartbeat 2 to 1.",
-      "Node 1 received Heartbeat from node 2. Next: Node 1's election timeout.",
+      "Node 2 was killed (SIGKILL). Next: Heartbeat 2 to 1.",
+      "Node 1 received Heartbeat from node 2. Next: Heartbeat 2 to 3.",
+      "Node 3 received Heartbeat from node 2. Next: Node 1's election timeout.",
       "Frozen. No leader. Node 1 is running a PreVote. Writes must wait.",
-      "Heartbeat reply 3 to 2 was dropped: node 2 is down. Heartbeat reply 1 to 2 was dropped: node 2 is down. Node 1 timed out after 38 ticks; started PreVote for term 2. Next: PreVote 1 to 3.",
+      "Heartbeat reply 1 to 2 was dropped: node 2 is down. Heartbeat reply 3 to 2 was dropped: node 2 is down. Node 1 timed out after 45 ticks; started PreVote for term 2. Next: PreVote 1 to 3.",
       "Node 3 received PreVote from node 1. Node 3 would vote for node 1 in term 2. Next: PreVote reply 3 to 1 (granted).",
       "Frozen. No leader. Node 1 is requesting votes in term 2. Writes must wait.",
       "PreVote 1 to 2 was dropped: node 2 is down. Node 1 received PreVote reply from node 3. Node 1 counted pre-votes for term 2: granted by 1 and 3. Node 1 sent RequestVote for term 2: a quorum granted its PreVote. Next: RequestVote 1 to 3.",
@@ -71,12 +72,16 @@ test("Step announces each event of a write, and the next one", async () => {
   const page = await openFrozenCluster();
   expect(await stepAfter(page, "Put", "committed index")).toMatchInlineSnapshot(`
     [
-      "A client asked node 2 to put fruit = pear. Node 2 sent AppendEntries to nodes 1 and 3. Node 2 stored index 3. Next: Heartbeat 2 to 3.",
-      "Node 3 received Heartbeat from node 2. Next: Heartbeat 2 to 1.",
-      "Node 1 received Heartbeat from node 2. Node 1 received AppendEntries from node 2. Node 1 stored index 3. Next: AppendEntries 2 to 3 (entry 3).",
-      "Node 3 received AppendEntries from node 2. Node 3 stored index 3. Next: Heartbeat reply 3 to 2.",
+      "A client asked node 2 to put fruit = pear. Node 2 sent AppendEntries to nodes 1 and 3. Node 2 stored index 3. Next: Heartbeat 2 to 1.",
+      "Node 1 received Heartbeat from node 2. Next: Heartbeat 2 to 3.",
+      "Node 3 received Heartbeat from node 2. Next: Node 2's next heartbeat.",
+      "Node 2 sent Heartbeat to nodes 1 and 3. Next: AppendEntries 2 to 3 (entry 3).",
+      "Node 3 received AppendEntries from node 2. Next: AppendEntries 2 to 1 (entry 3).",
+      "Node 1 received AppendEntries from node 2. Node 3 stored index 3. Node 1 stored index 3. Next: Heartbeat reply 3 to 2.",
       "Node 2 learns that the log of node 3 matches its own up to index 2. Next: Heartbeat reply 1 to 2.",
-      "Node 2 learns that the log of node 1 matches its own up to index 2. Next: AppendEntries reply 1 to 2 (match 3).",
+      "Node 2 learns that the log of node 1 matches its own up to index 2. Next: Heartbeat 2 to 1.",
+      "Node 1 received Heartbeat from node 2. Next: Heartbeat 2 to 3.",
+      "Node 3 received Heartbeat from node 2. Next: AppendEntries reply 1 to 2 (match 3).",
       "Node 2 learns that the log of node 1 matches its own up to index 3. Node 2 committed index 3: on 2 of 3 disks. Node 2 responded to its client after a while. Node 2 sent Heartbeat to nodes 1 and 3. Next: AppendEntries reply 3 to 2 (match 3).",
     ]
   `);

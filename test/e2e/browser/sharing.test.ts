@@ -5,6 +5,7 @@ import { NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const openPage = setUpSitePages();
 
@@ -117,7 +118,7 @@ test("on a phone, an exercise shows its faults, and no power button covers a nod
 
 test("settings that are chosen before the cluster reports any of them all hold", async () => {
   const page = await openPage();
-  await page.goto("?simulate=42&at=1");
+  await page.goto(newcomerUrl(5, { at: "1" }));
   await leaderOf(page).waitFor();
   await buttonOf(page, "Faults and settings").click();
   await page.getByLabel("Jitter").waitFor();

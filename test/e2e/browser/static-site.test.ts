@@ -17,6 +17,7 @@ import {
   launchBrowser,
   limitFrameRate,
 } from "./recorded-page.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 let site: Site;
 let directory: string;
@@ -165,44 +166,49 @@ test("a copied link opens the same simulation state in another browser, and a da
 });
 
 test("replaying an election with the winner's pre-vote requests dropped elects another node", async () => {
-  await visit(async (page) => {
-    const due = page.getByRole("region", { name: "Pending events" });
-    await due.waitFor();
-    await leader(page).first().waitFor();
-    const dead = await leaderName(page);
-    await clickNodeMenuItem(page, dead, "Crash");
-    await crashed(page).waitFor();
-    await due.getByLabel("Run until").selectOption({ label: "another node leads" });
-    await leader(page).first().waitFor();
-    const winner = await leaderName(page);
+  await visit(
+    async (page) => {
+      const due = page.getByRole("region", { name: "Pending events" });
+      await due.waitFor();
+      await leader(page).first().waitFor();
+      const dead = await leaderName(page);
+      await clickNodeMenuItem(page, dead, "Crash");
+      await crashed(page).waitFor();
+      await due.getByLabel("Run until").selectOption({ label: "another node leads" });
+      await leader(page).first().waitFor();
+      const winner = await leaderName(page);
 
-    await goBackTo(page, `${dead} was killed`);
-    await expect.poll(() => leaderName(page)).toBe("");
-    const requests = due.getByRole("button", { name: `PreVote ${winner.replace("Node ", "")} →` });
-    // Two quick clicks on Step must create only one branch of the simulation: the first click
-    // creates the branch and the second continues it.
-    const branches = page.getByRole("list", { name: "Branches" }).getByRole("listitem");
-    await page.getByRole("button", { name: "Step", exact: true }).dblclick();
-    await expect.poll(() => branches.count()).toBeGreaterThan(1);
-    // Wait for each step to render before the next, because one extra step would deliver the first
-    // pre-vote request.
-    for (let shown = await due.innerText(); (await requests.count()) === 0;) {
-      await page.getByRole("button", { name: "Step", exact: true }).click();
-      await expect.poll(() => due.innerText()).not.toBe(shown);
-      shown = await due.innerText();
-    }
-    const other = ["Node 1", "Node 2", "Node 3"].find((node) => node !== dead && node !== winner);
-    await clickNodeMenuItem(page, other ?? "", "More actions", "Time out now");
-    for (let remaining = await requests.count(); remaining > 0; remaining -= 1) {
-      await requests.first().click();
-      await due.getByRole("button", { name: "drop", exact: true }).click();
-      await expect.poll(() => requests.count()).toBe(remaining - 1);
-    }
-    await page.getByRole("button", { name: "Unfreeze" }).click();
-    await page.getByRole("button", { name: new RegExp(`^${other}, leader`) }).waitFor();
-    expect(await branches.count()).toBe(2);
-    // The URL fixes the seed and the frozen start time, so the election is the same on every host.
-  }, `${url}?simulate=42&at=1`);
+      await goBackTo(page, `${dead} was killed`);
+      await expect.poll(() => leaderName(page)).toBe("");
+      const requests = due.getByRole("button", {
+        name: `PreVote ${winner.replace("Node ", "")} →`,
+      });
+      // Two quick clicks on Step must create only one branch of the simulation: the first click
+      // creates the branch and the second continues it.
+      const branches = page.getByRole("list", { name: "Branches" }).getByRole("listitem");
+      await page.getByRole("button", { name: "Step", exact: true }).dblclick();
+      await expect.poll(() => branches.count()).toBeGreaterThan(1);
+      // Wait for each step to render before the next, because one extra step would deliver the first
+      // pre-vote request.
+      for (let shown = await due.innerText(); (await requests.count()) === 0;) {
+        await page.getByRole("button", { name: "Step", exact: true }).click();
+        await expect.poll(() => due.innerText()).not.toBe(shown);
+        shown = await due.innerText();
+      }
+      const other = ["Node 1", "Node 2", "Node 3"].find((node) => node !== dead && node !== winner);
+      await clickNodeMenuItem(page, other ?? "", "More actions", "Time out now");
+      for (let remaining = await requests.count(); remaining > 0; remaining -= 1) {
+        await requests.first().click();
+        await due.getByRole("button", { name: "drop", exact: true }).click();
+        await expect.poll(() => requests.count()).toBe(remaining - 1);
+      }
+      await page.getByRole("button", { name: "Unfreeze" }).click();
+      await page.getByRole("button", { name: new RegExp(`^${other}, leader`) }).waitFor();
+      expect(await branches.count()).toBe(2);
+      // The URL fixes the seed and the frozen start time, so the election is the same on every host.
+    },
+    url + newcomerUrl(5, { at: "1" }),
+  );
 });
 
 /** Plays the current lesson from its first step to its conclusion. */

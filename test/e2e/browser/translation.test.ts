@@ -3,6 +3,7 @@ import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { collectConsoleErrors } from "./recorded-page.ts";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const openPage = setUpSitePages();
 
@@ -65,7 +66,7 @@ async function openTranslated(query: string) {
 const waitForText = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
 
 test("the tutorial's put, walkthrough and crash stay current on a translated page", async () => {
-  const { page, click, expectCurrent } = await openTranslated("?simulate=42");
+  const { page, click, expectCurrent } = await openTranslated(newcomerUrl());
   await leaderOf(page).waitFor();
   await click("Put");
   await waitForText(page, /^Committed/);
