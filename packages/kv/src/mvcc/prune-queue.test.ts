@@ -1,4 +1,5 @@
 /** Tests the order of pruning, and that the queue's memory does not depend on the revision number. */
+import { GCProfiler } from "node:v8";
 import { withKnobs } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { createKv, type KvMachine } from "../state-machine.ts";
@@ -35,6 +36,18 @@ test.each([1, 4, 256])(
 
 const SKIPPED_REVISIONS = 2_000_000;
 
+/** Includes the bytes that collections free meanwhile, which would otherwise hide an allocation. */
+function countAllocatedBytes(run: () => void): number {
+  const profiler = new GCProfiler();
+  const { heapUsed } = process.memoryUsage();
+  profiler.start();
+  run();
+  let bytes = 0;
+  for (const { beforeGC, afterGC } of profiler.stop().statistics)
+    bytes += beforeGC.heapStatistics.usedHeapSize - afterGC.heapStatistics.usedHeapSize;
+  return bytes + process.memoryUsage().heapUsed - heapUsed;
+}
+
 function lockAndUnlock(kv: KvMachine): void {
   responseOf(apply(kv, put("lock", "", { lease: 7n })));
   apply(kv, del("lock"));
@@ -65,9 +78,7 @@ test.each([
   kv.store().revision += SKIPPED_REVISIONS;
   apply(kv, put("job", "1"));
   after?.(kv);
-  const { heapUsed } = process.memoryUsage();
-  lockAndUnlock(kv);
-  expect(process.memoryUsage().heapUsed - heapUsed).toBeLessThan(SKIPPED_REVISIONS);
+  expect(countAllocatedBytes(() => lockAndUnlock(kv))).toBeLessThan(SKIPPED_REVISIONS);
   compact(kv);
   expect(all(kv)).toEqual(["job=1"]);
   expect(kv.store()).toMatchObject({ versionCount: 1, historyBytes: 0, objectBytes: 0 });
