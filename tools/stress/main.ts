@@ -2,6 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { AGING_CASES, runAgingCase } from "./aging.ts";
 import { startCappedCluster } from "./capped-cluster.ts";
 import { generateCases } from "./cases.ts";
 import { storeInitialData, runCases, type CaseResult } from "./run.ts";
@@ -11,6 +12,9 @@ const HELP = `usage: pnpm stress [options]
 Sends wide, deep, large and numerous requests of every method, over gRPC, compressed gRPC and JSON, to
 nodes under a memory limit. Exits with 1 if a node dies, accepts a request beyond a limit, stalls for
 too long or loses its leadership. Requires Linux and prlimit.
+
+The "Aging" cases apply N and 10 N writes to a store without a cluster. They fail if the memory or
+the CPU time per write grows by more than a fifth.
 
   --seed N      the seed of the generator (default 1)
   --only REGEX  run only the cases whose name matches, such as "Txn .* json"
@@ -49,11 +53,12 @@ function findingsOf({ failures, stallCpuMs, leaderStayed }: CaseResult): string[
 }
 
 function describe(result: CaseResult): string {
-  const { name, stallMs, stallCpuMs, peakMb, outcomes } = result;
+  const { name, stallMs, stallCpuMs, peakMb, outcomes, growth = [] } = result;
   const counts = Object.entries(outcomes).map(([outcome, count]) => `${count} ${outcome}`);
   const costs = `stall ${stallMs} ms (CPU ${stallCpuMs} ms), peak ${peakMb} MB`;
+  const changes = growth.map(({ cost, young, aged }) => `\n  ${cost}: ${young}, then ${aged}`);
   const findings = findingsOf(result).map((finding) => `\n  FAILED: ${finding}`);
-  return `${name.padEnd(50)} ${costs.padEnd(42)} ${counts.join(", ")}${findings.join("")}`;
+  return `${name.padEnd(50)} ${costs.padEnd(42)} ${counts.join(", ")}${[...changes, ...findings].join("")}`;
 }
 
 function summarize(results: readonly CaseResult[]): string {
@@ -83,16 +88,18 @@ async function main(): Promise<void> {
     directory,
   );
   const results: CaseResult[] = [];
+  const report = (result: CaseResult): void => {
+    results.push(result);
+    print(values.json ? JSON.stringify(result) : describe(result));
+  };
   try {
     await storeInitialData(cluster, 50_000, 16);
-    for await (const result of runCases(cluster, cases)) {
-      results.push(result);
-      print(values.json ? JSON.stringify(result) : describe(result));
-    }
+    for await (const result of runCases(cluster, cases)) report(result);
   } finally {
     await cluster.close();
     rmSync(directory, { recursive: true, force: true });
   }
+  for (const each of AGING_CASES) if (pattern.test(each.name)) report(runAgingCase(each));
   if (results.length === 0) {
     process.stderr.write(`--only: expected a pattern that matches a case, got ${values.only}\n`);
     process.exitCode = 64;

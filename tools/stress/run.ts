@@ -16,6 +16,8 @@ export interface CaseResult extends Omit<NodeCost, "term"> {
   readonly leaderStayed: boolean;
   /** The findings that do not depend on the speed of the host. */
   readonly failures: readonly string[];
+  /** The costs that an aging case compares. */
+  readonly growth?: readonly { cost: string; young: number; aged: number }[];
 }
 
 const put = (key: string, bytes: number) =>
