@@ -72,8 +72,11 @@ test("writes that cross index and revision 2^32 during a failover are applied an
   await cluster.leader();
   const hashes = new Set<number>();
   for (const { address, client: direct } of cluster.members) {
-    const { kvs } = unwrap(await client.range({ key: "key" }, { endpoint: address }));
-    expect(kvs).toMatchObject([{ version: 100n, modRevision: BigInt(START + 100) }]);
+    for (const version of [49n, 50n, 100n]) {
+      const revision = BigInt(START) + version;
+      const { kvs } = unwrap(await client.range({ key: "key", revision }, { endpoint: address }));
+      expect(kvs).toMatchObject([{ version, modRevision: revision }]);
+    }
     const { raftAppliedIndex } = await callUnary(direct, Maintenance.method.status, {});
     expect(raftAppliedIndex).toBeGreaterThan(BOUNDARY);
     hashes.add((await callUnary(direct, Maintenance.method.hashKV, { revision: held.fence })).hash);
