@@ -3,6 +3,7 @@ import type { Locator, Page, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { isInView } from "./bounding-boxes.ts";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const openPage = setUpSitePages();
 let page: Page;
@@ -16,7 +17,7 @@ const expectReplayInView = (title: string | RegExp) =>
 
 async function startWithPut(): Promise<void> {
   page = await openPage({ viewport: { width: 1280, height: 720 } });
-  await page.goto("?simulate=7");
+  await page.goto(newcomerUrl(5, { simulate: "7" }));
   await setSpeed("0.5");
   await leaderOf(page).waitFor();
   await press("Put");
@@ -106,7 +107,7 @@ test("the walkthrough's code loads before the first Replay, which responds meanw
   page = await openPage();
   const downloads: Route[] = [];
   await page.route("**/assets/walkthrough-*.js", (route) => downloads.push(route), { times: 1 });
-  await page.goto("?simulate=7");
+  await page.goto(newcomerUrl(5, { simulate: "7" }));
   await press("Put");
   await expect.poll(() => downloads.length).toBe(1);
   await press("Replay");

@@ -9,6 +9,7 @@ import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { launchBrowser, openPage } from "./recorded-page.ts";
 import { buildSite, type Site } from "./static-site.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 let site: Site;
 let browser: Browser;
@@ -68,7 +69,7 @@ async function printedInk(page: Page): Promise<number> {
   return pixels.filter((gray) => gray < 140).length;
 }
 
-for (const query of ["?simulate=42", "?lesson=a-write"]) {
+for (const query of [newcomerUrl(), "?lesson=a-write"]) {
   testUnless(missingCommand("pdftoppm", "-v"))(`a PDF of ${query} shows the nodes`, async () => {
     const page = await open(site.url + query);
     await page.getByRole("button", { name: /^Node \d, leader/ }).waitFor();

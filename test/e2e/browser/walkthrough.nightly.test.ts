@@ -9,6 +9,7 @@ import {
   limitFrameRate,
 } from "./recorded-page.ts";
 import { buildSite, type Site } from "./static-site.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 let site: Site;
 let browser: Browser;
@@ -44,7 +45,7 @@ beforeAll(async () => {
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   consoleErrors = collectConsoleErrors(page);
   page.on("request", (request) => requested.push(request.url()));
-  await page.goto(`${site.url}?simulate=42`);
+  await page.goto(site.url + newcomerUrl());
   await button(/^Node \d, leader/).waitFor();
   await button("Put").click();
   await result()
@@ -202,7 +203,7 @@ test("Why? shows the moment of a violation that no step explains", async () => {
 
 test("a granted vote names both of its rules", async () => {
   await page.setViewportSize({ width: 1280, height: 720 });
-  await page.goto(`${site.url}?simulate=42`);
+  await page.goto(site.url + newcomerUrl());
   await button(/^Node \d, leader/).waitFor();
   await button("Crash the leader").click();
   await button(/^Node \d, leader, term [2-9]/).waitFor();
