@@ -69,8 +69,9 @@ test("a proposal is repeated in its session if the leader is overloaded", () => 
   expect(propose([overloaded])).toEqual({ sessions: [1, 1], ends: [{ outcome: "ok" }] });
 });
 
-/** Creates node 1 with room for two proposals in flight. Its request for a session gets no response. */
-function createQueue(leaderId: number | null) {
+/** Creates node 1 with room for `bytesMax` proposals in flight. Its leader responds to no request. */
+function createQueue(leaderId: number | null, bytesMax = 2) {
+  const openSession = vi.fn<UnaryMethod["handle"]>();
   const state = { leaderId, nowMs: 0 };
   const status = () => ({
     id: 1,
@@ -83,10 +84,13 @@ function createQueue(leaderId: number | null) {
   const client = new LocalClient({
     node: { basicStatus: status, status },
     host: { loop: { nowMs: () => state.nowMs, every }, observing: () => false },
-    methods: new Map([[pathOf(SessionService.method.openSession), { handle() {} }]]),
+    methods: new Map([
+      [pathOf(SessionService.method.openSession), { handle: openSession }],
+      [pathOf(method), { handle() {} }],
+    ]),
     coordinator: { propose: (_command: Uint8Array, done: () => void) => inFlight.push(done) },
     timeoutMs: 1000,
-    bytesMax: 2,
+    bytesMax,
   } as never);
   /** The position of each applied proposal, or its error code, in the order in which they ended. */
   const ends: (number | string)[] = [];
@@ -94,6 +98,7 @@ function createQueue(leaderId: number | null) {
   return {
     state,
     ends,
+    openSession,
     add: (timeouts: readonly number[]) =>
       timeouts.forEach((timeoutMs, position) =>
         client.call({ kind: "proposal", action: "propose", method, message }, { timeoutMs })(
@@ -135,4 +140,13 @@ test.each([
   tickAt(980);
   tickAt(1000);
   expect(ends).toEqual(codes);
+});
+
+test("a proposal that waits because earlier ones have filled a follower's session is overloaded", () => {
+  const { add, tickAt, ends, openSession } = createQueue(2, Infinity);
+  add(Array.from({ length: 1000 }, () => 1000));
+  openSession.mock.lastCall![1](null, { session: 1n });
+  expect(openSession).toHaveBeenCalledTimes(2);
+  tickAt(1000);
+  expect(new Set(ends)).toEqual(new Set(["timeout", "overloaded"]));
 });
