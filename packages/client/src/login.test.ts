@@ -4,7 +4,7 @@ import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { OUTDATED_TOKEN_ERROR } from "@raftarium/services/client";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { createRaftClient } from "./client.ts";
+import { createClient, createRaftClient } from "./client.ts";
 import { lock } from "./lease.ts";
 
 const key = Uint8Array.of(1);
@@ -49,7 +49,7 @@ function nodeWithAuth() {
   });
   const clientOf = (password: string | (() => Promise<string>)) =>
     createRaftClient({ endpoints: [{ name: "a", transport }], user: { name: "ann", password } });
-  return { state, clientOf };
+  return { state, transport, clientOf };
 }
 
 test("a client logs in once, and again when its token is rejected", async () => {
@@ -206,4 +206,42 @@ test("calls that time out one after another at a slow node do not each start a l
   }
   await vi.advanceTimersByTimeAsync(3000);
   expect(node.logins).toHaveLength(2);
+});
+
+test("a call leaves a stuck login once another login has succeeded", async () => {
+  const { node, client } = createTimedClient();
+  node.loginMs = 60_000;
+  const controller = new AbortController();
+  const starter = client.put({ key }, { signal: controller.signal });
+  const joiner = client.put({ key });
+  await vi.advanceTimersByTimeAsync(1);
+  controller.abort();
+  await starter;
+  node.loginMs = 1;
+  void client.put({ key });
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(await joiner).toMatchObject({ outcome: "ok" });
+});
+
+test("a call after close() does not wait for the password that an earlier call asked for", async () => {
+  const password = vi.fn(async () => "secret").mockReturnValueOnce(new Promise(() => {}));
+  const endpoints = [{ name: "a", transport: nodeWithAuth().transport }];
+  let lifetime = new AbortController();
+  const client = createClient(
+    { endpoints, user: { name: "ann", password } },
+    () => lifetime.signal,
+  );
+  const first = client.put({ key });
+  await expect.poll(() => password).toHaveBeenCalled();
+  lifetime.abort();
+  lifetime = new AbortController();
+  expect(await client.put({ key })).toMatchObject({ outcome: "ok" });
+  expect(await first).toMatchObject({ outcome: "failed", code: "canceled" });
+});
+
+test("the end of a call does not abort the signal with which a custom endpoint connected", async () => {
+  const ready = vi.fn(async (_timeoutMs: number, _signal?: AbortSignal) => {});
+  const endpoints = [{ name: "a", transport: nodeWithAuth().transport, ready }];
+  await createRaftClient({ endpoints, user: { name: "ann", password: "secret" } }).put({ key });
+  expect(ready.mock.lastCall![1]).toMatchObject({ aborted: false });
 });
