@@ -148,5 +148,6 @@ test("a proposal that waits because earlier ones have filled a follower's sessio
   openSession.mock.lastCall![1](null, { session: 1n });
   expect(openSession).toHaveBeenCalledTimes(2);
   tickAt(1000);
-  expect(new Set(ends)).toEqual(new Set(["timeout", "overloaded"]));
+  // The first proposals waited in the handler, which never forwarded them.
+  expect([...new Set(ends)]).toEqual(["no-leader", "overloaded"]);
 });
