@@ -34,12 +34,15 @@ test("the watchdog kills the listed processes even if Node.js cannot be started"
 });
 
 test("the watchdog's command line names neither Node.js nor the package, so `pkill -f` misses it", async () => {
-  onTestFinished(startCommandWatchdog(randomUUID())!.dismiss);
-  const children = listProcesses()!.filter(({ parentPid }) => parentPid === process.pid);
-  const details = await Promise.all(children.map(({ pid }) => readProcess(pid)));
-  const shells = details
-    .map((info) => info?.argv.join(" "))
-    .filter((line) => line?.startsWith("/bin/sh"));
-  expect(shells).not.toEqual([]);
-  expect(shells.join()).not.toMatch(/node|raftarium|kill-command/i);
+  const marker = randomUUID();
+  onTestFinished(startCommandWatchdog(marker)!.dismiss);
+  // Node.js does not promise that /proc shows a child's new command line when `spawn` returns.
+  const commandLine = await vi.waitFor(async () => {
+    const children = listProcesses()!.filter(({ parentPid }) => parentPid === process.pid);
+    const details = await Promise.all(children.map(({ pid }) => readProcess(pid)));
+    const lines = details.map((info) => info?.argv.join(" "));
+    expect(lines.join()).toContain(marker);
+    return lines.find((line) => line?.includes(marker));
+  }, 10_000);
+  expect(commandLine).not.toMatch(/node|raftarium|kill-command/i);
 });
