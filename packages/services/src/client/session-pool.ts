@@ -50,6 +50,10 @@ export class SessionPool {
     this.#resultsPerSessionMax = resultsPerSessionMax;
   }
 
+  get isEmpty(): boolean {
+    return this.#sessions.length === 0;
+  }
+
   get isFull(): boolean {
     return this.#sessions.length >= SESSIONS_MAX.value;
   }

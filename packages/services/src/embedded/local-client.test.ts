@@ -72,6 +72,7 @@ test("a proposal is repeated in its session if the leader is overloaded", () => 
 /** Creates node 1 with room for `bytesMax` proposals in flight. Its leader responds to no request. */
 function createQueue(leaderId: number | null, bytesMax = 2) {
   const openSession = vi.fn<UnaryMethod["handle"]>();
+  const forward = vi.fn<UnaryMethod["handle"]>();
   const state = { leaderId, nowMs: 0 };
   const status = () => ({
     id: 1,
@@ -86,7 +87,7 @@ function createQueue(leaderId: number | null, bytesMax = 2) {
     host: { loop: { nowMs: () => state.nowMs, every }, observing: () => false },
     methods: new Map([
       [pathOf(SessionService.method.openSession), { handle: openSession }],
-      [pathOf(method), { handle() {} }],
+      [pathOf(method), { handle: forward }],
     ]),
     coordinator: { propose: (_command: Uint8Array, done: () => void) => inFlight.push(done) },
     timeoutMs: 1000,
@@ -99,6 +100,7 @@ function createQueue(leaderId: number | null, bytesMax = 2) {
     state,
     ends,
     openSession,
+    forward,
     add: (timeouts: readonly number[]) =>
       timeouts.forEach((timeoutMs, position) =>
         client.call({ kind: "proposal", action: "propose", method, message }, { timeoutMs })(
@@ -150,4 +152,14 @@ test("a proposal that waits because earlier ones have filled a follower's sessio
   tickAt(1000);
   // The first proposals waited in the handler, which never forwarded them.
   expect([...new Set(ends)]).toEqual(["no-leader", "overloaded"]);
+});
+
+test("a proposal that waits for a silent leader to replace a lost session has no leader", () => {
+  const { add, tickAt, ends, openSession, forward } = createQueue(2, Infinity);
+  add([1000, 1000]);
+  openSession.mock.lastCall![1](null, { session: 1n });
+  for (const [, done] of forward.mock.calls) done(SESSION_LOST);
+  add([1000]);
+  tickAt(1000);
+  expect(ends).toEqual(["no-leader", "no-leader", "no-leader"]);
 });
