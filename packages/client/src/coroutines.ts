@@ -4,7 +4,8 @@ import { spawn, waitFor, type Coroutine, type Timers } from "@raftarium/services
 export const TIMERS: Timers = {
   nowMs: () => performance.now(),
   after(delayMs, task) {
-    const timer = setTimeout(task, delayMs);
+    // Node.js prints a warning for a negative delay.
+    const timer = setTimeout(task, Math.max(0, delayMs));
     return () => clearTimeout(timer);
   },
 };

@@ -76,7 +76,7 @@ async function startWaiter(cause: "GOAWAY" | "full", endpointCount: number) {
     }
   }
   const answer = (): void => answered.resolve({ key: Buffer.from("job/1a") });
-  return { node, counts, locked, written, pass, answer };
+  return { node, counts, locked, written, pass, answer, close };
 }
 
 describe.each([
@@ -109,4 +109,16 @@ test("after a GOAWAY, a call beside the waiter still ends if the connection is s
   const { written, pass } = await startWaiter("GOAWAY", 1);
   await pass(20);
   expect(await written).toMatchObject({ outcome: "unknown", message: "PING timed out" });
+});
+
+test("close() leaves no timer of a waiter that got its turn while it suspected its node", async () => {
+  const { node, locked, written, pass, answer, close } = await startWaiter("GOAWAY", 1);
+  node.queue.shift();
+  await pass(3);
+  answer();
+  await locked;
+  close();
+  await written;
+  // The fake node keeps its own timer for the put that it never answers.
+  expect(vi.getTimerCount()).toBe(1);
 });
