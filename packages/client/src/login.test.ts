@@ -1,10 +1,11 @@
 /** Tests how the client logs in and refreshes its auth token. */
-import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
+import { Code, ConnectError, createRouterTransport, type Transport } from "@connectrpc/connect";
 import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { OUTDATED_TOKEN_ERROR } from "@raftarium/services/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, createRaftClient } from "./client.ts";
+import { deferred } from "./http2-channel.ts";
 import { lock } from "./lease.ts";
 
 const key = Uint8Array.of(1);
@@ -172,13 +173,49 @@ test("an outdated token is replaced with a backoff until the deadline", async ()
   expect(await long).toMatchObject({ outcome: "ok" });
 });
 
-test("an invalid token is replaced only once", async () => {
+test("a call gives up if a node rejects the replacement that it has just issued", async () => {
   const { node, client } = createTimedClient();
   node.rejection = "etcdserver: invalid auth token";
   const put = client.put({ key });
   await vi.advanceTimersByTimeAsync(10_000);
   expect(await put).toMatchObject({ outcome: "failed", message: node.rejection });
   expect(node.logins).toHaveLength(2);
+});
+
+test("a token that may have expired during a slow login is replaced again", async () => {
+  const { node, client } = createTimedClient();
+  [node.loginMs, node.rejection] = [2000, "etcdserver: invalid auth token"];
+  const put = client.put({ key });
+  await vi.advanceTimersByTimeAsync(5000);
+  node.rejection = "";
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(await put).toMatchObject({ outcome: "ok" });
+  expect(node.logins).toHaveLength(3);
+});
+
+test("a call does not give up on a token that another node issued during its login", async () => {
+  const [a, b] = [nodeWithAuth(), nodeWithAuth()];
+  b.state.newest = 10;
+  const loginAtB = deferred<void>();
+  let isLoggingInAtB = false;
+  const unary: Transport["unary"] = async (method, ...rest) => {
+    if (method.name === "Authenticate" && !isLoggingInAtB) {
+      isLoggingInAtB = true;
+      loginAtB.resolve();
+      await new Promise(() => {});
+    }
+    return b.transport.unary(method, ...rest);
+  };
+  const endpoints = [
+    { name: "a", transport: a.transport },
+    { name: "b", transport: { ...b.transport, unary } },
+  ];
+  const client = createRaftClient({ endpoints, user: { name: "ann", password: "secret" } });
+  await client.put({ key }, { endpoint: "a" });
+  const put = client.put({ key }, { endpoint: "b" });
+  await loginAtB.promise;
+  await client.put({ key }, { endpoint: "a" });
+  expect(await put).toMatchObject({ outcome: "ok" });
 });
 
 test("a login ends with the last call that waits for it, and takes no call after its first has left", async () => {
@@ -235,7 +272,7 @@ test("a call after close() does not wait for the password that an earlier call a
   await expect.poll(() => password).toHaveBeenCalled();
   lifetime.abort();
   lifetime = new AbortController();
-  expect(await client.put({ key })).toMatchObject({ outcome: "ok" });
+  expect(await client.put({ key }, { attemptsMax: 1 })).toMatchObject({ outcome: "ok" });
   expect(await first).toMatchObject({ outcome: "failed", code: "canceled" });
 });
 
