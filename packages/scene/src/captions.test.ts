@@ -41,6 +41,14 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("with %d nodes, no added line covers anyt
   }
 });
 
+test("a long value avoids the Symbols button beside the open settings", () => {
+  const symbols = { x: 46.5, y: 392.5, halfWidth: 24.5, halfHeight: 12.5 };
+  const { nodes } = captioned(3, { width: 721, height: 409 }, "10.0.1.5", "db/primary");
+  const lines = nodes.flatMap(({ caption = [] }) => caption);
+  expect(lines).toHaveLength(9);
+  expect(lines.filter((line) => overlapArea(symbols, lineBox(line)) > 0)).toEqual([]);
+});
+
 test("no line is dropped for up to nine nodes on a laptop, or five on a phone", () => {
   for (const [size, countMax] of [
     [LAPTOP, 9],
