@@ -1,8 +1,9 @@
 /** Tests the web UI's layout on the in-browser simulator, by comparing bounding boxes. */
 import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
-import { boxesOf, contains, findOverlaps, overlaps } from "./bounding-boxes.ts";
+import { boxesOf, contains, findOverlaps, isInView, overlaps } from "./bounding-boxes.ts";
 import { buildPage, launchBrowser, openBuiltPage, waitForAnimations } from "./recorded-page.ts";
+import { newcomerUrl } from "./newcomer-url.ts";
 
 const SMALLEST = { width: 1280, height: 720 };
 const DESKTOPS = [{ width: 1920, height: 1080 }, { width: 1440, height: 900 }, SMALLEST];
@@ -34,7 +35,7 @@ beforeAll(async () => {
 const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
 
 async function simulate(nodeCount: number): Promise<void> {
-  await visit(`?simulate=42&nodes=${nodeCount}`);
+  await visit(newcomerUrl(nodeCount));
   await page.getByRole("button", { name: /^Node \d, leader/ }).waitFor();
 }
 
@@ -261,6 +262,25 @@ test("the keyboard keeps its place in What happened, and opens a pending message
     .first()
     .press("Enter");
   await page.locator(".due-details", { hasText: /term\s1, (prevLogIndex|success)/ }).waitFor();
+});
+
+test("below the clients in a short window, Time and Outages scroll instead of overlapping", async () => {
+  await resize({ width: 1024, height: 640 });
+  await simulate(9);
+  for (const name of ["Put", "Faults and settings", "add a lock contender", "close"])
+    await button(name).click();
+  await page.locator(".clients-title").waitFor();
+  await button("Freeze").click();
+  await page.getByRole("tab", { name: "Time" }).click();
+  const lanes = page.locator(".time-names > *");
+  await lanes.first().hover();
+  expect.soft((await lanes.first().boundingBox())!.height).toBeGreaterThan(10);
+  await page.mouse.wheel(0, 200);
+  await expect.poll(() => isInView(lanes.last())).toBe(true);
+
+  await page.getByRole("tab", { name: "Outages" }).click();
+  await page.locator(".outages").evaluate((tab) => tab.scrollTo(0, tab.scrollHeight));
+  expect(findOverlaps(await boxesOf(page, ".outages section > *"))).toEqual([]);
 });
 
 test("on a phone, Put and a lesson's Next are on the first screen", async () => {
