@@ -91,6 +91,17 @@ test("a write fails definitely if the password function throws, and the next cal
   expect(state.puts).toEqual(["token 1"]);
 });
 
+test.for<[string, unknown]>([
+  ["undefined", undefined],
+  ["a function that returns undefined", async () => undefined],
+  ["a function that returns null", async () => null],
+])("a password that is %s counts as empty", async ([, password]) => {
+  const { state, clientOf } = nodeWithAuth();
+  state.isEnabled = false;
+  expect(await clientOf(password as never).put({ key })).toMatchObject({ outcome: "ok" });
+  expect(state.logins).toEqual([""]);
+});
+
 test("a write fails without being sent if the password is wrong", async () => {
   const { state, clientOf } = nodeWithAuth();
   const failure = { outcome: "failed", message: "wrong password", attempts: 1 };
