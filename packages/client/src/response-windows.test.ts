@@ -9,21 +9,24 @@ import { NodeConnection } from "./node-connection.ts";
 const MIB = 1024 * 1024;
 const CHUNK = Buffer.alloc(64 * 1024);
 
-function flood(stream: ServerHttp2Stream): void {
-  stream.write(CHUNK, () => stream.destroyed || stream.closed || flood(stream));
+/** Observes the socket's backpressure, because `fullDuplex` would queue any amount before it. */
+function flood(stream: ServerHttp2Stream, socket: Socket): void {
+  if (stream.destroyed || stream.closed) return;
+  if (socket.writableNeedDrain) socket.once("drain", () => flood(stream, socket));
+  else stream.write(CHUNK, () => flood(stream, socket));
 }
 
-async function connectWithWatches(count: number, serveWatch: (stream: ServerHttp2Stream) => void) {
+async function connectWithWatches(count: number, serveWatch: typeof flood) {
   const node = createServer({ maxSessionMemory: 1000 }).on("stream", (stream, headers) => {
     stream.on("error", () => undefined).respond();
-    if (headers[":path"] !== "/window") return serveWatch(stream);
+    if (headers[":path"] !== "/window") return serveWatch(stream, accepted);
     const { remoteSettings, state } = stream.session!;
     stream.end(String(Math.min(remoteSettings.initialWindowSize!, state.remoteWindowSize!)));
   });
   // On an older Node.js, a server that floods its socket would not read the narrower window.
   const server = createTcpServer((socket) => node.emit("connection", fullDuplex(socket)));
   let accepted: Socket;
-  server.once("connection", (socket) => (accepted = socket));
+  server.once("connection", (socket) => (accepted = socket.setMaxListeners(0)));
   const connection = new NodeConnection(`http://127.0.0.1:${await listenOnLoopback(server)}`);
   onTestFinished(() => {
     connection.close();
