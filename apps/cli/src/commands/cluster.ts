@@ -165,7 +165,9 @@ function status(
   { io, options, withClient, json, line }: CommandContext,
   watch: boolean,
 ): Promise<ExitCode> {
-  const timeoutMs = options.waitMsMax ?? STATUS_TIMEOUT_MS;
+  // The timeout also covers the login, which is a request of its own.
+  const requestCount = options.user === undefined ? 1 : 2;
+  const timeoutMs = options.waitMsMax ?? requestCount * STATUS_TIMEOUT_MS;
   const usesDefaultEndpoints = options.endpoints === DEFAULT_ENDPOINTS;
   return withClient(async (client) => {
     for (;;) {

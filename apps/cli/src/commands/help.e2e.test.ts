@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { Server } from "@grpc/grpc-js";
 import { addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
-import { Maintenance } from "@raftarium/protocol/etcd";
+import { Auth, Maintenance } from "@raftarium/protocol/etcd";
 import { Command } from "commander";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EXIT_CODE } from "../exit-code.ts";
@@ -74,6 +74,28 @@ describe("help and global options", () => {
     await runCli(status);
     expect(timeoutsMs[0]).toBeGreaterThan(300_000);
     expect(timeoutsMs[1] ?? 0).toBeLessThanOrEqual(2000);
+  });
+
+  test("status has 2 s more for the login, unless --timeout is given", async () => {
+    const timeoutsMs: number[] = [];
+    const server = new Server();
+    onTestFinished(() => server.forceShutdown());
+    addService(server, Auth, {
+      ...unimplementedHandlers(Auth),
+      authenticate(call, done) {
+        timeoutsMs.push(Number(call.getDeadline()) - Date.now());
+        done(null, { token: "t" });
+      },
+    });
+    // With a stopped clock, the time to connect is not subtracted from the timeout.
+    const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
+    const status = ["--endpoints", await bindGrpcServer(server), "--user", "ann:pw", "status"];
+    await runCli(status);
+    await runCli([...status, "--timeout", "3s"]);
+    expect(timeoutsMs[0]).toBeGreaterThan(2000);
+    expect(timeoutsMs[0]).toBeLessThanOrEqual(4000);
+    expect(timeoutsMs[1]).toBeLessThanOrEqual(3000);
   });
 
   test("a refused connection is retried for 2 s by default, and for longer with --timeout", async () => {
