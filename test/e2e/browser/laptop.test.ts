@@ -66,6 +66,8 @@ test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async
   await expectTidy(page, "start");
 
   await page.getByLabel("Speed").selectOption("0.2");
+  // "Run until" stops at any commit, so the leader's own two entries must be committed first.
+  await page.getByTitle("Index 2").getByText("committed up to").waitFor();
   await click("Freeze");
   await click("Put");
   await waitForResult("Time is frozen");
