@@ -68,6 +68,10 @@ describe("panels on a simulated cluster", () => {
   test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
     const leaderId = await displayedLeaderId();
     const follower = leaderId === "1" ? "2" : "1";
+    // The feed would aggregate this request with those that were sent less than a second ago.
+    const slider = page.getByRole("slider", { name: "Moment shown" });
+    const readSeconds = async () => Number(await slider.getAttribute("aria-valuemax"));
+    await expect.poll(readSeconds).toBeGreaterThan((await readSeconds()) + 1);
     await chooseNode(follower);
     await clientForm().getByRole("textbox", { name: "Key" }).fill("fig");
     await clientForm().getByRole("textbox", { name: "Value" }).fill("1");
