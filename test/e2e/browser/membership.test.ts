@@ -4,16 +4,18 @@
  */
 import { expect, test } from "vitest";
 import {
+  button,
   clickNodeMenuItem,
   clientForm,
-  clientResult,
   displayedLeaderId,
   nodeButton,
   page,
-  useSimulatedPage,
-} from "./live-page.ts";
+  resultWith,
+} from "./current-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil, unfreezeAtLowestSpeed } from "./simulation-clock.ts";
 
-useSimulatedPage(1);
+const open = useSimulatedPage();
 
 async function displayedNodeIds(): Promise<string[]> {
   const labels = await page
@@ -22,45 +24,47 @@ async function displayedNodeIds(): Promise<string[]> {
   return labels.map((label) => /\d+/.exec(label)?.[0] ?? "").toSorted();
 }
 
-test("a one-node cluster grows to four nodes and elects a new leader when its leader is removed", async () => {
-  await nodeButton("1", "leader").waitFor();
+async function displayedFollowerId(): Promise<string> {
+  const leaderId = await displayedLeaderId();
+  return (await displayedNodeIds()).find((id) => id !== leaderId)!;
+}
+
+async function remove(id: string, item = "Remove from the cluster"): Promise<void> {
+  await clickNodeMenuItem(id, "More actions", item);
+  await advanceUntil(nodeButton(id), { state: "detached" });
+}
+
+const advanceToFollower = (id: string) =>
+  advanceUntil(nodeButton(id, "follower, term \\d+, running"));
+
+test("a one-node cluster grows to four nodes, loses its leader, replaces a wiped node, and shrinks to its last voter", async () => {
+  await open(frozenUrl(1));
+  await unfreezeAtLowestSpeed(page);
   for (const id of ["2", "3", "4"]) {
-    await page.getByRole("button", { name: "Add node" }).click();
-    await nodeButton(id, "follower, term \\d+, running").waitFor();
+    await button("Add node").click();
+    await advanceToFollower(id);
   }
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"]);
-  const first = await displayedLeaderId();
-  await clientForm().getByLabel("Endpoint").selectOption(first);
-  await clickNodeMenuItem(first, "More actions", "Remove from the cluster");
-  await nodeButton(first).waitFor({ state: "detached" });
-  await displayedLeaderId();
-  expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"].filter((id) => id !== first));
-  await page.getByRole("listitem").getByText(`Node ${first} was removed`).waitFor();
+
+  await clientForm().getByLabel("Endpoint").selectOption("1");
+  expect(await displayedLeaderId()).toBe("1");
+  await remove("1");
+  await advanceUntil(nodeButton("\\d", "leader"));
+  expect(await displayedNodeIds()).toEqual(["2", "3", "4"]);
+  await page.getByRole("listitem").getByText("Node 1 was removed").waitFor();
   // The endpoint was the removed node, and has returned to any node.
-  await clientForm().getByRole("button", { name: "Put" }).click();
-  await expect.poll(() => clientResult().textContent()).toMatch(/^✓ Committed/);
-});
+  await button("Put").click();
+  await advanceUntil(resultWith(/^✓ Committed/));
 
-test("a node whose disk is wiped rejoins with a new id", async () => {
-  const before = await displayedNodeIds();
-  const leader = await displayedLeaderId();
-  const victim = before.find((id) => id !== leader) ?? "";
-  await clickNodeMenuItem(victim, "More actions", "Wipe its disk");
-  await nodeButton(victim).waitFor({ state: "detached" });
-  await nodeButton("5", "follower, term \\d+, running").waitFor();
-  expect(await displayedNodeIds()).toEqual([...before.filter((id) => id !== victim), "5"]);
-});
+  const wipedId = await displayedFollowerId();
+  await remove(wipedId, "Wipe its disk");
+  await advanceToFollower("5");
+  expect(await displayedNodeIds()).toEqual(["2", "3", "4", "5"].filter((id) => id !== wipedId));
 
-test("the menu disables removal of the last voter and gives the reason", async () => {
-  for (let remaining = 3; remaining > 1; remaining -= 1) {
-    const leader = await displayedLeaderId();
-    const victim = (await displayedNodeIds()).find((id) => id !== leader) ?? "";
-    await clickNodeMenuItem(victim, "More actions", "Remove from the cluster");
-    await nodeButton(victim).waitFor({ state: "detached" });
-  }
+  await remove(await displayedFollowerId());
+  await remove(await displayedFollowerId());
   await clickNodeMenuItem(await displayedLeaderId(), "More actions");
   const item = page.getByRole("menuitem", { name: "Remove from the cluster" });
   await expect.poll(() => item.getAttribute("aria-disabled")).toBe("true");
   expect(await item.getAttribute("aria-description")).toBe("no other node votes");
-  await page.keyboard.press("Escape");
 });

@@ -4,75 +4,71 @@
  */
 import { expect, test } from "vitest";
 import {
+  button,
   clickNodeMenuItem,
   clientResult,
   displayedLeaderId,
   nodeButton,
   page,
+  resultWith,
   showAllEvents,
-  useSimulatedPage,
-} from "./live-page.ts";
+} from "./current-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil, unfreezeAtLowestSpeed } from "./simulation-clock.ts";
 
-useSimulatedPage(3);
+const open = useSimulatedPage();
 
-const click = (name: string) => page.getByRole("button", { name, exact: true }).click();
 const othersThan = (id: string) => ["1", "2", "3"].filter((other) => other !== id);
+const advanceToRole = (id: string, role: string) =>
+  advanceUntil(nodeButton(id, `${role}, term \\d+, running`));
 
-async function restart(id: string): Promise<void> {
-  await clickNodeMenuItem(id, "Restart");
-  await nodeButton(id, "follower, term \\d+, running").waitFor();
-}
-
-test("stopping the leader transfers leadership, and the web UI reports a graceful shutdown", async () => {
-  const leaderId = await displayedLeaderId();
-  await clickNodeMenuItem(leaderId, "More actions", "Stop");
-  await showAllEvents(page);
-  await page.getByText("shut down cleanly").first().waitFor();
-  expect(await displayedLeaderId()).not.toBe(leaderId);
-  await restart(leaderId);
-});
-
-test("an exactly-once write is retried across a leader crash and applied only once", async () => {
-  const leaderId = await displayedLeaderId();
-  // The options appear with the first request.
-  await click("Get");
+test("an exactly-once write is applied once across a leader's crash, and the next leader stops gracefully", async () => {
+  await open(frozenUrl(3));
+  const crashedId = await displayedLeaderId();
   await page.getByText("Options", { exact: true }).click();
   await page.getByLabel("Retry").selectOption("exactly once");
-  await click("Put");
-  await expect.poll(() => clientResult().innerText()).toMatch(/session \d+, took [\d.]+ m?s/);
+  await button("Put").click();
+  await advanceUntil(resultWith(/session \d+, took [\d.]+ m?s/));
   await clientResult()
     .getByTitle(/^revision 2, /)
     .waitFor();
   // The leader crashes after it has appended the write, and before it can respond.
-  await click("Freeze");
-  await click("Put");
-  await expect.poll(() => clientResult().innerText()).toMatch(/Waiting/);
-  await clickNodeMenuItem(leaderId, "Crash");
-  await click("Unfreeze");
-  await expect.poll(() => clientResult().innerText()).toMatch(/session \d+, sent \d+ times/);
+  await button("Put").click();
+  await resultWith("Waiting").waitFor();
+  await clickNodeMenuItem(crashedId, "Crash");
+  await advanceUntil(resultWith(/session \d+, sent \d+ times/));
   await clientResult()
     .getByTitle(/^revision 3, /)
     .waitFor();
-  await restart(leaderId);
+  await clickNodeMenuItem(crashedId, "Restart");
+  await advanceToRole(crashedId, "follower");
+
+  const stoppedId = await displayedLeaderId();
+  await showAllEvents(page);
+  await clickNodeMenuItem(stoppedId, "More actions", "Stop");
+  await advanceUntil(page.getByText("shut down cleanly"));
+  expect(await displayedLeaderId()).not.toBe(stoppedId);
+  await clickNodeMenuItem(stoppedId, "Restart");
+  await advanceToRole(stoppedId, "follower");
 });
 
 test("the node menu demotes a voter through joint consensus, whose majorities the web UI names", async () => {
+  await open(frozenUrl(3));
+  await unfreezeAtLowestSpeed(page);
   const [demotedId = ""] = othersThan(await displayedLeaderId());
   const voters = othersThan(demotedId).join(", ");
   const headline = () => page.locator(".sentence").innerText();
   await clickNodeMenuItem(demotedId, "Inspect");
   await page.getByText("Details", { exact: true }).click();
-  await page.getByLabel("Speed").selectOption("0.02");
   await clickNodeMenuItem(demotedId, "More actions", "Demote to learner");
-  await expect
-    .poll(headline)
-    .toContain(`Joint consensus: a majority of 1, 2, 3 and one of ${voters}.`);
-  await page.getByText(`${voters}, jointly with 1, 2, 3`).first().waitFor();
-  await page.getByLabel("Speed").selectOption("1");
-  await nodeButton(demotedId, "learner, term \\d+, running").waitFor();
-  await expect.poll(headline).not.toContain("Joint");
+  await advanceUntil(page.getByText(`${voters}, jointly with 1, 2, 3`), { stepMs: 15 });
+  expect(await headline()).toContain(
+    `Joint consensus: a majority of 1, 2, 3 and one of ${voters}.`,
+  );
+  await advanceToRole(demotedId, "learner");
+  expect(await headline()).not.toContain("Joint");
   await clickNodeMenuItem(demotedId, "More actions", "Promote to voter");
-  await nodeButton(demotedId, "follower, term \\d+, running").waitFor();
+  await advanceToRole(demotedId, "follower");
   await expect
     .poll(() => page.locator(".facts .wide").innerText())
     .toBe("configuration voters 1, 2, 3");

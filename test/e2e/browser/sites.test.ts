@@ -1,17 +1,19 @@
 /** Tests the settings, labels and menus of sites on a simulated cluster. */
 import { expect, test } from "vitest";
 import { boxesOf, findOverlaps } from "./bounding-boxes.ts";
-import { clientResult, displayedLeaderId, page, useSimulatedPage } from "./live-page.ts";
+import { button, clientResult, displayedLeaderId, page } from "./current-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil } from "./simulation-clock.ts";
 
-useSimulatedPage(5);
+const open = useSimulatedPage();
 
-const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
 const select = (name: string, label: string) =>
   page.getByRole("combobox", { name }).selectOption({ label });
 const siteButton = (name: string) => page.getByRole("button", { name: `Site ${name}, node` });
-const expectHeadline = (text: string) => page.locator(".sentence", { hasText: text }).waitFor();
-const expectLabel = (name: string, text: string) =>
-  expect.poll(() => siteButton(name).getAttribute("aria-description")).toBe(text);
+const advanceToHeadline = (text: string) =>
+  advanceUntil(page.locator(".sentence", { hasText: text }));
+const advanceToLabel = (name: string, text: string) =>
+  advanceUntil(siteButton(name).and(page.locator(`[aria-description="${text}"]`)));
 
 async function chooseForSite(name: string, item: string): Promise<void> {
   await siteButton(name).press("Enter");
@@ -19,38 +21,42 @@ async function chooseForSite(name: string, item: string): Promise<void> {
 }
 
 test("a put confirms a site's prediction, and the site's menu acts on all of its nodes", async () => {
+  await open(frozenUrl(5, [], { speed: "0.5" }));
   expect(["1", "2", "3"]).toContain(await displayedLeaderId());
-  await press("Faults and settings");
+  await button("Faults and settings").click();
   await select("Round trip between sites", "30 ms");
   await select("Layout", "3 + 2");
-  await expectHeadline("Writes succeed, but stop if site A fails.");
-  await expectLabel("A", "a put here takes a few ms");
+  await advanceToHeadline("Writes succeed, but stop if site A fails.");
+  await advanceToLabel("A", "a put here takes a few ms");
   await chooseForSite("B", "Move the leader here");
-  await expectLabel("A", "a put here takes 60 ms");
-  await expectLabel("B", "a put here takes 30 ms");
+  await advanceToLabel("A", "a put here takes 60 ms");
+  await advanceToLabel("B", "a put here takes 30 ms");
   await page.getByText("Round trip between sites: 30 ms").waitFor();
   expect(await page.getByLabel("Endpoint").textContent()).toContain("node 5, site B");
   await page.getByRole("textbox", { name: "Key" }).fill("db/primary");
   await page.getByRole("textbox", { name: "Value" }).fill("10.0.1.5");
-  await press("Put");
+  // A duration is shown in cluster time only if the speed was steady.
+  await button("Unfreeze").click();
+  await button("Put").click();
   await clientResult()
     .getByText(/took 3\d ms \(\d+ ms at 0\.5×\)/)
     .waitFor();
+  await button("Freeze").click();
 
   await select("Layout", "2 + 2 + 1");
-  await expectHeadline("Writes succeed, even if any one site fails.");
+  await advanceToHeadline("Writes succeed, even if any one site fails.");
   await chooseForSite("A", "Crash site");
-  await expectLabel("A", "crashed");
+  await advanceToLabel("A", "crashed");
   await page.getByRole("listitem").getByText("Site A crashed: nodes 1 and 2").waitFor();
-  await expectHeadline("Writes succeed, but stop if site B or C fails.");
+  await advanceToHeadline("Writes succeed, but stop if site B or C fails.");
   await chooseForSite("A", "Restart site");
   await chooseForSite("A", "Cut off site");
-  await expectLabel("A", "cut off");
+  await advanceToLabel("A", "cut off");
   await chooseForSite("A", "Reconnect site");
-  await expectHeadline("Writes succeed, even if any one site fails.");
+  await advanceToHeadline("Writes succeed, even if any one site fails.");
 
-  await press("Partition");
-  await expectLabel("B", "cut off");
+  await button("Partition").click();
+  await advanceToLabel("B", "cut off");
   await page.setViewportSize({ width: 375, height: 667 });
   await page.locator('.stage > svg[viewBox="0 0 375 420"]').waitFor();
   const parts = ".site-button, .node-button, .stage-corner, .node :is(.word, .value, .outcome)";
