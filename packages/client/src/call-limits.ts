@@ -1,8 +1,11 @@
 /** The deadline and the signals that all steps of a call share, including its login. */
-import { Code, ConnectError } from "@connectrpc/connect";
+import { Code, ConnectError, createContextKey, type ContextKey } from "@connectrpc/connect";
 import { onAbort, sleep, type Timers } from "@raftarium/services/client";
 import { promiseOf } from "./coroutines.ts";
 import { copyAsFailed } from "./outcome.ts";
+
+/** Passes a call's `closed` signal through a transport to its login. */
+export const CLOSED: ContextKey<AbortSignal | undefined> = createContextKey(undefined);
 
 /** The errors of these methods are definite failures, so no write may be in flight meanwhile. */
 export class CallLimits {

@@ -1,14 +1,21 @@
 /** Tests what `close()` ends, and what still works afterward. */
+import { createServer as createHttp1Server } from "node:http";
 import { createServer } from "node:http2";
 import { setImmediate } from "node:timers/promises";
-import { Code, createRouterTransport, type HandlerContext } from "@connectrpc/connect";
+import {
+  Code,
+  ConnectError,
+  createRouterTransport,
+  type HandlerContext,
+} from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
-import { KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
+import { Auth, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { createClient } from "./client.ts";
-import { connectNodes } from "./connect.ts";
+import { createClient, type RaftClient } from "./client.ts";
+import { connectNodes, connectPlayground, type ConnectOptions } from "./connect.ts";
 import { holdLease, lock } from "./lease.ts";
 import { NodeConnection } from "./node-connection.ts";
 import { watch } from "./watch.ts";
@@ -16,14 +23,16 @@ import { watch } from "./watch.ts";
 const key = Uint8Array.of(1);
 
 /** Connects to a node that grants and revokes leases, and leaves reads, locks and watches waiting. */
-async function connect() {
+async function connect(options: ConnectOptions = {}, isPlayground = false) {
   const received: string[] = [];
+  const node = { revokeError: null as ConnectError | null };
   const wait = (_request: unknown, { method }: HandlerContext): Promise<never> =>
     new Promise(() => void received.push(method.name));
   const handler = connectNodeAdapter({
     routes({ service }) {
-      service(KV, { range: wait });
+      service(KV, { range: wait, put: wait });
       service(Lock, { lock: wait });
+      service(Auth, { authenticate: () => (received.push("Authenticate"), { token: "token" }) });
       service(Watch, {
         async *watch(requests, context) {
           yield { created: true };
@@ -34,20 +43,26 @@ async function connect() {
         leaseGrant: () => ({ ID: 1n, TTL: 3000n }),
         leaseRevoke() {
           received.push("LeaseRevoke");
+          if (node.revokeError !== null) throw node.revokeError;
           return {};
         },
       });
     },
   });
-  const server = createServer(handler);
+  const server = isPlayground ? createHttp1Server(handler) : createServer(handler);
   const address = `127.0.0.1:${await listenOnLoopback(server)}`;
-  const connection = connectNodes([address], { timeoutMs: Infinity });
+  const connection = isPlayground
+    ? connectPlayground(`http://${address}`, { timeoutMs: Infinity, ...options })
+    : connectNodes([address], { timeoutMs: Infinity, ...options });
   onTestFinished(() => {
     connection.close();
     server.close();
   });
-  return { ...connection, received };
+  return { ...connection, received, node };
 }
+
+const user = { name: "ann", password: "secret" };
+const revoke = (client: RaftClient) => client.call(Lease.method.leaseRevoke, {}, "repeatable");
 
 test("close() ends watches, leases, waits and retries, and revokes nothing", async () => {
   const { client, close, received } = await connect();
@@ -81,21 +96,93 @@ test("a client works after close(), until the next close()", async () => {
   expect(await held.value.revoke()).toMatchObject({ outcome: "ok" });
 });
 
-test("calls that start just before close() send nothing", async () => {
+test("a read, a stream and an aborted write that start just before close() send nothing", async () => {
   const { client, close } = await connect();
   await holdLease(client);
   const request = vi.spyOn(NodeConnection.prototype, "request");
   onTestFinished(() => request.mockRestore());
   const { signal } = new AbortController();
   const stream = client.streams(0)(Watch.method.watch, signal, async function* () {});
-  const pending = [client.put({ key }), stream.catch((error: unknown) => error)];
+  const controller = new AbortController();
+  const pending = [
+    client.range({ key }),
+    client.put({ key }, { signal: controller.signal }),
+    stream.catch((error: unknown) => error),
+  ];
   close();
+  controller.abort();
   expect(await Promise.all(pending)).toMatchObject([
+    { outcome: "failed", code: "canceled" },
     { outcome: "failed", code: "canceled" },
     { code: Code.Canceled },
   ]);
   expect(request).not.toHaveBeenCalled();
 });
+
+test.each([
+  ["a node", {}, false],
+  ["a node with auth", { user }, false],
+  ["a playground", {}, true],
+])("a write that starts just before close() reaches %s", async (_, options, isPlayground) => {
+  const { client, close } = await connect(options, isPlayground);
+  await revoke(client);
+  const revoked = revoke(client);
+  // The program may await something that is already settled in between.
+  await Promise.resolve();
+  close();
+  expect(await revoked).toMatchObject({ outcome: "ok", attempts: 1 });
+});
+
+test("a write that starts just before close() is sent although its connection was idle", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { client, close } = await connect();
+  await revoke(client);
+  vi.advanceTimersByTime(10_000);
+  const revoked = revoke(client);
+  close();
+  expect(await revoked).toMatchObject({ outcome: "ok", attempts: 1 });
+});
+
+test.each([
+  [
+    "is not retried",
+    new ConnectError("etcdserver: no leader", Code.Unavailable, { [OUTCOME_HEADER]: "failed" }),
+  ],
+  [
+    "does not log in again",
+    new ConnectError("etcdserver: invalid auth token", Code.Unauthenticated),
+  ],
+])("a write that starts just before close() %s", async (_, error) => {
+  const { client, close, received, node } = await connect({ user, timeoutMs: 10_000 });
+  await revoke(client);
+  [received.length, node.revokeError] = [0, error];
+  const revoked = revoke(client);
+  close();
+  expect(await revoked).toMatchObject({ outcome: "failed", attempts: 1 });
+  expect(received).toEqual(["LeaseRevoke"]);
+});
+
+test("a write without a token does not log in after close()", async () => {
+  const { client, close, received } = await connect({ user }, true);
+  const revoked = revoke(client);
+  close();
+  expect(await revoked).toMatchObject({ outcome: "failed", code: "canceled" });
+  expect(received).toEqual([]);
+});
+
+test.each([false, true])(
+  "a second close() ends the attempt that the first one spared (playground: %s)",
+  async (isPlayground) => {
+    const { client, close, received } = await connect({}, isPlayground);
+    await revoke(client);
+    const put = client.put({ key });
+    close();
+    await expect.poll(() => received).toContain("Put");
+    close();
+    expect(await put).toMatchObject({ outcome: "unknown", code: "canceled" });
+  },
+);
 
 test("close() during the search for the leader prevents a leadership transfer", async () => {
   const moveLeader = vi.fn(() => ({}));

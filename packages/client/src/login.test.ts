@@ -1,6 +1,6 @@
 /** Tests how the client logs in and refreshes its auth token. */
 import { Code, ConnectError, createRouterTransport, type Transport } from "@connectrpc/connect";
-import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
+import { Auth, Cluster, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { OUTDATED_TOKEN_ERROR } from "@raftarium/services/client";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -292,4 +292,50 @@ test("the end of a call does not abort the signal with which a custom endpoint c
   const endpoints = [{ name: "a", transport: nodeWithAuth().transport, ready }];
   await createRaftClient({ endpoints, user: { name: "ann", password: "secret" } }).put({ key });
   expect(ready.mock.lastCall![1]).toMatchObject({ aborted: false });
+});
+
+/** Creates a client of two fake nodes, whose steps each take a round trip of 200 ms. */
+function createDistantClient(hasLeader: (name: string) => boolean) {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const logins: AbortSignal[] = [];
+  const endpoints = ["a", "b"].map((name) => {
+    async function respond(): Promise<object> {
+      await delay(200);
+      if (!hasLeader(name)) throw new ConnectError("etcdserver: no leader", Code.Unavailable);
+      return {};
+    }
+    const transport = createRouterTransport(({ rpc }) => {
+      rpc(Maintenance.method.status, respond);
+      rpc(Cluster.method.memberList, respond);
+      rpc(KV.method.put, respond);
+      rpc(Auth.method.authenticate, async (_request, { signal }) => {
+        logins.push(signal);
+        await delay(hasLeader(name) ? 200 : 60_000);
+        return { token: "token" };
+      });
+    });
+    return { name, transport };
+  });
+  const user = { name: "ann", password: "secret" };
+  return { logins, client: createRaftClient({ endpoints, user }) };
+}
+
+test("a writer whose timeout fits only one round trip keeps the token of its first call", async () => {
+  const { client, logins } = createDistantClient(() => true);
+  for (const outcome of ["unknown", "ok"]) {
+    const put = client.put({ key }, { timeoutMs: 300 });
+    await vi.advanceTimersByTimeAsync(300);
+    expect(await put).toMatchObject({ outcome });
+  }
+  expect(logins).toHaveLength(1);
+});
+
+test("a write cancels its login at a node without a leader, and logs in at another", async () => {
+  const { client, logins } = createDistantClient((name) => name === "b");
+  const put = client.put({ key });
+  await vi.advanceTimersByTimeAsync(200);
+  expect(logins[0]).toMatchObject({ aborted: true });
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(await put).toMatchObject({ outcome: "ok", endpoint: "b" });
 });
