@@ -1,4 +1,6 @@
 /** Tests when the run loop restarts the program, with a scripted drill. */
+import { once } from "node:events";
+import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 import { OutputLog } from "./process/output-log.ts";
 import { createProgressDisplay } from "./report/progress.ts";
@@ -6,7 +8,12 @@ import { runScenarios, type DrillResults } from "./run-loop.ts";
 import type { UsageProfile, ScenarioResult } from "./scenarios/index.ts";
 
 /** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
-async function runLoop(startCount: number, instanceCount = 1, note?: string) {
+async function runLoop(
+  startCount: number,
+  instanceCount = 1,
+  extra: Partial<ScenarioResult> = {},
+  output = new OutputLog(() => 0),
+) {
   const calls: string[] = [];
   const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
   const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
@@ -22,7 +29,11 @@ async function runLoop(startCount: number, instanceCount = 1, note?: string) {
         async run({ name }) {
           calls.push(name);
           const result = { title: name, status: "ok", reason: "", outageMs: null, findings: [] };
-          return { ...result, note, needsRestart: name === "breaks" } as unknown as ScenarioResult;
+          return {
+            ...result,
+            ...extra,
+            needsRestart: name === "breaks",
+          } as unknown as ScenarioResult;
         },
         close() {},
       },
@@ -32,7 +43,7 @@ async function runLoop(startCount: number, instanceCount = 1, note?: string) {
         stop: async () => {},
         markSteady() {},
       },
-      output: new OutputLog(() => 0),
+      output,
       progress: createProgressDisplay({ write() {} }, scenarios, 2),
       scenarios,
       instanceCount,
@@ -80,5 +91,24 @@ test("the remaining scenarios are inconclusive if a restart fails", async () => 
 });
 
 test("a note that several scenarios return is reported once", async () => {
-  expect((await runLoop(Infinity, 1, "A note.")).notes).toEqual(["A note."]);
+  expect((await runLoop(Infinity, 1, { note: "A note." })).notes).toEqual(["A note."]);
+});
+
+test("a finding that its scenario allows is allowed without --allow", async () => {
+  const findings = [{ allowed: true }, {}] as never;
+  const { rows } = await runLoop(Infinity, 1, { findings });
+  expect(rows[0]!.findings).toMatchObject([{ allowed: true }, { allowed: false }]);
+});
+
+test.each([
+  [30, "Cannot find module", false],
+  [50, "at frame", true],
+])("a failed startup with a stack of %i lines begins with '%s'", async (count, first, isCut) => {
+  const output = new OutputLog(() => 0);
+  const pipe = Readable.from([Buffer.from(`Cannot find module\n${"at frame\n".repeat(count)}`)]);
+  output.read(pipe, "stderr");
+  await once(pipe, "close");
+  const [problem] = (await runLoop(0, 1, {}, output)).problems;
+  expect(problem!.output[0]).toBe(first);
+  expect(problem!.message.includes("--verbose")).toBe(isCut);
 });

@@ -112,10 +112,10 @@ async function startProgram(context: RunLoopContext, results: DrillResults): Pro
       : startup.rejected !== undefined
         ? `${subject} was never served. ${rejectionText(startup.rejected)}`
         : `${subject}${startup.outsider ? "'s own processes" : ""} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? outsiderText(startup.outsider) + CONNECTION_ADVICE : ""}`;
-  results.problems.push({
-    message: message.trim(),
-    output: lastOutputLines(context.output, startedUs),
-  });
+  const output = lastOutputLines(context.output, startedUs);
+  const isCut = context.output.between(startedUs).length > output.length;
+  const advice = isCut ? " Use --verbose to see all of its output." : "";
+  results.problems.push({ message: message.trim() + advice, output });
   return false;
 }
 
@@ -175,7 +175,7 @@ async function rowOf(
   const reported = ({ atUs, ...finding }: DrillFinding, index: number): ReportedFinding => ({
     ...finding,
     waitedMs: Math.round(finding.waitedMs),
-    allowed: context.allowedKinds.includes(finding.kind),
+    allowed: finding.allowed === true || context.allowedKinds.includes(finding.kind),
     scenario: name,
     run,
     atSeconds: secondsAt(atUs),

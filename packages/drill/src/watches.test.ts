@@ -260,10 +260,10 @@ describe("a watch beside a wider one", () => {
     return { script, wide, startRevision };
   }
 
-  test("a watch that is not resumed is reported although the wider watch receives its changes", () => {
+  test("a watch that is not resumed counts as dropped, and is no finding while the wider watch receives its changes", () => {
     const { script } = halfResumed();
-    expect(script.kindsAfter(35)).toEqual(["watch-not-resumed"]);
-    expect(script.findings()[0]?.evidence[1]).toContain("only the separate watch on config/*");
+    expect(script.kindsAfter(35)).toEqual([]);
+    expect(script.model.watches.dropped(script.nowUs)).toEqual([KEY]);
   });
 
   test.each([0.25, 1, 6, 40])(
@@ -286,6 +286,7 @@ describe("a watch beside a wider one", () => {
       expect(script.model.unconfirmed(sinceUs)).toBeNull();
       script.event({ kind: "omitted", eventClass: "watch", count: 1 });
       expect(script.kindsAfter(1)).toEqual(["compaction-ignored"]);
+      expect(script.findings()[0]?.evidence[0]).toContain("only the separate watch on config/*");
       // Once the retries stop, the gap may hide a recovery.
       script.wait(2);
       expect(script.concerns()[0]?.doubt?.about).toBe("facts");
@@ -302,23 +303,17 @@ describe("a watch beside a wider one", () => {
         wide.send();
       },
     ],
-  ])("a watch that %s is not reported", (_title, react) => {
+  ])("a dead watch that %s is not reported", (_title, react) => {
     const client = halfResumed();
-    const { script, wide } = client;
+    const { script, wide, startRevision } = client;
+    script.watch(KEY, { startRevision }).end("compacted");
+    script.watch(KEY, { startRevision });
+    wide.send(script.probe());
+    expect(script.concerns()).toMatchObject([{ kind: "compaction-ignored" }]);
     react(client);
     expect(script.concerns()).toEqual([]);
     wide.send(script.probe());
     expect(script.concerns()).toEqual([]);
-  });
-
-  test.each([
-    ["began after the startup", 20, "other/a"],
-    ["the client has ended on purpose before", 5, KEY.key],
-  ])("a watch that %s need not be resumed", (_title, seconds, endedKey) => {
-    const script = new ScriptedCluster();
-    script.watch(singleKey(endedKey)).end("client");
-    script.wait(seconds);
-    expect(halfResumed(script).script.concerns()).toEqual([]);
   });
 
   test("a watch that the client cancels during a failure is not reported", () => {
@@ -327,17 +322,6 @@ describe("a watch beside a wider one", () => {
     script.crash(3);
     narrow.end("client");
     script.wait(5);
-    wide.send(script.probe());
-    expect(script.concerns()).toEqual([]);
-  });
-
-  test("a watch that is replaced before its node notices the disconnection is not reported", () => {
-    const script = new ScriptedCluster();
-    const narrow = script.watch(KEY);
-    script.setFault("cut");
-    script.setFault();
-    const wide = script.watch();
-    narrow.end("closed", "connection");
     wide.send(script.probe());
     expect(script.concerns()).toEqual([]);
   });

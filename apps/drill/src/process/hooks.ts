@@ -7,7 +7,8 @@ import { OutputLog } from "./output-log.ts";
 const SETUP_SECONDS_MAX = 120;
 const RETRY_PAUSE_MS = 1_000;
 const LONG_RUN_MS = 10_000;
-const EXCERPT_LINES = 10;
+/** Most runtimes print an error's message above its stack trace. */
+const EXCERPT_LINES = 40;
 
 export interface HookContext {
   readonly launcher: CommandLauncher;

@@ -2,6 +2,7 @@
 import { SECOND_US, formatUsAsSeconds } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
+import { visitWatchedNodes } from "./watched-nodes.ts";
 
 /**
  * The duration of a quorum loss. Nodes end the streams that require a leader after about 5 s, and
@@ -89,20 +90,23 @@ export const NODE_DOWN_SCENARIO: ScenarioScript = {
 export const ISOLATED_NODE_SCENARIO: ScenarioScript = {
   name: "isolated-node",
   title: "its node is isolated",
-  description: "Cuts the node that serves a watch off from the others, and changes a watched key.",
+  description: "Cuts each node that serves a watch off from the others, and changes a watched key.",
   async play(run) {
     requireNodes(run, 3);
     await requireWatch(run);
-    const nodeId = usedNodeIds(run)[0]!;
-    run.beginFault();
-    await run.cluster.partition([[nodeId], run.nodeIds().filter((each) => each !== nodeId)]);
-    await run.awaitQuorum();
-    await run.change();
-    await run.settle(() => run.has("stale-on-isolated-node"), ISOLATION_US_MAX);
-    await run.cluster.heal();
-    await run.recover();
+    await visitWatchedNodes(run, usedNodeIds(run)[0]!, isolate);
   },
 };
+
+async function isolate(run: ScenarioRun, nodeId: number): Promise<void> {
+  run.beginFault();
+  await run.cluster.partition([[nodeId], run.nodeIds().filter((each) => each !== nodeId)]);
+  await run.awaitQuorum();
+  await run.change();
+  await run.settle(() => run.has("stale-on-isolated-node"), ISOLATION_US_MAX);
+  await run.cluster.heal();
+  await run.recover();
+}
 
 /** Cuts all links between the nodes for a time, and waits for the program to recover. */
 export async function loseQuorum(run: ScenarioRun, durationUs: number): Promise<void> {

@@ -5,6 +5,7 @@ import { nowUs } from "@raftarium/app-playground/base/clock";
 import { RESUME_US, requireActivity, requireNodes, usedNodeIds } from "./cluster-failures.ts";
 import type { ScenarioRun, ScenarioScript } from "./run.ts";
 import { sumOverModels } from "./subject.ts";
+import { visitWatchedNodes } from "./watched-nodes.ts";
 
 /** gRPC's keepalive pings after at least 10 s, and by default waits 20 s for the response. */
 const KEEPALIVE_US_MIN = 10 * SECOND_US;
@@ -18,37 +19,40 @@ export const FROZEN_NODE_SCENARIO: ScenarioScript = {
   name: "frozen-node",
   title: "its node freezes",
   description:
-    "Suspends the program's node, whose connections stay open, and changes a watched key.",
+    "Suspends the program's node, and each that serves a watch, with their connections open, and changes a watched key.",
   async play(run) {
     requireNodes(run, 3);
     await requireActivity(run);
-    const nodeId = usedNodeIds(run)[0]!;
-    const callers = run.models.filter((each) => each.isPoller || each.requests.isRegular(nowUs()));
-    run.beginFault();
-    await run.cluster.pause(nodeId);
-    const pausedUs = nowUs();
-    for (const { traffic } of callers) traffic.resetCounts();
-    await run.awaitQuorum();
-    await run.probe();
-    await run.settle(() => run.has("stuck-on-frozen-node"), run.recoveryUs + RESUME_US);
-    const checksCalls = callers.length > 0 && !run.isDecided;
-    // A longer freeze could cost the program a lease, which other scenarios test.
-    if (checksCalls && run.models.every(({ leases }) => leases.leases().length === 0)) {
-      const leftUs = Math.min(KEEPALIVE_US, pausedUs + KEEPALIVE_US + SECOND_US - nowUs());
-      // A program that exits only now has given up on a call that hung.
-      await run.hold("waiting for the program to leave the frozen node", leftUs, CALLS_HANG);
-    }
-    const frozenUs = nowUs() - pausedUs;
-    const limits = new Map(callers.map((model) => [model, backlogLimit(model, nodeId, frozenUs)]));
-    await run.cluster.resume(nodeId).catch((error: unknown) => {
-      // The node reads its backlog before it confirms its settings, which are resent anyway.
-      if (ConnectError.from(error).code !== Code.DeadlineExceeded) throw error;
-    });
-    await run.recover();
-    if (checksCalls && !run.isDecided)
-      await checkBacklog(run, { nodeId, pausedUs, frozenUs, limits });
+    await visitWatchedNodes(run, usedNodeIds(run)[0]!, freeze);
   },
 };
+
+async function freeze(run: ScenarioRun, nodeId: number): Promise<void> {
+  const callers = run.models.filter((each) => each.isPoller || each.requests.isRegular(nowUs()));
+  run.beginFault();
+  await run.cluster.pause(nodeId);
+  const pausedUs = nowUs();
+  for (const { traffic } of callers) traffic.resetCounts();
+  await run.awaitQuorum();
+  await run.probe();
+  await run.settle(() => run.has("stuck-on-frozen-node"), run.recoveryUs + RESUME_US);
+  const checksCalls = callers.length > 0 && !run.isDecided;
+  // A longer freeze could cost the program a lease, which other scenarios test.
+  if (checksCalls && run.models.every(({ leases }) => leases.leases().length === 0)) {
+    const leftUs = Math.min(KEEPALIVE_US, pausedUs + KEEPALIVE_US + SECOND_US - nowUs());
+    // A program that exits only now has given up on a call that hung.
+    await run.hold("waiting for the program to leave the frozen node", leftUs, CALLS_HANG);
+  }
+  const frozenUs = nowUs() - pausedUs;
+  const limits = new Map(callers.map((model) => [model, backlogLimit(model, nodeId, frozenUs)]));
+  await run.cluster.resume(nodeId).catch((error: unknown) => {
+    // The node reads its backlog before it confirms its settings, which are resent anyway.
+    if (ConnectError.from(error).code !== Code.DeadlineExceeded) throw error;
+  });
+  await run.recover();
+  if (checksCalls && !run.isDecided)
+    await checkBacklog(run, { nodeId, pausedUs, frozenUs, limits });
+}
 
 interface Freeze {
   readonly nodeId: number;

@@ -25,10 +25,11 @@ import {
   PAUSE_SCENARIO,
 } from "./lease-failures.ts";
 import { ProbeWriter } from "./probes.ts";
-import { ScenarioRun, type DrillState, type ScenarioScript } from "./run.ts";
+import type { DrillState, ScenarioScript } from "./run.ts";
 import type { Drill, DrillContext, Scenario } from "./scenario.ts";
 import { checkOptions, waitUntilSteady } from "./startup.ts";
 import { ProgramUnderTest } from "./subject.ts";
+import { runScenario } from "./watched-nodes.ts";
 
 export { enableAuth } from "./auth.ts";
 export type * from "./scenario.ts";
@@ -77,7 +78,7 @@ export function createDrill(context: DrillContext): Drill {
     async run({ name }) {
       const script = SCRIPTS.find((each) => each.name === name);
       if (script === undefined) throw new Error(`expected the name of a scenario, got ${name}`);
-      if (subject.models().length > 0) return new ScenarioRun(state, script.title).execute(script);
+      if (subject.models().length > 0) return runScenario(state, script);
       return {
         status: "inconclusive",
         reason: "the program has made no call",

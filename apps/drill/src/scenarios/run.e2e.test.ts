@@ -27,9 +27,10 @@ function drillOf(pid = PID, load = 0, registers = true) {
   let listener: Parameters<ObservationStream["onChange"]>[0] | undefined;
   const cluster = {
     heal: vi.fn(),
+    partition: vi.fn(),
     compact: vi.fn(),
     pause: vi.fn(),
-    resume: vi.fn(),
+    resume: vi.fn(async (_nodeId: number) => {}),
     setClientFault: vi.fn(),
     revokeLease: vi.fn(async () => {}),
     processes: vi.fn((): object[] => []),
@@ -380,4 +381,95 @@ test.each([
   const impact = expect.stringContaining("until something restarts it");
   const findings = [{ kind, impact, fix: expect.stringContaining("retry transient errors") }];
   expect(await freeze(0, { exitMs })).toMatchObject({ status: "warn", findings });
+});
+
+/** Returns a drill whose program watches one key at each of `nodeIds`, while another changes them. */
+function drillWithWatchesAt(nodeIds: readonly number[]) {
+  const drill = drillOf(PID, 0, false);
+  const { cluster, report, view } = drill;
+  const ref = (at: number) => ({ streamId: at, watchId: "0" });
+  const options = { noPut: false, noDelete: false, requireLeader: false, startRevision: 0 };
+  nodeIds.forEach((nodeId, at) => {
+    const range = { key: `key${at}`, rangeEnd: "" };
+    report(
+      { kind: "watch-created", ...ref(at), range, headerRevision: 2, ...options },
+      undefined,
+      nodeId,
+    );
+  });
+  let revision = 2;
+  setInterval(() => {
+    nodeIds.forEach((nodeId, at) => {
+      revision += 1;
+      const changes = [
+        { key: `key${at}`, rangeEnd: "", deletes: false, leaseId: "", valueDigest: "" },
+      ];
+      const result = { succeeded: true, revision, response: "sent", inSession: false } as const;
+      const write = { kind: "write", method: "put", changes, compared: [], digest: "" } as const;
+      report({ ...write, ...result }, processClientId(OTHER_PID));
+      report({ kind: "watch-sent", ...ref(at), revision, eventCount: 1 }, undefined, nodeId);
+    });
+  }, 100);
+  cluster.processes.mockReturnValue(
+    view.nodes.map((_, at) => ({ nodeId: at + 1, health: "running" })),
+  );
+  return drill;
+}
+
+test.each([
+  [[2], [2]],
+  [
+    [3, 1, 3, 1],
+    [3, 1],
+  ],
+])(
+  "with watches at the nodes %j, the nodes %j are isolated and frozen",
+  async (nodeIds, visited) => {
+    const { run, cluster } = drillWithWatchesAt(nodeIds);
+    for (const name of ["isolated-node", "frozen-node"])
+      expect(await run(name)).toMatchObject({ status: "ok", findings: [] });
+    expect(cluster.partition.mock.calls.map(([[[nodeId]]]) => nodeId as number)).toEqual(visited);
+    expect(cluster.pause.mock.calls.flat()).toEqual(visited);
+  },
+);
+
+test.each([
+  [1, undefined],
+  [2, true],
+])("a finding at node %i of two is allowed only at the further node", async (nodeId, allowed) => {
+  const { run, cluster, exit } = drillWithWatchesAt([1, 2]);
+  cluster.pause.mockImplementation((id: number) =>
+    exit.mockReturnValue(id === nodeId ? "exit code 1" : null),
+  );
+  const result = await run("frozen-node");
+  expect(result).toMatchObject({
+    status: "warn",
+    findings: [{ kind: "exited" }],
+    needsRestart: true,
+  });
+  expect(result.findings[0]!.allowed).toBe(allowed);
+  expect(cluster.pause).toHaveBeenCalledTimes(nodeId);
+});
+
+test("a further node that cannot be tested leaves a remark, and the result stays conclusive", async () => {
+  const { run, cluster } = drillWithWatchesAt([1, 2]);
+  cluster.pause.mockResolvedValueOnce(undefined).mockRejectedValue(new Error("no such process"));
+  const reason = "node 2 was not tested: no such process";
+  expect(await run("frozen-node")).toMatchObject({ status: "ok", reason, needsRestart: true });
+});
+
+test("a watch that ends beside one that covers it is named in a remark", async () => {
+  const { run, register, watch, change, report } = drillOf();
+  const ref = { streamId: 2, watchId: "0" };
+  const options = { noPut: true, noDelete: false, requireLeader: false, startRevision: 0 };
+  const range = { key: "config", rangeEnd: "" };
+  watch();
+  report({ kind: "watch-created", ...ref, range, headerRevision: 2, ...options });
+  const result = await run("lease-revoked", () => {
+    report({ kind: "watch-ended", ...ref, cause: "closed", reason: "reset", compactRevision: 0 });
+    register("2f");
+    change(3);
+  });
+  expect(result).toMatchObject({ status: "ok", findings: [] });
+  expect(result.reason).toContain("no longer watches config, but");
 });
