@@ -32,6 +32,14 @@ test("a voter is unregistered until it has reported its directory id and stored 
   expect(unregisteredVoters(leader(registered, { 2: stored, 3: stored }))).toEqual([]);
 });
 
+test("a new leader reports a silent voter only if its directory id is not registered", () => {
+  const peers = { 2: { directoryId: 0, matchIndex: 5 }, 3: { directoryId: 0, matchIndex: 0 } };
+  const withIds = (directories: Record<number, number>) =>
+    leader({ ...members, identities: { clusterId: 11, directories } }, peers);
+  expect(unregisteredVoters(withIds({ 1: 11, 2: 12, 3: 13 }))).toEqual([]);
+  expect(unregisteredVoters(withIds({ 1: 11, 2: 12 }))).toEqual([3]);
+});
+
 test("a settled leader warns about an added voter that stays unregistered for the grace period", () => {
   const log = { info: vi.fn<() => void>(), warn: vi.fn<() => void>() };
   const report = createRegistrationLog(log);
