@@ -80,7 +80,7 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
       io.printError(
         `${outcome}: ${code}: ${formatCallFailure(failed)}${endpoint === "" ? "" : ` (${endpoint})`}`,
       );
-      for (const hint of hintsFor(failed)) io.printError(hint);
+      for (const hint of hintsFor(failed, options)) io.printError(hint);
     }
     return EXIT_CODE[outcome];
   }
@@ -157,7 +157,7 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
 }
 
 /** Returns advice on what to do after a failed request. */
-function hintsFor({ outcome, code, message }: Failure): string[] {
+function hintsFor({ outcome, code, message }: Failure, { cert }: GlobalOptions): string[] {
   return [
     message.includes("ECONNREFUSED") &&
       "The connection was refused. Check that the cluster is running, and check --endpoints or --playground.",
@@ -165,6 +165,9 @@ function hintsFor({ outcome, code, message }: Failure): string[] {
       !message.startsWith("etcdserver") &&
       "A playground started with --listen requires a token. Pass the full URL that it printed to --playground.",
     message === MISSING_TOKEN_ERROR && "Auth is enabled. Name a user with --user.",
+    message === MISSING_TOKEN_ERROR &&
+      cert !== undefined &&
+      `The common name of the certificate ${cert} is not a user. To log in with the certificate alone, add a user of that name.`,
     outcome === "unknown" &&
       "It may have taken effect, or may still do so. Check the state before you retry.",
   ].filter((hint) => hint !== false);

@@ -15,6 +15,7 @@ import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { formatBytes } from "../text.ts";
 import { ImportError, isRetryable, retryImportRequest } from "./retry.ts";
+import type { Adviser } from "./tls-advice.ts";
 
 export type TxnOperation = MessageInitShape<typeof RequestOpSchema>;
 
@@ -55,6 +56,8 @@ export class RemoteStore {
   readonly onWatchRetry: (retry: WatchRetry) => void;
   readonly #log: (text: string) => void;
   readonly #waitMsMax: number | null;
+  /** Null once a request has succeeded, which shows that the connection's options are right. */
+  #advise: Adviser | null;
   /**
    * The index of the cluster endpoint that receives lease renewals. It is incremented when a
    * renewal fails, so that the next attempt goes to the next endpoint.
@@ -67,6 +70,7 @@ export class RemoteStore {
     client: RaftClient,
     log: (text: string) => void,
     waitMsMax: number | null = null,
+    advise: Adviser | null = null,
   ) {
     this.name = endpoints.join(",");
     this.endpoints = [...new Set(endpoints)];
@@ -74,6 +78,7 @@ export class RemoteStore {
     this.#log = log;
     this.onWatchRetry = createRetryReporter(log);
     this.#waitMsMax = waitMsMax;
+    this.#advise = advise;
   }
 
   /** Returns a store for the same cluster that uses another client, and has written nothing. */
@@ -250,6 +255,11 @@ export class RemoteStore {
   ): Promise<Value> {
     const attempt = async (): Promise<Outcome<Value>> => {
       const result = await send();
+      if (result.outcome === "ok") this.#advise = null;
+      else if (result.advice === undefined) {
+        const advice = this.#advise?.(result.message);
+        if (advice !== undefined) return { ...result, advice };
+      }
       return isRetryable(result) && (await this.addEndpoints?.()) === true ? send() : result;
     };
     return retryImportRequest(this.name, attempt, this.#log, this.#waitMsMax);
