@@ -1,23 +1,16 @@
 /** Tests how a newcomer moves between the playground and the lessons, on a simulated cluster. */
 import { expect, test } from "vitest";
-import { nodeButton, page, useSimulatedPage } from "./live-page.ts";
+import { button, nodeButton, page, resultWith } from "./current-page.ts";
 import { newcomerUrl } from "./newcomer-url.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
 
-useSimulatedPage(5);
+const open = useSimulatedPage();
 
-const button = (name: string) => page.getByRole("button", { name, exact: true });
-const visit = (query: string) => page.goto(new URL(query, page.url()).href);
-
-test("the stores of five nodes fit a laptop's screen", async () => {
-  await page.setViewportSize({ width: 1280, height: 720 });
-  await button("Put").click();
-  await page.getByRole("tab", { name: "Store" }).click();
-  const stores = page.getByRole("region", { name: "Stores of all nodes" });
-  expect(await stores.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
-});
-
-test("the log and the list show a crash in the same render as the stage", async () => {
-  await page.getByRole("tab", { name: "Log" }).click();
+// The clock runs, because the autopilot and the throttling of the panels follow it.
+test("a crash appears in all panels at once, a drag cuts links, and the autopilot runs until it is stopped", async () => {
+  await open(newcomerUrl());
+  const waitForHealAll = (disabled: boolean) =>
+    page.getByRole("button", { name: "Heal all", disabled }).waitFor();
   await page.evaluate(`{
     const shows = (selector) => document.querySelector(selector).textContent.includes("crashed");
     window.firstRender = new Promise((resolve) => {
@@ -31,10 +24,9 @@ test("the log and the list show a crash in the same render as the stage", async 
   await button("Crash the leader").click();
   expect(await page.evaluate("firstRender")).toEqual([true, true, true]);
   await button("Heal all").click();
-  await page.getByRole("button", { name: "Heal all", disabled: true }).waitFor();
-});
+  await waitForHealAll(true);
 
-test("a drag that ends below the stage cuts the links that it crossed", async () => {
+  // The drag ends below the stage.
   const [stage, top] = [
     await page.locator(".stage").boundingBox(),
     await nodeButton(1).boundingBox(),
@@ -44,16 +36,14 @@ test("a drag that ends below the stage cuts the links that it crossed", async ()
   await page.mouse.down();
   await page.mouse.move(x, stage!.y + stage!.height + 40, { steps: 4 });
   await page.mouse.up();
-  await page.getByRole("button", { name: "Heal all", disabled: false }).waitFor();
-});
+  await waitForHealAll(false);
+  await button("Heal all").click();
+  await waitForHealAll(true);
 
-test("the autopilot keeps injecting faults after its panel closes, until it is stopped", async () => {
-  await visit(newcomerUrl());
-  await nodeButton("\\d", "leader").waitFor();
   // The autopilot waits while time is frozen, so its first fault comes after the panel has closed.
   for (const name of ["Freeze", "Faults and settings", "Autopilot", "close", "Unfreeze"])
     await button(name).click();
-  await page.getByRole("button", { name: "Heal all", disabled: false }).waitFor();
+  await waitForHealAll(false);
   await button("Autopilot is on · Stop").click();
   await button("Autopilot is on · Stop").waitFor({ state: "detached" });
   for (const name of ["Faults and settings", "Autopilot", "close"]) await button(name).click();
@@ -63,8 +53,7 @@ test("the autopilot keeps injecting faults after its panel closes, until it is s
 });
 
 test("a lesson replaces the playground at once", async () => {
-  await visit(newcomerUrl());
-  await nodeButton(1).waitFor();
+  await open(newcomerUrl());
   await button("Lessons").click();
   const link = page.getByRole("link", { name: "Why consensus" });
   await link.waitFor();
@@ -82,7 +71,7 @@ test("a lesson replaces the playground at once", async () => {
 
 test("Back shows the cluster of each earlier step, even after a reload, and the list marks the finished lesson", async () => {
   const marks = () => page.locator(".scene .mark").allInnerTexts();
-  await visit("?lesson=a-write");
+  await open("?lesson=a-write");
   await button("Do it for me").waitFor();
   await page.getByLabel("Speed").selectOption("1");
   for (let step = 1; step <= 5; step += 1) {
@@ -107,19 +96,19 @@ test("Back shows the cluster of each earlier step, even after a reload, and the 
   expect(await button("Lessons").boundingBox()).toEqual(position);
 });
 
-test("a put in frozen time offers to let time run only on a narrow screen", async () => {
+test("a put in frozen time offers to let time run only on a narrow screen, and five stores fit a laptop's", async () => {
   const laptop = { width: 1280, height: 720 };
   const phone = { width: 390, height: 844 };
-  await page.setViewportSize(phone);
-  await visit(newcomerUrl(5, { at: "2" }));
-  await button("Unfreeze").waitFor();
+  await open(frozenUrl(5), { viewport: phone });
   await button("Put").click();
   await button("Let time run").waitFor();
   await page.setViewportSize(laptop);
   await button("Let time run").waitFor({ state: "detached" });
   await page.setViewportSize(phone);
   await button("Let time run").click();
-  const result = page.getByRole("region", { name: "Result" });
-  await expect.poll(() => result.innerText()).toContain("Committed");
+  await resultWith("Committed").waitFor();
   await page.setViewportSize(laptop);
+  await page.getByRole("tab", { name: "Store" }).click();
+  const stores = page.getByRole("region", { name: "Stores of all nodes" });
+  expect(await stores.evaluate((box) => box.scrollWidth - box.clientWidth)).toBe(0);
 });

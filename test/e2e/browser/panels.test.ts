@@ -5,105 +5,100 @@ import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { busy, evening } from "../../support/fixtures/scenarios.ts";
 import { boxesOf } from "./bounding-boxes.ts";
 import {
+  button,
   clickNodeMenuItem,
   clientForm,
+  clientResult,
+  displayedLeaderId,
   nodeButton,
   page,
-  displayedLeaderId,
-  clientResult,
+  resultWith,
   showAllEvents,
-  useSimulatedPage,
-} from "./live-page.ts";
+  story,
+} from "./current-page.ts";
 import { useRecordings, withScenario } from "./shared-recordings.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil } from "./simulation-clock.ts";
 
 describe("panels on a simulated cluster", () => {
-  useSimulatedPage(5);
+  const open = useSimulatedPage();
 
-  const story = () => page.getByRole("region", { name: "What happened" });
+  const field = (name: "Key" | "Value") => clientForm().getByRole("textbox", { name });
   const eventFeedText = () => story().textContent();
 
   async function sendRequest(
-    button: "Put" | "Get" | "Delete",
+    operation: "Put" | "Get" | "Delete",
     key: string,
     value = "",
   ): Promise<void> {
-    await clientForm().getByRole("textbox", { name: "Key" }).fill(key);
-    await clientForm().getByRole("textbox", { name: "Value" }).fill(value);
-    await clientForm().getByRole("button", { name: button, exact: true }).click();
+    await field("Key").fill(key);
+    await field("Value").fill(value);
+    await clientForm().getByRole("button", { name: operation, exact: true }).click();
   }
   const chooseNode = (id: string) =>
     clientForm().getByRole("combobox", { name: "Endpoint" }).selectOption(id);
   const expectResult = (pattern: RegExp) =>
     expect.poll(() => clientResult().textContent()).toMatch(pattern);
+  const advanceToResult = (pattern: RegExp) => advanceUntil(resultWith(pattern));
 
-  test("the client panel shows the results of a put, a get and a delete", async () => {
+  test("the client form takes a put by keyboard, shows the result of each request, and refuses invalid input", async () => {
+    await open(frozenUrl(5));
     await expectResult(/^Press Put/);
-    await sendRequest("Put", "fruit", "pear");
-    await expectResult(/^✓ Committed fruit = pear Node \d appended it.*A majority.*Replay took \d/);
-    await page.getByTitle("revision 2").waitFor();
-    await page.getByText(/^Now click node \d, the leader/).waitFor();
-    await sendRequest("Get", "fruit");
-    await expectResult(/^✓ Read fruit = pear A majority confirmed.*Node \d responded.*took/);
-    await page.getByTitle("revision 2").first().waitFor();
-    await sendRequest("Delete", "fruit");
-    await expectResult(/^✓ Committed delete fruit Node.*took/);
-    await page.getByTitle("revision 3").waitFor();
-    await sendRequest("Get", "fruit");
-    await expectResult(/^✓ Read fruit: no such key/);
-    expect(await story().getByRole("listitem").count(), "four requests and one election").toBe(5);
-  });
-
-  test("typing replaces a field's text after Tab, and extends it after a click", async () => {
-    const key = clientForm().getByRole("textbox", { name: "Key" });
-    const value = clientForm().getByRole("textbox", { name: "Value" });
-    await value.fill("pear");
-    await key.fill("fig");
-    await page.keyboard.press("Tab");
-    await page.keyboard.type("plum");
-    await key.click();
-    await page.keyboard.type("s");
-    expect([await key.inputValue(), await value.inputValue()]).toEqual(["figs", "plum"]);
-  });
-
-  test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
     const leaderId = await displayedLeaderId();
     const follower = leaderId === "1" ? "2" : "1";
-    // The feed would aggregate this request with those that were sent less than a second ago.
-    const slider = page.getByRole("slider", { name: "Moment shown" });
-    const readSeconds = async () => Number(await slider.getAttribute("aria-valuemax"));
-    await expect.poll(readSeconds).toBeGreaterThan((await readSeconds()) + 1);
     await chooseNode(follower);
-    await clientForm().getByRole("textbox", { name: "Key" }).fill("fig");
-    await clientForm().getByRole("textbox", { name: "Value" }).fill("1");
+    // Typing replaces a field's text after Tab, and extends it after a click.
+    await field("Key").fill("fig");
+    await page.keyboard.press("Tab");
+    await page.keyboard.type("plum");
+    await field("Key").click();
+    await page.keyboard.type("s");
     await page.keyboard.press("Enter");
-    await expectResult(
-      new RegExp(`^✓ Committed fig = 1 Node ${follower} forwarded it to node ${leaderId}`),
+    await advanceToResult(
+      new RegExp(
+        `^✓ Committed figs = plum Node ${follower} forwarded it to node ${leaderId}.*took`,
+      ),
     );
+    await page.getByText(/^Now click node \d, the leader/).waitFor();
     await showAllEvents(page);
     await expect
       .poll(eventFeedText)
       .toContain(
-        `A client asked node ${follower} to put fig = 1; ` +
+        `A client asked node ${follower} to put figs = plum; ` +
           `node ${follower} forwarded it to node ${leaderId}`,
       );
     // The link back to the story has taken the focus.
     await page.keyboard.press("Enter");
-    await chooseNode("");
-  });
 
-  test("the client panel explains an empty key or an oversized value before sending the request", async () => {
+    await chooseNode("");
+    await sendRequest("Put", "fruit", "pear");
+    await advanceToResult(
+      /^✓ Committed fruit = pear Node \d appended it.*A majority.*Replay took \d/,
+    );
+    await clientResult().getByTitle("revision 3").waitFor();
+    await sendRequest("Get", "fruit");
+    await advanceToResult(/^✓ Read fruit = pear A majority confirmed.*Node \d responded.*took/);
+    await clientResult().getByTitle("revision 3").waitFor();
+    await sendRequest("Delete", "fruit");
+    await advanceToResult(/^✓ Committed delete fruit Node.*took/);
+    await clientResult().getByTitle("revision 4").waitFor();
+    await sendRequest("Get", "fruit");
+    await advanceToResult(/^✓ Read fruit: no such key/);
+    expect(await story().getByRole("listitem").count(), "five requests and one election").toBe(6);
+
     await sendRequest("Get", "");
     await expectResult(/^To get, name a key\.$/);
     const focused = await page.evaluate("document.activeElement.getAttribute('name')");
     expect(focused).toBe("key");
-    await clientForm().getByRole("textbox", { name: "Key" }).fill("big");
+    await field("Key").fill("big");
     // Set the value directly, because typing two million characters is slow.
     await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
     await clientForm().getByRole("button", { name: "Put", exact: true }).click();
     await expectResult(/1\.5 MiB together\. Shorten them by 524,293 bytes/);
   });
 
-  test("documents under two long keys are stored, found, shown and copied in full", async () => {
+  test("long keys, documents and HTML are stored, shown as text, found and copied in full", async () => {
+    await open(frozenUrl(5), { permissions: ["clipboard-read", "clipboard-write"] });
     const keyOf = (name: string) => `${"/segment".repeat(8)}/${name}${"/segment".repeat(4)}`;
     const yaml = `items:\n${"  - path: C:\\new 🍐\n".repeat(8)}`;
     const dialog = page.getByRole("dialog");
@@ -114,16 +109,19 @@ describe("panels on a simulated cluster", () => {
       await page.keyboard.press("Escape");
       return page.evaluate("navigator.clipboard.readText()");
     };
-    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
     await page.getByRole("tab", { name: "Store" }).click();
+    const html = "<img src=x onerror=document.title='broken'>";
+    await sendRequest("Put", "<b id=evil>", html);
+    await advanceToResult(/^✓ Committed <b id=evil> = <img.*took/);
+    await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
+    await expect.poll(eventFeedText).toContain(html);
+    expect(await page.locator("#evil").count()).toBe(0);
+    expect(await page.title()).toBe("Raftarium");
+
     const rows = page.getByRole("row", { name: /^\/segment/ });
     for (const name of ["a", "b"]) {
       await sendRequest("Put", keyOf(name), yaml + name);
-      await expectResult(new RegExp(`n${name} Node.*took`));
-      await page
-        .getByRole("region", { name: "Result" })
-        .getByTitle(/^revision \d+, /)
-        .waitFor();
+      await advanceToResult(new RegExp(`n${name} Node.*took`));
     }
     await expect.poll(() => rows.count()).toBe(2);
     expect(await copyFrom(rows.locator(".value > span", { hasText: /na$/ }))).toBe(`${yaml}a`);
@@ -131,28 +129,12 @@ describe("panels on a simulated cluster", () => {
     await expect.poll(() => rows.count()).toBe(1);
     expect(await copyFrom(rows.getByRole("rowheader"))).toBe(keyOf("b"));
     await sendRequest("Get", keyOf("b"));
+    await advanceToResult(/^✓ Read/);
     expect(await copyFrom(clientResult())).toBe(`${yaml}b`);
-    await page.getByRole("searchbox", { name: "Find keys" }).clear();
-    await page.getByRole("tab", { name: "Log" }).click();
   });
 
-  test("HTML in keys and values is rendered as text", async () => {
-    const value = "<img src=x onerror=document.title='broken'>";
-    await sendRequest("Put", "<b id=evil>", value);
-    await expectResult(/^✓ Committed <b id=evil> = <img.*took/);
-    await page
-      .getByRole("region", { name: "Result" })
-      .getByTitle(/^revision \d+, /)
-      .waitFor();
-    await page.getByRole("tab", { name: "Store" }).click();
-    await page.getByRole("rowheader", { name: "<b id=evil>" }).waitFor();
-    await expect.poll(eventFeedText).toContain(value);
-    expect(await page.locator("#evil").count()).toBe(0);
-    expect(await page.title()).toBe("Raftarium");
-    await page.getByRole("tab", { name: "Log" }).click();
-  });
-
-  test("the inspector shows how a crashed node exited and can restart it", async () => {
+  test("the inspector and the hammer tool restart a crashed node, and the leader's menu disables a transfer", async () => {
+    await open(frozenUrl(5));
     const leaderId = await displayedLeaderId();
     const victim = leaderId === "1" ? "2" : "1";
     await clickNodeMenuItem(victim, "Crash");
@@ -164,17 +146,30 @@ describe("panels on a simulated cluster", () => {
     await expect.poll(eventFeedText).toContain(`Node ${victim} crashed`);
     await chooseNode(victim);
     await sendRequest("Put", "a", "1");
-    await expectResult(/^✗ Failed a = 1 .*Nothing was changed/);
-    await chooseNode("");
+    await advanceToResult(/^✗ Failed a = 1 .*Nothing was changed/);
     await inspector.getByRole("button", { name: "Restart" }).click();
-    await page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*follower`) }).waitFor();
+    await advanceUntil(
+      page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*follower`) }),
+    );
     await expect.poll(eventFeedText).toContain(`Node ${victim} restarted`);
+
+    await button("More").click();
+    await page.getByRole("menuitem", { name: "Click to crash" }).click();
+    await nodeButton(victim).click();
+    await nodeButton(victim, "crashed").waitFor();
+    await nodeButton(victim).click();
+    await advanceUntil(nodeButton(victim, "running"));
+    // Escape puts the hammer away, so a click opens the menu again.
+    await page.keyboard.press("Escape");
+    await clickNodeMenuItem(leaderId, "More actions");
+    const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
+    expect(await item.getAttribute("aria-disabled")).toBe("true");
+    expect(await item.getAttribute("aria-description")).toBe("it leads");
   });
 
-  test("the client panel reports that an uncommitted write was overwritten and did not take effect", async () => {
+  test("the client panel reports an overwritten write, and axe finds no violations with the store and the inspector open", async () => {
+    await open(frozenUrl(5));
     const leaderId = await displayedLeaderId();
-    // Freeze time, so that the isolated leader still leads when the write arrives.
-    await page.getByRole("button", { name: "Freeze" }).click();
     await clickNodeMenuItem(leaderId, "Isolate");
     await page.locator(".wall-label").waitFor();
     await chooseNode(leaderId);
@@ -184,47 +179,31 @@ describe("panels on a simulated cluster", () => {
     await expectResult(/^\? Unknown .*unknown to the client: you stopped waiting/);
     await sendRequest("Put", "lost", "again");
     await expectResult(/^○ Waiting lost = again Node \d appended/);
-    await page.getByRole("button", { name: "Unfreeze" }).click();
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
+    await advanceToResult(/^\? Unknown .*this page canceled the request/);
     await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();
-    await expectResult(/^\? Unknown .*this page canceled the request/);
     await chooseNode("");
-    await sendRequest("Put", "lost", "no more");
-    await expectResult(/^✓ Committed/);
-    await page.getByRole("button", { name: "Heal all" }).click();
-    await story().getByText("Overwritten lost = write").waitFor();
-    await story().getByText("Overwritten lost = again").waitFor();
+    // The long value adds the button that shows it in full.
+    await sendRequest("Put", "lost", "no more ".repeat(20));
+    await advanceToResult(/^✓ Committed/);
+    await button("Heal all").click();
     const catchUp = story()
       .getByRole("listitem")
       .filter({ hasText: `Node ${leaderId} caught up` });
+    await advanceUntil(catchUp);
+    await story().getByText("Overwritten lost = write").waitFor();
+    await story().getByText("Overwritten lost = again").waitFor();
     await catchUp.getByRole("button", { name: "Details" }).click();
     await catchUp.getByText("It discarded its own entries").waitFor();
-  });
 
-  test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
-    const leader = await displayedLeaderId();
-    const victim = leader === "1" ? "2" : "1";
-    await page.getByRole("button", { name: "More", exact: true }).click();
-    await page.getByRole("menuitem", { name: "Click to crash" }).click();
-    await nodeButton(victim).click();
-    await nodeButton(victim, "crashed").waitFor();
-    await nodeButton(victim).click();
-    await nodeButton(victim, "running").waitFor();
-    await page.keyboard.press("Escape");
-    await nodeButton(victim).click();
-    await page.getByRole("menu").waitFor();
-    await page.keyboard.press("Escape");
-  });
-
-  test("the leader's own menu disables 'Transfer leadership here' and gives the reason", async () => {
-    await clickNodeMenuItem(await displayedLeaderId(), "More actions");
-    const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
-    expect(await item.getAttribute("aria-disabled")).toBe("true");
-    expect(await item.getAttribute("aria-description")).toBe("it leads");
-    await page.keyboard.press("Escape");
+    await page.getByRole("tab", { name: "Store" }).click();
+    await clickNodeMenuItem(await displayedLeaderId(), "Inspect");
+    await page.getByText("Details", { exact: true }).click();
+    expect(await findAxeViolationsInThemes(page)).toEqual([]);
   });
 
   test("the timeline seeks into the past and returns to the live view", async () => {
+    await open(frozenUrl(3, [{ kind: "crash", nodeId: 1 }]));
     const slider = page.getByRole("slider", { name: "Moment shown" });
     const backToLive = page.getByRole("button", { name: "Back to live" });
     const shown = () => slider.getAttribute("aria-valuetext");
@@ -235,17 +214,10 @@ describe("panels on a simulated cluster", () => {
     await slider.press("End");
     await backToLive.waitFor({ state: "detached" });
     await expect.poll(eventFeedText).toContain("crashed");
-    await page.getByRole("button", { name: "More", exact: true }).click();
+    await button("More").click();
     await page.getByRole("menuitem", { name: "Pause playback" }).click();
     await backToLive.click();
     await expect.poll(shown).toBe("now, live");
-  });
-
-  test("axe finds no accessibility violations with the store, followers and request history open", async () => {
-    await page.getByRole("tab", { name: "Store" }).click();
-    await clickNodeMenuItem(await displayedLeaderId(), "Inspect");
-    await page.getByText("Details", { exact: true }).click();
-    expect(await findAxeViolationsInThemes(page)).toEqual([]);
   });
 });
 
@@ -302,14 +274,6 @@ describe("panels on recordings", () => {
     });
   });
 
-  test("the timeline draws a colored band for each term and a marker for the crash in the 'evening' scenario", async () => {
-    await withScenario(evening, DESKTOP, async (page) => {
-      const countMarks = (selector: string) => page.locator(`.tape-paint ${selector}`).count();
-      await expect.poll(() => countMarks(".band")).toBeGreaterThanOrEqual(3);
-      expect(await countMarks(".kill")).toBe(1);
-    });
-  });
-
   test("on a phone, the log, store and timeline panels are sheets that open on demand", async () => {
     await withScenario(evening, { viewport: { width: 390, height: 844 } }, async (page) => {
       const grid = page.getByRole("grid", { name: "Logs of all nodes" });
@@ -328,8 +292,11 @@ describe("panels on recordings", () => {
     });
   });
 
-  test("the client panel explains that a recording cannot serve requests", async () => {
+  test("a recording shows its terms and its crash on the timeline, and cannot serve requests", async () => {
     await withScenario(evening, DESKTOP, async (page) => {
+      const countMarks = (selector: string) => page.locator(`.tape-paint ${selector}`).count();
+      await expect.poll(() => countMarks(".band")).toBeGreaterThanOrEqual(3);
+      expect(await countMarks(".kill")).toBe(1);
       await page.getByRole("button", { name: "Put", exact: true }).click({ force: true });
       const result = page.getByRole("region", { name: "Result" });
       await expect.poll(() => result.textContent()).toContain("nothing can be asked of it");
