@@ -1,5 +1,4 @@
 /** Compares the working tree's names and types with the record of every release. `pnpm check` runs it. */
-import { existsSync } from "node:fs";
 import { WORKING_TREE } from "./checkout.ts";
 import { listNames } from "./names.ts";
 import { releaseRecords, type ReleaseRecord } from "./records.ts";
@@ -13,8 +12,7 @@ const findMissing = (released: string[]): string[] =>
   released.flatMap((name) => (names.has(name) ? [] : `${name} is missing`));
 
 function problemsOf(record: ReleaseRecord): string[] {
-  const advice = `run pnpm release:record v${record.version}`;
-  if (!existsSync(record.path())) return [`expected a record, found none; ${advice}`];
+  const advice = `run pnpm release:record ${record.commit}`;
   const edited = record.editedFiles();
   if (edited.length > 0)
     return [
