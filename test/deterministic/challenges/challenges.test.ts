@@ -8,6 +8,7 @@ import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/varian
 import {
   CHALLENGES,
   challengeViewOf,
+  createStartingForm,
   GOALS,
   type Goal,
   type GoalKind,
@@ -86,6 +87,25 @@ describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
     expect(end.atUs).toBe(decision?.atUs);
   });
 });
+
+test.each(CHALLENGES.filter(({ controls }) => controls))(
+  "$name is won from its starting form, in which only the fields that it names must change",
+  (challenge) => {
+    const { name, text, hints } = challenge;
+    const requests = referee
+      .solution(name)
+      .run.actions.slice(referee.start(name).run.actions.length)
+      .flatMap(({ action }) => (action.kind === "request" ? [action.request] : []));
+    const { key, value, nodeId, serializable, once } = createStartingForm(challenge);
+    expect(requests[0]).toMatchObject({ key, value });
+    const advice = [text, ...hints].join(" ");
+    for (const request of requests) {
+      expect(request).toMatchObject({ key, serializable, once });
+      if (request.nodeId !== nodeId) expect(advice).toContain(`Endpoint node ${request.nodeId}`);
+      if (request.operation === "put" && request.value !== value) expect(advice).toContain("Value");
+    }
+  },
+);
 
 test("a simulation session that plays the moves of a solution reproduces its run exactly", () => {
   const [start, solution] = [referee.start("replica-counter"), referee.solution("replica-counter")];

@@ -2,17 +2,19 @@
  * Runs one challenge or exercise on a simulation: detects the win, undoes moves and plays replays.
  * This module does not depend on React.
  */
-import type {
-  Challenge,
-  DescribedMove,
-  Exercise,
-  GoalReached,
-  RunWithEndTime,
+import {
+  createStartingForm,
+  type Challenge,
+  type DescribedMove,
+  type Exercise,
+  type GoalReached,
+  type RunWithEndTime,
 } from "@raftarium/lessons/challenges";
 import type { RuleDecision } from "@raftarium/lessons/rules";
 import { messageOf } from "../commands/types.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
+import { fillClientForm } from "../state/client-form.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { createStore } from "../base/store.ts";
 import { uiStore } from "../state/ui.ts";
@@ -148,8 +150,13 @@ export class ChallengeController {
     });
   }
 
+  resetForm(): void {
+    if (this.challenge !== null) fillClientForm(createStartingForm(this.challenge));
+  }
+
   startOver(): void {
     this.stopReplay();
+    this.resetForm();
     this.#enqueue(async () => {
       this.state.change({ ...NO_RESULT, author: "learner" });
       await this.#simulation.restart(this.start);

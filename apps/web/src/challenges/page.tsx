@@ -58,7 +58,8 @@ function Briefing({ controller: { exercise, challenge, start }, state }: Props) 
       )}
       {state.hintCount > 0 || state.replay !== null ? null : (
         <p className="explanation how-to">
-          Time is frozen. Click a node for its menu, and press Step or Unfreeze to let time pass.
+          Time starts frozen. Click a node for its menu, and press Step or Unfreeze to let time
+          pass.
           {basicElections === true ? " Elections work as in the paper, without PreVote." : ""}
         </p>
       )}
@@ -268,6 +269,7 @@ export function ChallengePage({
   const page = useRef<HTMLElement>(null);
   const text = useRef<HTMLDivElement>(null);
   useUndoKey(controller);
+  useEffect(() => controller.resetForm(), [controller]);
   useEffect(() => {
     if (text.current !== null) scrollToNewest(text.current);
     // The focused button is replaced when the state changes.

@@ -1,10 +1,10 @@
 /**
- * Lets lessons fill in the client panel and submit requests through it, so that the user sees each
- * request and its response in their usual positions.
+ * Lets lessons and challenges fill in the client panel and submit requests through it, so that the
+ * user sees each request and its response in their usual positions.
  */
 import type { ClientRequest } from "@raftarium/faults";
 import type { ClientFormValues } from "@raftarium/lessons";
-import { useEffectEvent, useEffect } from "react";
+import { useEffectEvent, useLayoutEffect } from "react";
 
 interface ClientForm {
   readonly fill: (values: ClientFormValues) => void;
@@ -29,7 +29,8 @@ export function submitViaClientForm(request: ClientRequest): boolean {
 export function useClientFormHandler(handler: ClientForm): void {
   const fill = useEffectEvent(handler.fill);
   const send = useEffectEvent(handler.send);
-  useEffect(() => {
+  // A layout effect precedes the effect in which a challenge fills in the form.
+  useLayoutEffect(() => {
     form = { fill: (values) => fill(values), send: (request) => send(request) };
     return () => {
       form = null;

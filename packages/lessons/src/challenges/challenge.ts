@@ -3,6 +3,7 @@ import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterNode } from "@raftarium/observer";
 import type { Moment, SimulatedRun } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
+import type { ClientFormValues } from "../task.ts";
 import type { ControlName } from "../view/stage-view.ts";
 import { GoalTracker } from "./goal-tracker.ts";
 import { ObservedRun } from "./observed-run.ts";
@@ -20,6 +21,8 @@ export interface Challenge extends Exercise {
   readonly moral: string;
   /** The controls that the challenge needs, besides those for time, nodes and messages. */
   readonly controls?: readonly ControlName[];
+  /** The fields in which the client form starts differently, because its defaults cannot win. */
+  readonly form?: Partial<Pick<ClientFormValues, "value" | "once">>;
   /** Recognizes that the prepared situation is gone, although a longer route may remain. */
   readonly deadEnd?: {
     readonly text: string;

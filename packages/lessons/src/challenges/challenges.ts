@@ -17,7 +17,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The double voter",
     level: "easy",
     missingRule: "one-vote",
-    text: "These followers vote for every candidate that asks. The cluster is new, and has no leader yet.",
+    text: "These followers vote for every candidate that asks. The cluster is new, and starts without a leader.",
     goal: { kind: "two-leaders" },
     hints: [
       "A candidate needs two of the three votes, and it already has its own.",
@@ -69,7 +69,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The confident reader",
     level: "medium",
     missingRule: "confirm-reads",
-    text: "This leader answers reads from its own store, without asking the other nodes. The store has fruit = pear.",
+    text: "This leader answers reads from its own store, without asking the other nodes. The store starts with fruit = pear.",
     goal: { kind: "stale-read" },
     hints: [
       "How does a leader find out that it has been replaced?",
@@ -79,6 +79,7 @@ export const CHALLENGES: readonly Challenge[] = [
     moral:
       "A leader can be replaced without knowing it. A new leader needs a majority, so a majority that still follows the old one proves that there is none.",
     controls: ["put", "get"],
+    form: { value: "plum" },
     setUp: (script) => electNode1(script).put("pear").rest(),
     solve: (script) =>
       script
@@ -94,7 +95,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The forgetful voter",
     level: "medium",
     missingRule: "persist-vote",
-    text: "These nodes vote only once per term, but they do not write their vote to disk. The cluster has no leader yet.",
+    text: "These nodes vote only once per term, but they do not write their vote to disk. The cluster starts without a leader.",
     goal: { kind: "two-leaders" },
     hints: [
       "What does a node know after a restart?",
@@ -117,7 +118,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The trusting follower",
     level: "medium",
     missingRule: "consistency-check",
-    text: "These followers check that they have an entry at prevLogIndex, but not that it has the leader's term. Node 1 is isolated, and its entry 3 conflicts with the other logs.",
+    text: "These followers check that they have an entry at prevLogIndex, but not that it has the leader's term. At the start, node 1 is isolated, and its entry 3 conflicts with the other logs.",
     goal: { kind: "diverge" },
     hints: [
       "If you reconnect node 1 now, node 2 sends it entry 3, and the conflict is repaired. When would a leader not send entry 3?",
@@ -138,11 +139,11 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The longest log",
     level: "medium",
     missingRule: "terms-first",
-    text: "These nodes vote for a candidate whose log is longer than theirs, whatever its terms. Node 1 is isolated, and node 2 has acknowledged fruit = plum.",
+    text: "These nodes vote for a candidate whose log is longer than theirs, whatever its terms. At the start, node 1 is isolated, and node 2 has acknowledged fruit = plum.",
     goal: { kind: "lose-write" },
     hints: [
       "Node 1 lacks the plum. Can its log grow while it is isolated?",
-      "Node 1 still accepts writes. A restart makes it a follower, and it must then campaign in a term higher than 2.",
+      "Node 1 still accepts writes, if the client's Endpoint selects it. A restart makes it a follower, and it must then campaign in a term higher than 2.",
       "Keep time frozen. With Endpoint node 1, press Put three times. Crash, restart and reconnect node 1, time it out twice, and press Unfreeze.",
     ],
     deadEnd: {
@@ -163,7 +164,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The late ballot",
     level: "medium",
     missingRule: "stale-replies",
-    text: "These candidates count every granted vote that arrives, without looking at its term. The cluster has no leader yet.",
+    text: "These candidates count every granted vote that arrives, without looking at its term. The cluster starts without a leader.",
     goal: { kind: "two-leaders" },
     hints: [
       "A node may vote for one candidate in term 1 and for another in term 2.",
@@ -192,12 +193,13 @@ export const CHALLENGES: readonly Challenge[] = [
     goal: { kind: "repeat-write" },
     hints: [
       "A client that gets no response cannot know whether its write is in the log.",
-      "Messages outlive their sender. A second write has to get in between the first attempt and the retry.",
+      "Messages outlive their sender. A write with another Value has to get in between the first attempt and the retry.",
       "With Retry on, put fruit = pear, and crash node 1 at once. Step until node 2 has the entry, and time it out. Step until it leads, put fruit = plum, and press Unfreeze.",
     ],
     moral:
       "Raft puts a retried command in the log twice. The state machine makes it take effect once, by remembering each session's sequence numbers.",
     controls: ["put"],
+    form: { once: true },
     // The first write with Retry opens the client's session.
     setUp: (script) => electNode1(script).put("apple", { once: true }).rest(),
     solve: (script) =>
@@ -207,14 +209,14 @@ export const CHALLENGES: readonly Challenge[] = [
         .deliver({ kind: "append", from: 1, to: 2 })
         .timeOut(2)
         .waitForLeader(2)
-        .put("plum"),
+        .put("plum", { once: true }),
   },
   {
     name: "two-majorities",
     title: "The two majorities",
     level: "hard",
     missingRule: "joint-consensus",
-    text: "These nodes switch from the old voters to the new ones in one step, as soon as the change is in their log. Nodes 1, 2 and 3 are the voters, and nodes 4 and 5 are learners.",
+    text: "These nodes switch from the old voters to the new ones in one step, as soon as the change is in their log. At the start, nodes 1, 2 and 3 are the voters, and nodes 4 and 5 are learners.",
     goal: { kind: "two-leaders" },
     hints: [
       "The nodes do not all learn of the change at the same moment.",
@@ -251,7 +253,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The eager eraser",
     level: "hard",
     missingRule: "truncate-on-conflict",
-    text: "These followers replace their uncommitted entries with those of each AppendEntries, even if nothing conflicts. Node 1 has just sent two writes, in separate messages.",
+    text: "These followers replace their uncommitted entries with those of each AppendEntries, even if nothing conflicts. At the start, node 1 has just sent two writes, in separate messages.",
     goal: { kind: "lose-write" },
     hints: [
       "What would a follower do if the message with entry 3 arrived again after entry 4?",

@@ -16,4 +16,4 @@ export {
   parseStartingLogs,
   CLUSTER_STARTED_US,
 } from "./read-exercise.ts";
-export { challengeViewOf } from "./view.ts";
+export { challengeViewOf, createStartingForm } from "./view.ts";

@@ -1,6 +1,7 @@
 /** Derives the view of a challenge or an exercise from its goal and the state of play. */
 import { entryAt, type ClusterView, type EntryView } from "@raftarium/observer";
 import type { RuleDecision } from "../rules/decision.ts";
+import type { ClientFormValues } from "../task.ts";
 import { requestMarksOf, storedValues, votes } from "../view/marks.ts";
 import { nodeMark, type ControlName, type StageMark, type StageView } from "../view/stage-view.ts";
 import type { Challenge } from "./challenge.ts";
@@ -61,6 +62,12 @@ function marksOf(
       ? [{ kind: "decision", text } as const]
       : [nodeMark(nodeId, "applied the rule", "", "yes")];
   return [...marks, ...verdict, ...evidence];
+}
+
+/** Returns the contents with which the client form starts in a challenge. */
+export function createStartingForm({ form }: Challenge): ClientFormValues {
+  const settings = { nodeId: null, serializable: false, once: false };
+  return { operation: "put", key: "fruit", value: "pear", ...settings, ...form };
 }
 
 /** @param challenge the built-in challenge, or null for a lecturer's exercise. */
