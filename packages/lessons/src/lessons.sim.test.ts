@@ -8,7 +8,8 @@ import type { Lesson } from "./lesson.ts";
 import { consensusLesson } from "./lessons/consensus.ts";
 import { locksLesson } from "./lessons/expired-lock.ts";
 import { LESSONS } from "./lessons/index.ts";
-import { stepsOf } from "./progress.ts";
+import { logReplicationLesson } from "./lessons/log-replication.ts";
+import { needsFastForward, previousStep, stepsOf } from "./progress.ts";
 import { crash } from "./tasks/faults.ts";
 import { put } from "./tasks/requests.ts";
 import { playLesson, Student } from "./testing/index.ts";
@@ -39,6 +40,20 @@ describe("lessons", () => {
       expect(student.restarts).toBe(0);
     },
   );
+
+  test("Unfreeze fast-forwards only while a step that freezes waits for Step", () => {
+    const student = new Student(logReplicationLesson);
+    const answers = logReplicationLesson.steps.map(() => {
+      const before = needsFastForward(student.progress);
+      student.doItForMe();
+      expect(needsFastForward(student.progress)).toBe(false);
+      student.next();
+      // A completed step that is shown again shares the attempt of the incomplete one.
+      expect(needsFastForward(previousStep(student.progress))).toBe(false);
+      return before;
+    });
+    expect(answers).toEqual([false, true, false, false]);
+  });
 
   test("a lock's client is recognized by the user agent that it has on real processes", () => {
     const { view } = new Student(locksLesson);

@@ -137,6 +137,16 @@ export function nextTaskOf(progress: LessonProgress): Task | undefined {
   return step.tasks[nextTaskIndex(step, progress.attempt.tasks)];
 }
 
+/**
+ * Returns true if Unfreeze must step through the next task, because the step has to end at an exact
+ * event. A running cluster would freeze again too late, and complete the following step too.
+ */
+export function needsFastForward(progress: LessonProgress): boolean {
+  const { control } = progress.attempt;
+  const isStepping = control?.kind === "button" && control.name === "Step";
+  return isStepping && !isStepComplete(progress) && currentStepOf(progress).freezes === true;
+}
+
 /** Evaluates the step's tasks. The returned context has the names that they bind. */
 function checkTasks(
   { names, start, attempt }: LessonProgress,

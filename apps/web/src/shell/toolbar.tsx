@@ -13,15 +13,15 @@ import { uiStore } from "../state/ui.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
+import { useFreeze } from "../ui/use-freeze.ts";
 import { FaultButtons } from "./fault-buttons.tsx";
 import { SpeedSelect } from "./speed.tsx";
 
 function Freeze() {
   const commands = useCommands();
-  const frozen = useTimeline((state) => state.view.frozen);
+  const { isFrozen: frozen, toggle } = useFreeze();
   const hasShortcuts = useSelector(uiStore, (state) => state.hasShortcuts);
   const hint = hasShortcuts ? " (F)" : "";
-  const toggle = (): void => reportResult(frozen ? commands.thaw() : commands.freeze());
   useShortcuts(({ key, repeat }) => {
     if (commands.unavailable !== null || (key !== "f" && key !== "F")) return false;
     if (!repeat) toggle();

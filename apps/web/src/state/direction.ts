@@ -14,6 +14,8 @@ export interface Direction {
   readonly hasAllControls: boolean;
   /** The item of a node's menu that the lesson's next task needs, or null. */
   readonly menuItem: string | null;
+  /** Replaces Unfreeze while a lesson has to stop at an exact event, and is otherwise null. */
+  readonly fastForward: { readonly isRunning: boolean; readonly toggle: () => void } | null;
 }
 
 export const directionStore = createStore<Direction>({
@@ -21,6 +23,7 @@ export const directionStore = createStore<Direction>({
   stage: null,
   hasAllControls: false,
   menuItem: null,
+  fastForward: null,
 });
 
 /** Returns the view that the page follows, or null while it shows the whole playground. */

@@ -5,8 +5,8 @@ import { combineResults } from "../../commands/types.ts";
 import { useCommands, useIsNarrow } from "../../state/hooks.ts";
 import type { TrackedRequest } from "../../state/page-requests.ts";
 import { Button } from "../../ui/button.tsx";
-import { reportResult } from "../../ui/notices.tsx";
 import { useCommandClick } from "../../ui/use-command-click.ts";
+import { useFreeze } from "../../ui/use-freeze.ts";
 import { remedyFor } from "./remedy.ts";
 
 export interface RequestProps {
@@ -20,6 +20,7 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
   const commands = useCommands();
   const click = useCommandClick();
   const isNarrow = useIsNarrow();
+  const { isFrozen, toggle } = useFreeze();
   const request = view.requests.get(line.id);
   // A node may still hold a request after its client has given up.
   const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
@@ -35,8 +36,8 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
     holderIds.filter((id) => typeof id === "number"),
   );
   // On a narrow screen, Unfreeze has scrolled out of view.
-  if (remedy === null && view.frozen && isNarrow)
-    return <Button onClick={() => reportResult(commands.thaw())}>Let time run</Button>;
+  if (remedy === null && isFrozen && isNarrow)
+    return <Button onClick={toggle}>Let time run</Button>;
   if (remedy === null) return null;
   const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
   return <Button onClick={(event) => click(event, repair)}>{remedy.label}</Button>;
