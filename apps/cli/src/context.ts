@@ -64,6 +64,7 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
   const line = (text: string): void =>
     io.write(`${sanitizeOutput(text, { isTTY: io.terminal })}\n`);
   const asJson = options.output === "json";
+  const format = asJson ? formatBytes : createBytesFormatter(io);
   const authenticate = createAuthenticator(options, io);
   // Reading `io.signal` installs a SIGINT handler, so it is read only when a request begins.
   const connectOptions = async () => ({
@@ -121,7 +122,12 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     withClient,
     authenticate,
     /** Formats a key or a value. With JSON output, that text is discarded, and needs no warning. */
-    format: asJson ? formatBytes : createBytesFormatter(io),
+    format,
+    /** Prints a single value and a line break. A pipe gets the value's bytes unchanged. */
+    printValue: (value: Uint8Array): void => {
+      if (!io.terminal) io.write(value);
+      line(io.terminal ? format(value) : "");
+    },
     /** Prints one result, as text or as JSON. */
     print: (text: string, value: object): void => (asJson ? json(value) : line(text)),
     /** Reports the failure of a command that is more than a single request. */
@@ -159,6 +165,8 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
 /** Returns advice on what to do after a failed request. */
 function hintsFor({ outcome, code, message }: Failure, { cert }: GlobalOptions): string[] {
   return [
+    message.startsWith("this cluster runs a custom state machine") &&
+      "On the command line, use propose and query.",
     message.includes("ECONNREFUSED") &&
       "The connection was refused. Check that the cluster is running, and check --endpoints or --playground.",
     code === "permission denied" &&

@@ -4,6 +4,9 @@
  */
 import { openSession, type Outcome, type RaftClient } from "@raftarium/client";
 
+export const ONCE_HELP =
+  "apply the write exactly once, retrying in a session until its outcome is known";
+
 export interface OnceOption {
   /**
    * If true, the write is retried until its outcome is known, and the session deduplicates the
@@ -20,7 +23,9 @@ const CLOSE_TIMEOUT_MS = 1000;
 
 export function withOptionalSession<Value>(
   { once = false }: OnceOption,
-  write: (writer: Pick<RaftClient, "put" | "deleteRange" | "txn">) => Promise<Outcome<Value>>,
+  write: (
+    writer: Pick<RaftClient, "put" | "deleteRange" | "txn" | "propose">,
+  ) => Promise<Outcome<Value>>,
 ): (client: RaftClient) => Promise<Outcome<Value>> {
   return async (client) => {
     if (!once) return write(client);

@@ -11,7 +11,7 @@ export function bytesOf(text: string): Uint8Array<ArrayBuffer> {
 }
 
 /** Decodes the bytes, or returns null if they are not valid UTF-8. */
-function utf8Of(bytes: Uint8Array): string | null {
+export function utf8Of(bytes: Uint8Array): string | null {
   return isUtf8(bytes) ? Buffer.from(bytes).toString() : null;
 }
 

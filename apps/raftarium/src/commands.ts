@@ -44,7 +44,7 @@ export const COMMANDS = [
   {
     name: "client",
     usage: "COMMAND",
-    description: "Read and write keys, manage members, and inject faults into a playground",
+    description: "Use keys or a state machine, manage members, and inject playground faults",
   },
   {
     name: "check-history",

@@ -1,0 +1,144 @@
+/** Defines `propose` and `query`, which send bytes to a custom state machine. */
+import type { Failure } from "@raftarium/client";
+import { MISSING_TOKEN_ERROR } from "@raftarium/client/login";
+import { isGiven, UsageError } from "@raftarium/system/command-line";
+import type { Command } from "commander";
+import type { CommandContext, RunCommand } from "../context.ts";
+import { ONCE_HELP, withOptionalSession, type OnceOption } from "../exactly-once.ts";
+import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
+import { REQUEST_BYTES_MAX, type CliIo } from "../io.ts";
+import { bytesOf, jsonField, utf8Of } from "../text.ts";
+
+interface RawOption {
+  readonly raw?: boolean;
+}
+
+interface QueryOptions extends RawOption {
+  readonly serializable?: boolean;
+}
+
+const PROPOSE_HELP = `
+The bytes are sent unchanged; a definition expects JSON. If the result is {"$error":{…}}, the
+command was rejected: the exit code is 1 if the replicas have confirmed that, and otherwise 2.
+
+Examples:
+  raft-client propose 'add apples 3'
+  raft-client propose --once '{"add":2}'
+  raft-client propose < command.bin`;
+
+const QUOTING_HINT =
+  "(quote an argument that has spaces, and put -- before one that begins with -)";
+
+export function addStateMachineCommands(program: Command, run: RunCommand): void {
+  const addCommand = (name: string): Command =>
+    program
+      .command(name)
+      .showHelpAfterError(QUOTING_HINT)
+      .hook("preAction", (command) => checkOptions(program, command));
+  addCommand("propose")
+    .description("Propose a command to a custom state machine, and print its result")
+    .argument("[command]", "command to apply (default: read from standard input)", bytesOf)
+    .option("--once", ONCE_HELP)
+    .option("--raw", "print only the result's bytes")
+    .addHelpText("after", PROPOSE_HELP)
+    .action((command: Uint8Array | undefined, options: RawOption & OnceOption) =>
+      run(async (context) => propose(context, command ?? (await readCommand(context.io)), options)),
+    );
+  addCommand("query")
+    .description("Query a custom state machine, and print its answer")
+    .argument("[question]", "query to send (default: zero bytes)")
+    .option("--serializable", "read the endpoint's local state, which may be stale")
+    .option("--raw", "print only the answer's bytes")
+    .addHelpText("after", `\nExamples:\n  raft-client query apples\n  raft-client query '{"id":7}'`)
+    .action((question: string | undefined, options: QueryOptions) =>
+      run((context) => query(context, bytesOf(question ?? ""), options)),
+    );
+}
+
+/** @throws UsageError if a global option conflicts with the command's arguments. */
+function checkOptions(program: Command, command: Command): void {
+  if (isGiven(command, "raw") && program.getOptionValue("output") === "json")
+    throw new UsageError("expected --raw or --output json, got both; omit one of them");
+  // Ignoring `--value` would send other bytes than the user meant.
+  if (isGiven(program, "value") && command.args.length === 0)
+    throw new UsageError(`expected an argument after ${command.name()}, got --value in its place`);
+}
+
+async function readCommand(io: CliIo): Promise<Uint8Array> {
+  if (io.inputTerminal)
+    io.printError("Type the command, and end it with Ctrl-D. Line breaks are sent too.");
+  const command = await io.readBytes("-", REQUEST_BYTES_MAX);
+  if (command.length === 0)
+    io.printError("warning: standard input is empty, so the command has zero bytes");
+  return command;
+}
+
+async function propose(
+  context: CommandContext,
+  command: Uint8Array,
+  options: RawOption & OnceOption,
+): Promise<ExitCode> {
+  const proposed = await context.withClient(
+    withOptionalSession(options, (writer) => writer.propose({ command })),
+  );
+  if (proposed.outcome !== "ok") return reportFailure(context, proposed);
+  const { endpoint, attempts, value } = proposed;
+  const { result, index, term, isConfirmed } = value;
+  const fields = { ...jsonField("result", result), index: Number(index), term: Number(term) };
+  const message = findRejectionMessage(result);
+  if (message === null) return printResponse(context, result, fields, options);
+  // Until the replicas agree on a rejection, the others may still apply the command.
+  const outcome = isConfirmed ? "failed" : "unknown";
+  return context.failure({ outcome, code: "rejected", message, endpoint, attempts, ...fields });
+}
+
+async function query(
+  context: CommandContext,
+  question: Uint8Array,
+  options: QueryOptions,
+): Promise<ExitCode> {
+  const { serializable = false } = options;
+  const queried = await context.withClient((client) => client.query({ question, serializable }));
+  if (queried.outcome !== "ok") return reportFailure(context, queried);
+  const { answer } = queried.value;
+  return printResponse(context, answer, jsonField("answer", answer), options);
+}
+
+/** Returns the message of a result that is exactly `{"$error":{…}}`, and otherwise null. */
+function findRejectionMessage(result: Uint8Array): string | null {
+  const text = utf8Of(result);
+  if (text === null || !text.startsWith('{"$error":{')) return null;
+  try {
+    const { $error, ...others } = JSON.parse(text) as { $error: { message?: unknown } };
+    if (Object.keys(others).length > 0) return null;
+    return typeof $error.message === "string" ? $error.message : text;
+  } catch {
+    // The results of a byte-level state machine need not be JSON.
+    return null;
+  }
+}
+
+function printResponse(
+  { io, options, json, printValue }: CommandContext,
+  bytes: Uint8Array,
+  fields: object,
+  { raw = false }: RawOption,
+): ExitCode {
+  if (options.output === "json") json({ outcome: "ok", ...fields });
+  else if (raw) io.write(bytes);
+  else printValue(bytes);
+  return EXIT_CODE.ok;
+}
+
+/** Only the key-value store has users. It checks them before it finds that a service is missing. */
+const AUTH_ERRORS: readonly string[] = [MISSING_TOKEN_ERROR, "etcdserver: permission denied"];
+
+function reportFailure({ io, options, failure }: CommandContext, failed: Failure): ExitCode {
+  const exitCode = failure(failed);
+  const lacksService = failed.code === "unimplemented" || AUTH_ERRORS.includes(failed.message);
+  if (lacksService && options.output === "text")
+    io.printError(
+      "This command needs a custom state machine. A key-value store takes put and get.",
+    );
+  return exitCode;
+}
