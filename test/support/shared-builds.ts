@@ -2,15 +2,16 @@
  * The `globalSetup` of the end-to-end tests. It builds what several files need, and passes the paths
  * to them in environment variables.
  */
-import { mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import type { TestProject } from "vitest/node";
 import { bundleNode } from "../../apps/playground/src/local/bundle.ts";
 import { ensureWebUiBuilt } from "../../apps/playground/src/web-ui/build.ts";
 import { findBrowser, installBrowser } from "../e2e/browser/find-browser.ts";
 import { buildSiteIn } from "../e2e/browser/static-site.ts";
 import { bundleCommandIn } from "../e2e/processes/bundled-command.ts";
+import { bundlePlaygroundIn } from "./playground-bundle.ts";
 import { runToEnd } from "./subprocess.ts";
 
 export async function setup({ vitest }: TestProject): Promise<() => void> {
@@ -27,13 +28,21 @@ export async function setup({ vitest }: TestProject): Promise<() => void> {
 async function preparePrograms(directory: string): Promise<void> {
   // Several projects have this setup.
   if (process.env["BUILT_COMMAND"] !== undefined) return;
-  process.env["BUILT_COMMAND"] = await bundleCommandIn(directory);
-  process.env["BUILT_PAGE"] = await ensureWebUiBuilt(resolve(), null, (problem) => {
+  const command = await bundleCommandIn(directory);
+  const playground = await bundlePlaygroundIn(directory);
+  const page = await ensureWebUiBuilt(resolve(), null, (problem) => {
     // Do not test an older build.
     throw new Error(problem);
   });
+  cpSync(page, join(dirname(command), "page"), { recursive: true });
+  cpSync("apps/see/helpers", join(dirname(command), "helpers"), { recursive: true });
+  Object.assign(process.env, {
+    BUILT_COMMAND: command,
+    BUILT_PLAYGROUND: playground,
+    BUILT_PAGE: page,
+  });
   // Fill the compile cache. Node.js writes it on a normal exit, but tests kill most nodes.
-  for (const program of [await bundleNode(resolve(), null), "apps/playground/src/main.ts"]) {
+  for (const program of [await bundleNode(resolve(), null), playground]) {
     await runToEnd([process.execPath, program, "--help"]);
   }
 }

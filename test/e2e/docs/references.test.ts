@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { bundledCommand } from "../processes/bundled-command.ts";
 import { commandsOf, documents, root, shellBlocks } from "./markdown.ts";
 
 const run = promisify(execFile);
@@ -98,7 +99,8 @@ test.each([...optionsByCommand])(
     expect(program, `a script of package.json: ${script}`).not.toBe("");
     if (options.size === 0) return;
     expect(program).toBe("node");
-    const help = await run(process.execPath, [...args, ...tokens, "--help"], { cwd: root });
+    const entry = script === "raftarium" ? [await bundledCommand()] : args;
+    const help = await run(process.execPath, [...entry, ...tokens, "--help"], { cwd: root });
     for (const option of options) expect(help.stdout).toContain(option);
   },
 );

@@ -16,7 +16,7 @@ export async function bundleCommandIn(directory: string): Promise<string> {
   return join(directory, "dist/raftarium.js");
 }
 
-/** Returns the shared build that `BUILT_COMMAND` names, or else makes a temporary one. */
+/** Returns the shared build, which also has the web UI and the helpers, or else makes a temporary one. */
 export async function bundledCommand(): Promise<string> {
   return process.env["BUILT_COMMAND"] ?? bundleCommandIn(mkdtempSync(join(tmpdir(), "command-")));
 }

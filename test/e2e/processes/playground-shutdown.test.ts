@@ -5,12 +5,10 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { playgroundOf, type Playground } from "./playground.ts";
+import { PLAYGROUND_PROGRAM, playgroundOf, type Playground } from "./playground.ts";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
 import { eventually, startChildProcess } from "./spawn.ts";
 import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
-
-const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
 
 async function start(...args: string[]): Promise<StablePlayground> {
   const playground = await startStablePlayground(["--nodes", "2", "--speed", "1", ...args]);
@@ -53,22 +51,13 @@ test.each(["SIGTERM", "SIGINT"] as const)(
   },
 );
 
-test("after SIGKILL of the playground all nodes exit, including a paused one", async () => {
-  const playground = await start();
-  const nodes = await pids(playground);
-  await playground.call("PauseNode", { nodeId: "2" });
-  playground.running.child.kill("SIGKILL");
-  expect(await playground.running.ended).toBe("SIGKILL");
-  await waitForExit(nodes);
-});
-
 test("after SIGTERM to npx, which does not forward signals, the nodes exit and the playground's port is released", async () => {
   const npx = join(emptyDirectory(), "npx.cjs");
   writeFileSync(
     npx,
     'require("node:child_process").spawn("sh", ["-c", process.argv[2]], { stdio: "inherit" });',
   );
-  const command = `'${process.execPath}' '${main}' --port 0 --nodes 1; :`;
+  const command = `'${process.execPath}' '${PLAYGROUND_PROGRAM}' --port 0 --nodes 1; :`;
   const playground = await playgroundOf(startChildProcess(process.execPath, [npx, command]));
   onTestFinished(() => playground.close());
   const nodes = await pids(playground);
@@ -83,13 +72,14 @@ test("after SIGTERM to npx, which does not forward signals, the nodes exit and t
   );
 });
 
-test("a playground with --data-dir keeps its data across a SIGKILL and a restart", async () => {
+test("after SIGKILL of the playground all nodes exit, including a paused one, and --data-dir keeps their data", async () => {
   const directory = emptyDirectory();
   const before = await start("--data-dir", directory);
   await before.put("fruit", "pear");
   const nodes = await before.nodes();
+  await before.call("PauseNode", { nodeId: "2" });
   before.running.child.kill("SIGKILL");
-  await before.running.ended;
+  expect(await before.running.ended).toBe("SIGKILL");
   await waitForExit(nodes.map(({ pid = 0 }) => pid));
 
   const after = await start("--data-dir", directory);
@@ -100,7 +90,7 @@ test("a playground with --data-dir keeps its data across a SIGKILL and a restart
   await after.close();
 
   const other = startChildProcess(process.execPath, [
-    main,
+    PLAYGROUND_PROGRAM,
     "--port=0",
     "--nodes=5",
     "--data-dir",
@@ -118,7 +108,10 @@ test("the playground reports a web UI or node port that is in use, and suggests 
     [taken, "the web UI"],
     [taken - 1, "node 1"],
   ] as const) {
-    const playground = startChildProcess(process.execPath, [main, `--port=${wanted}`]);
+    const playground = startChildProcess(process.execPath, [
+      PLAYGROUND_PROGRAM,
+      `--port=${wanted}`,
+    ]);
     expect(await playground.ended).toBe(1);
     expect(playground.output()).toBe(
       `cannot listen on 127.0.0.1:${taken} for ${purpose}: expected a free port, but another ` +

@@ -86,6 +86,9 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const READY = /^Raftarium is ready at (http:\S+)$/m;
 
 const root = join(import.meta.dirname, "../../..");
+/** The end-to-end tests share a bundle. The smoke test and the tools start the sources. */
+export const PLAYGROUND_PROGRAM =
+  process.env["BUILT_PLAYGROUND"] ?? join(root, "apps/playground/src/main.ts");
 /** The startup timeout. It is long because the playground may have to build the web UI first. */
 const READY_MS_MAX = 200_000;
 /**
@@ -107,11 +110,10 @@ export async function startPlayground(
   const port = args.includes("--port")
     ? args[args.indexOf("--port") + 1]!
     : String(await consecutiveFreePorts(PORT_COUNT));
-  const main = join(root, "apps/playground/src/main.ts");
   // Give the playground its own session, like a terminal, so that tests do not starve its nodes.
   const running = startChildProcess(
     process.execPath,
-    [main, "--port", port, ...args],
+    [PLAYGROUND_PROGRAM, "--port", port, ...args],
     undefined,
     undefined,
     true,

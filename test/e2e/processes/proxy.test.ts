@@ -10,8 +10,6 @@ import { playgroundOf } from "./playground.ts";
 import { startChildProcess, stopChildProcess } from "./spawn.ts";
 import { startStableCluster } from "./stable-cluster.ts";
 
-const ATTACH = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
-
 /** Returns an environment whose proxy is a closed port, without the exemptions of the other tests. */
 async function createDeadProxyEnvironment(): Promise<NodeJS.ProcessEnv> {
   const [port] = await freePorts(1);
@@ -30,11 +28,11 @@ test("attach and client work although the proxy is unreachable", async () => {
   const start = (...args: string[]) => startChildProcess(process.execPath, args, tmpdir(), env);
   const tokenFile = join(tmpdir(), "token");
   writeFileSync(tokenFile, CONTROL_TOKEN);
-  const attach = start(ATTACH, address, "--port", "0", "--token-file", tokenFile);
+  const command = await bundledCommand();
+  const attach = start(command, "attach", address, "--port", "0", "--token-file", tokenFile);
   onTestFinished(() => stopChildProcess(attach));
   const { url } = await playgroundOf(attach);
 
-  const command = await bundledCommand();
   for (const args of [
     ["--endpoints", address, "put", "fruit", "pear"],
     ["--playground", url, "--recording", join(tmpdir(), "recording.jsonl.gz")],

@@ -1,5 +1,5 @@
 /**
- * Tests the `pnpm see` command: passthrough of its input, the summary table, the output served to
+ * Tests the `raftarium see` command: passthrough of its input, the summary table, the output served to
  * the web UI, and exit codes.
  */
 import { spawn } from "node:child_process";
@@ -9,9 +9,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
+import { bundledCommand } from "../processes/bundled-command.ts";
 import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
 
-const program = join(import.meta.dirname, "../../../apps/see/src/main.ts");
+const program = [await bundledCommand(), "see"];
 const directory = mkdtempSync(join(tmpdir(), "raftarium-see-"));
 
 const leaderEvent = (node: number, term: number): string =>
@@ -20,7 +21,7 @@ const GOOD = `=== RUN   TestGood\n${leaderEvent(0, 1)}${leaderEvent(1, 2)}my own
 const BAD = `=== RUN   TestBad\n${leaderEvent(0, 1)}${leaderEvent(1, 1)}--- FAIL: TestBad (0.01s)\n`;
 
 async function see(input: string | Uint8Array, ...args: readonly string[]) {
-  const child = spawn(process.execPath, [program, ...args], { stdio: ["pipe", "pipe", "pipe"] });
+  const child = spawn(process.execPath, [...program, ...args], { stdio: ["pipe", "pipe", "pipe"] });
   // The command stops reading when it refuses its input.
   child.stdin.on("error", () => {}).end(input);
   const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
@@ -85,7 +86,7 @@ test("the `see` command rejects a missing input file and an unknown --helper lan
 test("see serves the input file to the web UI and keeps running until SIGINT", async () => {
   const file = join(directory, "run.log");
   writeFileSync(file, BAD);
-  const running = startChildProcess(process.execPath, [program, file]);
+  const running = startChildProcess(process.execPath, [...program, file]);
   onTestFinished(() => stopChildProcess(running));
   const [, address = ""] = await eventually("an address", () =>
     /^ +(http\S+&run=1&at=\S+)$/m.exec(running.output()),
@@ -100,7 +101,7 @@ test("see serves the input file to the web UI and keeps running until SIGINT", a
 });
 
 test("see streams stdin to the web UI as it arrives and closes the stream at the end of input", async () => {
-  const running = startChildProcess(process.execPath, [program]);
+  const running = startChildProcess(process.execPath, program);
   onTestFinished(() => stopChildProcess(running));
   running.child.stdin?.write(GOOD);
   const [, origin = ""] = await eventually("an address", () =>
