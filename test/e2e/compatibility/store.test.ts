@@ -1,11 +1,11 @@
 /** Tests today's key-value store with the data and the client libraries of earlier releases. */
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { startNode } from "../../../apps/raftarium/libraries/server.ts";
+import { createLog } from "../../../packages/server/src/base/logger.ts";
+import { restore } from "../../../packages/server/src/commands/restore.ts";
+import { validateConfig } from "../../../packages/server/src/config/load.ts";
 import { unpackFolder } from "../../../tools/release/archive.ts";
-import { WORKING_TREE } from "../../../tools/release/checkout.ts";
-import { argumentsOfScript } from "../../../tools/release/outputs.ts";
 import { firstAndLatestRecords, releaseRecords } from "../../../tools/release/records.ts";
 import { onlyNodeOptions, readStore } from "../../../tools/release/store-data.ts";
 import { testReleasedClient } from "./released-clients.ts";
@@ -17,16 +17,9 @@ describe.each(releaseRecords())("release $version", (record) => {
       const folder = unpackFolder(record.path("store.archive.gz"));
       const options = onlyNodeOptions(join(folder, name));
       if (name !== "data") {
-        const config = join(folder, "node.json");
-        writeFileSync(config, JSON.stringify({ cluster: "default", ...options }));
-        WORKING_TREE.run(
-          process.execPath,
-          ...argumentsOfScript(WORKING_TREE, "raftarium"),
-          "restore",
-          join(folder, "backup.db"),
-          "--config",
-          config,
-        );
+        const file = join(folder, "backup.db");
+        const { config } = validateConfig({ cluster: "default", ...options }, file);
+        await restore(config, file, file, createLog("silent", 1));
       }
       await using node = await startNode(options);
       await node.waitForLeader();

@@ -1,4 +1,4 @@
-/** Tests what the bundled `raftarium restore` keeps: indexes, terms, the time and state on disk. */
+/** Tests what a restore keeps: indexes, terms, the time and state on disk. */
 import {
   existsSync,
   mkdirSync,
@@ -10,12 +10,16 @@ import {
 } from "node:fs";
 import { once } from "node:events";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { freePorts } from "@raftarium/supervisor";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { runCli } from "../../../apps/cli/src/testing/run.ts";
 import { bytesOf, connectNodes, openSession } from "../../../apps/raftarium/libraries/client.ts";
 import { startNode } from "../../../apps/raftarium/libraries/server.ts";
+import { createLog } from "../../../packages/server/src/base/logger.ts";
+import { restore as restoreNode } from "../../../packages/server/src/commands/restore.ts";
+import { validateConfig } from "../../../packages/server/src/config/load.ts";
 import { testUnless } from "../../support/requirements.ts";
 import { bundledCommand } from "./bundled-command.ts";
 import { startChildProcess } from "./spawn.ts";
@@ -47,14 +51,14 @@ async function openFolder(source?: string) {
     const [code] = await once(running.child, "close");
     return { code, output: running.output() };
   }
-  function restoreArguments(name: string, backup = "backup.db"): string[] {
-    const config = {
-      ...optionsOf(name),
-      stateMachine: source ? file : "kv",
-      log: { level: "silent" },
-    };
-    writeFileSync(join(folder, "node.json"), JSON.stringify(config));
-    return ["restore", backup, "--config", "node.json"];
+  const configOf = (name: string) => ({
+    ...optionsOf(name),
+    stateMachine: source ? file : "kv",
+    log: { level: "silent" },
+  });
+  function restoreArguments(name: string): string[] {
+    writeFileSync(join(folder, "node.json"), JSON.stringify(configOf(name)));
+    return ["restore", "backup.db", "--config", "node.json"];
   }
   return {
     folder,
@@ -70,18 +74,23 @@ async function openFolder(source?: string) {
       return node;
     },
     save: async () => {
-      const { code, output } = await run([
-        "client",
+      const backup = join(folder, "backup.db");
+      const { exitCode, stderr } = await runCli([
         "--endpoints",
         address,
         "snapshot",
         "save",
-        "backup.db",
+        backup,
       ]);
-      expect(code, output).toBe(0);
+      expect(exitCode, stderr).toBe(0);
     },
-    restore: async (name: string, backup?: string, env = {}) => {
-      const { code, output } = await run(restoreArguments(name, backup), env);
+    /** Restores in this process, because the command takes a second to start. */
+    restore: async (name: string, backup = "backup.db") => {
+      const { config } = validateConfig(configOf(name), file);
+      await restoreNode(config, file, resolve(folder, backup), createLog("silent", 1));
+    },
+    runRestore: async (name: string, env = {}) => {
+      const { code, output } = await run(restoreArguments(name), env);
       expect(code, output).toBe(0);
       return output;
     },
@@ -202,8 +211,8 @@ describe("a restore of a state machine on disk", () => {
   const copyIn = (output: string): string => /^warning: .* its copy: (.+)$/m.exec(output)![1]!;
 
   test("saves the existing state without a terminal, in a backup that outlives the trial's directory", async () => {
-    const { folder, restore, keysIn } = await openUsedDatabase();
-    const copy = copyIn(await restore("trial"));
+    const { folder, restore, runRestore, keysIn } = await openUsedDatabase();
+    const copy = copyIn(await runRestore("trial"));
     expect(await keysIn("trial")).toEqual(["before"]);
     rmSync(join(folder, "trial"), { recursive: true });
     await restore("undone", copy);
@@ -219,8 +228,8 @@ describe("a restore of a state machine on disk", () => {
   });
 
   test("only warns if the existing state cannot be read", async () => {
-    const { folder, restore, keysIn } = await openUsedDatabase();
-    expect(await restore("new", "backup.db", { DAMAGED: "1" })).toMatch(
+    const { folder, runRestore, keysIn } = await openUsedDatabase();
+    expect(await runRestore("new", { DAMAGED: "1" })).toMatch(
       /^warning: .*no copy was saved.*a damaged page/m,
     );
     expect(readdirSync(folder, { recursive: true }).join()).not.toContain("replaced");
@@ -228,7 +237,7 @@ describe("a restore of a state machine on disk", () => {
   });
 
   test("changes nothing if no copy can be written, and falls back to the data directory", async () => {
-    const { folder, run, restore, restoreArguments, keysIn, storedIndex } =
+    const { folder, run, runRestore, restoreArguments, keysIn, storedIndex } =
       await openUsedDatabase();
     const name = `replaced-${storedIndex}.backup`;
     // A directory in place of the file makes the write fail, even for root.
@@ -240,7 +249,7 @@ describe("a restore of a state machine on disk", () => {
     });
     expect(await keysIn("live")).toEqual(["before", "after"]);
     rmSync(join(folder, "new"), { recursive: true });
-    expect(copyIn(await restore("new"))).toBe(join(folder, "new", name));
+    expect(copyIn(await runRestore("new"))).toBe(join(folder, "new", name));
   });
 
   testUnless(process.platform === "linux" ? undefined : "script(1) needs Linux")(
@@ -271,8 +280,8 @@ describe("a restore of a state machine on disk", () => {
   );
 
   test("gives a node that refuses to start on the old cluster's database", async () => {
-    const { restore, start, keysIn } = await openUsedDatabase();
-    const output = await restore("trial", "backup.db", { TRIAL_DATABASE: "trial/documents.db" });
+    const { runRestore, start, keysIn } = await openUsedDatabase();
+    const output = await runRestore("trial", { TRIAL_DATABASE: "trial/documents.db" });
     expect(output).not.toContain("warning: this restore");
     await expect(start("trial")).rejects.toThrow("which may belong to another node");
     expect(await keysIn("live")).toEqual(["before", "after"]);
