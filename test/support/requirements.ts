@@ -22,7 +22,11 @@ export function skipIfMissing({ skip }: TestContext, missing: string | undefined
   skip(missing);
 }
 
-export type TestDefiner = (name: string, run: () => unknown, timeoutMs?: number) => void;
+export type TestDefiner = (
+  name: string,
+  run: (context: TestContext) => unknown,
+  timeoutMs?: number,
+) => void;
 
 /** Returns a replacement for `test` whose tests do not run if `missing` names a requirement. */
 export function testUnless(missing: string | undefined): TestDefiner {
@@ -31,7 +35,7 @@ export function testUnless(missing: string | undefined): TestDefiner {
       name,
       async (context) => {
         skipIfMissing(context, missing);
-        await run();
+        await run(context);
       },
       timeoutMs,
     );

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hasExited, readProcStat, type ProcStat } from "../../../packages/system/src/proc-stat.ts";
-import { beforeAll, expect, onTestFinished } from "vitest";
+import { beforeAll, describe, expect, onTestFinished } from "vitest";
 import { runCli } from "../../../apps/cli/src/testing/run.ts";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { bundledCommand } from "./bundled-command.ts";
@@ -17,6 +17,7 @@ const WORKER = `trap 'echo >>signaled' TERM
 trap '' INT HUP
 echo "worker $$"
 while [ -e worker.sh ] && [ ! -e finish ]; do sleep 0.05; done`;
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 let endpoint: string;
 
 beforeAll(async () => {
@@ -31,8 +32,11 @@ const holderOf = async (name: string) =>
   /\/([\da-f]+)/.exec(await client("get", `${name}/`, "--prefix"))?.[1];
 const isRunning = (pid: number) => !hasExited(readProcStat(pid)?.state ?? "X");
 
-/** Starts the tool with the arguments of a shell command line. */
-function start(args: string, { terminal = false, hasProc = true, before = "" } = {}) {
+/** Starts the tool with the arguments of a shell command line. A concurrent test passes its own hook. */
+function start(
+  args: string,
+  { terminal = false, hasProc = true, before = "", onFinished = onTestFinished } = {},
+) {
   const directory = mkdtempSync(join(tmpdir(), "lock-"));
   writeFileSync(join(directory, "worker.sh"), WORKER);
   writeFileSync(
@@ -45,7 +49,7 @@ function start(args: string, { terminal = false, hasProc = true, before = "" } =
     ? startChildProcess("script", ["-qefc", line, "/dev/null"], directory)
     : startChildProcess("setsid", ["--wait", "sh", "-c", line], directory);
   const finish = () => writeFileSync(join(directory, "finish"), "");
-  onTestFinished(() => {
+  onFinished(() => {
     finish();
     return stopChildProcess(running);
   });
@@ -72,19 +76,7 @@ function start(args: string, { terminal = false, hasProc = true, before = "" } =
   return { ...running, witness, watchdog, finish, pidOf, signals };
 }
 
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-  test(`after a repeated ${signal}, the lock is held until the command's child has ended`, async () => {
-    const tool = start(`lock ${signal} --ttl 600 -- sh -c 'sh worker.sh; true'`);
-    await tool.pidOf("worker");
-    process.kill(await tool.pidOf("tool"), signal);
-    await expect.poll(tool.signals).toBe(1);
-    process.kill(await tool.pidOf("tool"), signal);
-    await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
-    expect(await holderOf(signal)).toBeDefined();
-    tool.finish();
-    expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([1, 1, undefined]);
-  });
-
+for (const signal of SIGNALS) {
   test(`an elected candidate resigns on ${signal}`, async () => {
     const tool = start(`elect chair-${signal} ann --ttl 600`);
     await expect.poll(() => tool.output()).toContain("leads");
@@ -92,24 +84,6 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     expect([await tool.ended, await holderOf(`chair-${signal}`)]).toEqual([0, undefined]);
   });
 }
-
-test("on a terminal, the command can prompt, and the lease is renewed after Ctrl-C", async () => {
-  const job = `sh -c 'read script </dev/tty && { sh $script & wait; }'`;
-  const tool = start(`lock prompt --ttl 9 -- ${job}`, { terminal: true });
-  tool.child.stdin!.write("worker.sh\n");
-  await tool.pidOf("worker");
-  tool.child.stdin!.write("\x03");
-  await expect.poll(tool.signals).toBe(1);
-  const lease = (await holderOf("prompt"))!;
-  let lowest = Infinity;
-  await eventually("a renewal", async () => {
-    const { ttl } = JSON.parse(await client("lease", "timetolive", lease, "--output", "json"));
-    lowest = Math.min(lowest, ttl);
-    return ttl > lowest;
-  });
-  tool.finish();
-  expect([await tool.ended, await holderOf("prompt")]).toEqual([1, undefined]);
-});
 
 test("a lost lease signals a child that has left the process group", async () => {
   const tool = start("lock lost --ttl 6 -- sh -c 'setsid sh worker.sh; true'");
@@ -209,17 +183,6 @@ test("SIGSTOP for the tool's process group also suspends the command", async () 
   await expect.poll(() => readProcStat(worker)?.state).toMatch(/[TD]/);
 });
 
-test("SIGTERM for the whole job is forwarded only to a child outside the process group", async () => {
-  const job = `env -i sh -c 'sh worker.sh; true' & setsid sh -c 'echo "daemon $$"; exec sleep 60'`;
-  const tool = start("lock job --ttl 600 -- sh");
-  tool.child.stdin!.end(`${job}\n`);
-  const [daemon] = [await tool.pidOf("daemon"), await tool.pidOf("worker"), await tool.witness()];
-  process.kill(-(await tool.pidOf("tool")), "SIGTERM");
-  await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
-  expect([tool.signals(), isRunning(daemon)]).toEqual([1, false]);
-  expect(await holderOf("job")).toBeDefined();
-});
-
 test("an orphan of another program in the tool's process group is left alone", async () => {
   const before = `(until [ -e go ] || [ -e finish ]; do sleep 0.05; done; (sh worker.sh &); echo "orphaned 1") &`;
   const tool = start("lock shared --ttl 600 -- sh -c 'touch go; exec sleep 60'", { before });
@@ -238,15 +201,70 @@ test("a lost lease signals the command although the witness was killed", async (
   await expect.poll(tool.signals).toBe(1);
 });
 
-testUnless(missingCommand("setsid", "--version") ?? missingCommand("ps", "--version"))(
-  "without /proc, the lock is held until the command's child has ended",
-  async () => {
-    const tool = start("lock ps --ttl 600 -- sh -c 'setsid sh worker.sh; true'", {
-      hasProc: false,
-    });
+// These tests wait for the timers of the tool, which take 2 to 10 s.
+describe.concurrent("a command that outlasts a signal", () => {
+  test("on a terminal, the command can prompt, and the lease is renewed after Ctrl-C", async ({
+    expect,
+    onTestFinished: onFinished,
+  }) => {
+    const job = `sh -c 'read script </dev/tty && { sh $script & wait; }'`;
+    const tool = start(`lock prompt --ttl 9 -- ${job}`, { terminal: true, onFinished });
+    tool.child.stdin!.write("worker.sh\n");
     await tool.pidOf("worker");
-    process.kill(await tool.pidOf("tool"), "SIGTERM");
+    tool.child.stdin!.write("\x03");
+    await expect.poll(tool.signals).toBe(1);
+    const lease = (await holderOf("prompt"))!;
+    let lowest = Infinity;
+    await eventually("a renewal", async () => {
+      const { ttl } = JSON.parse(await client("lease", "timetolive", lease, "--output", "json"));
+      lowest = Math.min(lowest, ttl);
+      return ttl > lowest;
+    });
+    tool.finish();
+    expect([await tool.ended, await holderOf("prompt")]).toEqual([1, undefined]);
+  });
+
+  for (const signal of SIGNALS)
+    test(`after a repeated ${signal}, the lock is held until the command's child has ended`, async ({
+      expect,
+      onTestFinished: onFinished,
+    }) => {
+      const tool = start(`lock ${signal} --ttl 600 -- sh -c 'sh worker.sh; true'`, { onFinished });
+      await tool.pidOf("worker");
+      process.kill(await tool.pidOf("tool"), signal);
+      await expect.poll(tool.signals).toBe(1);
+      process.kill(await tool.pidOf("tool"), signal);
+      await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
+      expect(await holderOf(signal)).toBeDefined();
+      tool.finish();
+      expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([1, 1, undefined]);
+    });
+
+  test("SIGTERM for the whole job is forwarded only to a child outside the process group", async ({
+    expect,
+    onTestFinished: onFinished,
+  }) => {
+    const job = `env -i sh -c 'sh worker.sh; true' & setsid sh -c 'echo "daemon $$"; exec sleep 60'`;
+    const tool = start("lock job --ttl 600 -- sh", { onFinished });
+    tool.child.stdin!.end(`${job}\n`);
+    const [daemon] = [await tool.pidOf("daemon"), await tool.pidOf("worker"), await tool.witness()];
+    process.kill(-(await tool.pidOf("tool")), "SIGTERM");
     await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
-    expect([tool.signals(), await holderOf("ps")]).toEqual([1, expect.any(String)]);
-  },
-);
+    expect([tool.signals(), isRunning(daemon)]).toEqual([1, false]);
+    expect(await holderOf("job")).toBeDefined();
+  });
+
+  testUnless(missingCommand("setsid", "--version") ?? missingCommand("ps", "--version"))(
+    "without /proc, the lock is held until the command's child has ended",
+    async ({ expect, onTestFinished: onFinished }) => {
+      const tool = start("lock ps --ttl 600 -- sh -c 'setsid sh worker.sh; true'", {
+        hasProc: false,
+        onFinished,
+      });
+      await tool.pidOf("worker");
+      process.kill(await tool.pidOf("tool"), "SIGTERM");
+      await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
+      expect([tool.signals(), await holderOf("ps")]).toEqual([1, expect.any(String)]);
+    },
+  );
+});
