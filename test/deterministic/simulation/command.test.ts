@@ -7,9 +7,14 @@ import { fileURLToPath } from "node:url";
 import { INVARIANTS } from "@raftarium/checker";
 import { beforeAll, describe, expect, test } from "vitest";
 import { invariantName } from "@raftarium/narration";
+import { bundledCommand } from "../../e2e/processes/bundled-command.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
-const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
+const SABOTAGED = ["--import", new URL("sabotage.ts", import.meta.url).href, PROGRAM];
+/** Each thread of the bundle starts about a second sooner than one that loads the sources. */
+const BUNDLED = [await bundledCommand(), "simulate"];
+/** A prefix of the name of the mutant that `SABOTAGED` has. */
+const BUG = "votes are given without looking";
 /**
  * The start of the seed range. The first failing seed in the range fails only with an injected
  * fault, as the tests of shrinking require.
@@ -22,13 +27,11 @@ interface CommandResult {
   readonly output: string;
 }
 
-/** Runs the command. `bug` is a prefix of a mutant's name, or "" for the unmodified code. */
-function run(bug: string, args: string): CommandResult {
-  const { status, stdout, stderr } = spawnSync(
-    process.execPath,
-    [...(bug === "" ? [] : ["--import", SABOTAGE]), PROGRAM, ...args.split(" ")],
-    { encoding: "utf8", env: { ...process.env, RAFTARIUM_BUG: bug } },
-  );
+function run(program: readonly string[], args: string): CommandResult {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...program, ...args.split(" ")], {
+    encoding: "utf8",
+    env: { ...process.env, RAFTARIUM_BUG: BUG },
+  });
   // Remove progress lines, which appear or not depending on the host's speed.
   const errors = stderr.replaceAll(
     /^(\d+( of \d+)? seeds, |(shrinking|rerunning) seed \d+(: run |$)).*\n?/gm,
@@ -63,14 +66,13 @@ function expectViolation(trace: string, invariant: string, explanation: string):
 }
 
 describe("a core that grants votes without checking the candidate's log", () => {
-  const BUG = "votes are given without looking";
   let result: CommandResult;
   let seed: string;
   let replay: string;
 
   beforeAll(() => {
     result = run(
-      BUG,
+      SABOTAGED,
       `--seed ${FIRST_SEED} --seeds ${SEEDS} --nodes 3 --seconds 5 --jobs 2 --explain`,
     );
     const failed = [...result.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
@@ -150,7 +152,7 @@ describe("a core that grants votes without checking the candidate's log", () => 
       result.output,
       new RegExp(`^(seed ${seed} violates (.+?) at .+? s: (.+))$`, "m"),
     );
-    const whole = run(BUG, `${replay} --no-shrink`);
+    const whole = run(SABOTAGED, `${replay} --no-shrink`);
     expect(whole.exitCode).toBe(1);
     expect(whole.output).toContain(`${line}\n`);
     expect(whole.output).not.toContain("shrunk in");
@@ -159,14 +161,13 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expectViolation(whole.output.slice(whole.output.indexOf("\nSeed ")), invariant, explanation);
   });
 
-  test("--json reports the same failure, faults and trace as the text output", () => {
-    const json = run(BUG, `${replay} --json`);
+  test("without --explain, --json reports the same failure and shrunk faults, but no trace", () => {
+    const json = run(SABOTAGED, replay.replace("--explain", "--json"));
     expect(json.exitCode).toBe(1);
     const printed = JSON.parse(json.output) as {
       failed: number;
       failures: { replay: string; invariant: string }[];
       smallest: { faults: unknown[]; isSmallest: boolean };
-      story: string[];
     };
     expect(printed.failed).toBe(1);
     expect(printed.failures[0]).toMatchObject({
@@ -176,18 +177,12 @@ describe("a core that grants votes without checking the candidate's log", () => 
     });
     const [left = ""] = capture(result.output, /the failure needs (\d+) of its/);
     expect(printed.smallest.faults).toHaveLength(Number(left));
-    expect(result.output).toContain(printed.story.join("\n"));
-  });
-
-  test("without --explain, simulate lists the faults that remain after shrinking", () => {
-    const { output } = run(BUG, replay.replace(" --explain", ""));
-    expect(output).toMatch(/shrunk in .*\n(.*\n)?\nInjected faults:\n {2,}\d/);
-    expect(output).not.toContain("Invariant:");
+    expect(printed).not.toHaveProperty("story");
   });
 });
 
 test("simulate exits with 0 and reports no violation for the unmodified code", () => {
-  const { exitCode, output } = run("", "--seed 5 --nodes 3 --seconds 4 --explain");
+  const { exitCode, output } = run(BUNDLED, "--seed 5 --nodes 3 --seconds 4 --explain");
   expect(exitCode).toBe(0);
   expect(output).toContain("seeds 5 to 5: 1 run, 0 failed\n");
   expect(output).toMatch(/^ {2}trace [0-9a-f]{16}$/m);
@@ -208,14 +203,14 @@ describe("--state-machine", () => {
   test("a non-deterministic module fails, and the printed command replays the failure", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE);
-    const { exitCode, output } = run("", `--state-machine ${file} --seed 3 --no-shrink`);
+    const { exitCode, output } = run([PROGRAM], `--state-machine ${file} --seed 3 --no-shrink`);
     expect(exitCode).toBe(1);
     const [failure = "", replay = ""] = capture(
       output,
       /^(seed \d+ violates determinism .*, `6`: .*Math\.random.*)\n {2}replay: pnpm simulate (.*)$/m,
     );
     expect(output).not.toContain("web UI");
-    const replayed = run("", `${replay} --no-shrink`).output;
+    const replayed = run(BUNDLED, `${replay} --no-shrink`).output;
     expect(replayed).toContain(failure);
     expect(replayed).toMatch(/node \d +appended \d+:\d+ 6( \(session .*)?$/m);
   });
@@ -228,7 +223,7 @@ describe("--state-machine", () => {
     writeFileSync(file, header + DICE.replace(/apply: .*/, `apply(state) { ${body} },`));
     const recording = join(directory, "run.jsonl.gz");
     return run(
-      "",
+      BUNDLED,
       `--state-machine ${file} --jobs 1 --no-shrink --commands 0 --json --recording ${recording} ${args}`,
     );
   }
@@ -236,13 +231,17 @@ describe("--state-machine", () => {
   test.each([
     ["Math.random()", 1, 1],
     ["1", 0, 66],
-  ])("a recording that cannot be saved keeps the verdict on adding %s", (value, failed, code) => {
-    const body = `rmSync(directory, { recursive: true, force: true }); return state.total += ${value};`;
-    const { exitCode, output } = runWithApply(body, "--seed 1 --seconds 5");
-    expect(output).toContain(`"failed":${failed}`);
-    expect(output).toContain("cannot save --recording");
-    expect(exitCode).toBe(code);
-  });
+  ])(
+    "a recording that cannot be saved keeps the verdict and the trace on adding %s",
+    (value, failed, code) => {
+      const body = `rmSync(directory, { recursive: true, force: true }); return state.total += ${value};`;
+      const { exitCode, output } = runWithApply(body, "--seed 1 --seconds 5 --explain");
+      expect(output).toContain(`"failed":${failed}`);
+      expect(output).toContain('"story":["Seed 1, 5 s');
+      expect(output).toContain("cannot save --recording");
+      expect(exitCode).toBe(code);
+    },
+  );
 
   test("simulate prints its results so far after a repeated SIGTERM", ({ skip }) => {
     skip(process.platform === "win32", "Windows has no SIGTERM");
@@ -262,15 +261,15 @@ describe("--state-machine", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE.replace("Math.random()", "0"));
     const args = `--state-machine ${file} --upgrade-from ${file} --seed 1 --seeds 3 --jobs 1`;
-    expect(run("", `${args} --seconds 1`)).toEqual({
+    expect(run(BUNDLED, `${args} --seconds 1`)).toEqual({
       exitCode: 66,
       output: expect.stringContaining("raise --seconds"),
     });
-    expect(run("", args).exitCode).toBe(0);
+    expect(run(BUNDLED, args).exitCode).toBe(0);
   });
 
   test("a module that does not exist is a usage error", () => {
-    expect(run("", "--state-machine /nowhere/machine.ts")).toEqual({
+    expect(run(BUNDLED, "--state-machine /nowhere/machine.ts")).toEqual({
       exitCode: 64,
       output: "--state-machine: expected a module at /nowhere/machine.ts, found no such file\n",
     });

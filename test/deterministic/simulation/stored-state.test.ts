@@ -1,11 +1,13 @@
-/** Tests that `pnpm simulate` keeps generated commands out of an application's database. */
+/** Tests that `raftarium simulate` keeps generated commands out of an application's database. */
 import { spawnSync } from "node:child_process";
 import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { bundledCommand } from "../../e2e/processes/bundled-command.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
+const COMMAND = await bundledCommand();
 const GENERATOR = 'export { generateCommand } from "./fuzz.mjs";';
 
 let directory: string;
@@ -23,7 +25,7 @@ function node(...args: string[]) {
 
 function simulate(flags: string) {
   const args = `--seconds 1 --nodes 1 --jobs 1 --seed 1 --state-machine ${flags}`;
-  return node(join(ROOT, "apps/simulate/src/main.ts"), ...args.split(" "));
+  return node(COMMAND, "simulate", ...args.split(" "));
 }
 
 const readDatabase = (): string => readFileSync(join(directory, "real.db"), "base64");
