@@ -1,6 +1,8 @@
 /** Tests what `close()` ends, and what still works afterward. */
+import { once } from "node:events";
 import { createServer as createHttp1Server } from "node:http";
 import { createServer } from "node:http2";
+import type { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import {
   Code,
@@ -58,7 +60,7 @@ async function connect(options: ConnectOptions = {}, isPlayground = false) {
     connection.close();
     server.close();
   });
-  return { ...connection, received, node };
+  return { ...connection, received, node, server };
 }
 
 const user = { name: "ann", password: "secret" };
@@ -142,6 +144,23 @@ test("a write that starts just before close() is sent although its connection wa
   const revoked = revoke(client);
   close();
   expect(await revoked).toMatchObject({ outcome: "ok", attempts: 1 });
+});
+
+test("the handshake that such a write begins at a silent node ends with the write", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { client, close, server } = await connect({ timeoutMs: 500 });
+  await revoke(client);
+  vi.advanceTimersByTime(10_000);
+  server.removeAllListeners("connection");
+  const revoked = revoke(client);
+  close();
+  const [socket] = (await once(server, "connection")) as [Socket];
+  const ended = once(socket.resume(), "end");
+  vi.advanceTimersByTime(500);
+  expect(await revoked).toMatchObject({ outcome: "failed" });
+  await ended;
+  socket.destroy();
 });
 
 test.each([
