@@ -1,7 +1,7 @@
 /**
  * Runs commands as a reader of the docs would, in a private checkout and a network namespace in
  * which all ports are free. `pnpm` and `npx` are replaced with stubs that skip package resolution,
- * and `raftarium` runs from the checkout's sources, or from a bundle for its most frequent subcommands.
+ * and `raftarium` is the package's bundle.
  */
 import {
   chmodSync,
@@ -42,7 +42,7 @@ export class Terminals {
     mkdirSync(join(folder, ".bin"));
     writeProgram(join(folder, ".bin/pnpm"), pnpmScript());
     writeProgram(join(folder, ".bin/npx"), 'shift 2; exec pnpm "$@"');
-    writeProgram(join(folder, ".bin/raftarium"), raftariumScript(await bundledCommand()));
+    writeProgram(join(folder, ".bin/raftarium"), raftariumScript(await bundledCommand(), folder));
     // The checkout stands in for a global installation of the package.
     mkdirSync(join(folder, ".global"));
     symlinkSync(root, join(folder, ".global/raftarium"));
@@ -100,13 +100,8 @@ function writeProgram(file: string, text: string): void {
   chmodSync(file, 0o755);
 }
 
-function raftariumScript(bundled: string): string {
-  return [
-    "case $1 in",
-    `client | node | restore) exec '${process.execPath}' '${bundled}' "$@" ;;`,
-    '*) exec pnpm raftarium "$@" ;;',
-    "esac",
-  ].join("\n");
+function raftariumScript(bundled: string, folder: string): string {
+  return `XDG_DATA_HOME='${folder}/.data' exec '${process.execPath}' '${bundled}' "$@"`;
 }
 
 /**

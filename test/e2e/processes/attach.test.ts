@@ -8,6 +8,7 @@ import { callUnary } from "@raftarium/grpc";
 import { createAuthority, type CertificateKeyPair } from "@raftarium/grpc/testing";
 import { stringify } from "yaml";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { bundledCommand } from "./bundled-command.ts";
 import { startCluster } from "./cluster.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
 import { freePorts } from "@raftarium/supervisor";
@@ -15,9 +16,8 @@ import { stopChildProcess, eventually, startChildProcess, type RunningProcess } 
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 import { CONTROL_TOKEN, STABLE_TIMING } from "./elections.ts";
 
-const apps = join(import.meta.dirname, "../../../apps");
-const attach = join(apps, "playground/src/attach-main.ts");
-const agent = join(apps, "playground/src/agent/main.ts");
+const attach = [await bundledCommand(), "attach"];
+const agent = join(import.meta.dirname, "../../../apps/playground/src/agent/main.ts");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
 const logs = new Map<number, () => string>();
 let cluster: StableCluster;
@@ -40,7 +40,7 @@ beforeAll(async () => {
   const { certFile, keyFile } = authority.client("page");
   const tlsFlags = ["--cacert", authority.file, "--cert", certFile, "--key", keyFile];
   const tokens = ["--token-file", tokenFile, "--agent-token-file", tokenFile];
-  const args = [attach, cluster.member(2).address, "--port", "0", ...tlsFlags, ...tokens];
+  const args = [...attach, cluster.member(2).address, "--port", "0", ...tlsFlags, ...tokens];
   webUi = await playgroundOf(startChildProcess(process.execPath, args));
 });
 
@@ -164,7 +164,7 @@ test("with --user the web UI observes and writes while auth is enabled, and logs
   await callUnary(client, authEnable, {});
 
   const env = { ...process.env, ETCDCTL_PASSWORD: root.password };
-  const args = [attach, address, "--port", "0", "--user", "root"];
+  const args = [...attach, address, "--port", "0", "--user", "root"];
   const asRoot = await playgroundOf(startChildProcess(process.execPath, args, undefined, env));
   onTestFinished(() => asRoot.close());
   await asRoot.leader();

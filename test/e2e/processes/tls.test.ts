@@ -18,6 +18,7 @@ import { createAuthority, type TestAuthority } from "@raftarium/grpc/testing";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
+import { bundledCommand } from "./bundled-command.ts";
 import { playgroundOf } from "./playground.ts";
 import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
@@ -101,11 +102,11 @@ test("no write fails during a rolling migration from plaintext to TLS", async ()
 });
 
 test("the web UI attaches to nodes that require TLS", async () => {
-  const program = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
+  const attach = [await bundledCommand(), "attach"];
   const files = ["--cacert", ann.trustedCaFile, "--cert", ann.certFile, "--key", ann.keyFile];
   const [one = ""] = cluster.addresses;
   const webUi = await playgroundOf(
-    startChildProcess(process.execPath, [program, one, "--port", "0", ...files]),
+    startChildProcess(process.execPath, [...attach, one, "--port", "0", ...files]),
   );
   expect((await webUi.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
   await webUi.close();
