@@ -8,7 +8,7 @@ const open = useSimulatedPage();
 
 // The clock runs, because the autopilot and the throttling of the panels follow it.
 test("a crash appears in all panels at once, a drag cuts links, and the autopilot runs until it is stopped", async () => {
-  await open(newcomerUrl());
+  await open(newcomerUrl(), { reducedMotion: "no-preference" });
   const waitForHealAll = (disabled: boolean) =>
     page.getByRole("button", { name: "Heal all", disabled }).waitFor();
   await page.evaluate(`{

@@ -4,6 +4,8 @@ import { expect, test } from "vitest";
 import { sampleInCi } from "../../support/repetitions.ts";
 import { boxesOf, findOverlaps, isInView, type Box } from "./bounding-boxes.ts";
 import { newcomerUrl } from "./newcomer-url.ts";
+import { frozenUrl } from "./simulated-page.ts";
+import { advanceUntil, installSimulationClock, unfreezeAtLowestSpeed } from "./simulation-clock.ts";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
 
 const openPage = setUpSitePages();
@@ -56,36 +58,38 @@ async function expectTidy(page: Page, state: string, viewports = LAPTOPS): Promi
 }
 
 test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async (count) => {
-  const page = await openPage();
+  const page = await openPage({ reducedMotion: "reduce" });
   const click = (name: string | RegExp) => buttonOf(page, name).click();
   const openTab = (name: string) => page.getByRole("tab", { name }).click();
   const result = page.getByRole("region", { name: "Result" });
-  const waitForResult = (text: string) => result.getByText(text).first().waitFor();
+  await installSimulationClock(page);
   await page.goto(newcomerUrl(count));
   await leaderOf(page).waitFor();
   await expectTidy(page, "start");
 
-  await page.getByLabel("Speed").selectOption("0.2");
-  // "Run until" stops at any commit, so the leader's own two entries must be committed first.
-  await page.getByTitle("Index 2").getByText("committed up to").waitFor();
   await click("Freeze");
+  // "Run until" stops at any commit, so the leader's own two entries must be committed first.
+  await advanceUntil(page.getByTitle("Index 2").getByText("committed up to"));
   await click("Put");
-  await waitForResult("Time is frozen");
+  await result.getByText("Time is frozen").waitFor();
   await expectTidy(page, "frozen put");
   await page.getByLabel("Run until").selectOption("commit");
-  await waitForResult("Committed");
+  await result.getByText("Committed").first().waitFor();
   await expectTidy(page, "frozen commit");
-  await click("Unfreeze");
+  await unfreezeAtLowestSpeed(page);
   await click("Replay");
   await buttonOf(page, "Next").waitFor();
   await expectTidy(page, "replay");
   await click("Back to live");
 
+  // The outage and the result are wordiest if they pass at a steady speed below real time.
+  await page.getByLabel("Speed").selectOption("0.5");
   await click("Crash the leader");
   await openTab("Outages");
   await page.getByText("Writes stopped for").waitFor();
   await click("Get");
-  await waitForResult("took");
+  await result.filter({ hasText: /Read.*took/ }).waitFor();
+  await page.getByLabel("Speed").selectOption("0.001");
   await expectTidy(page, "outage");
   const [stage] = await boxesOf(page, ".stage-area");
   await openTab("Time");
@@ -93,12 +97,11 @@ test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async
   expect(await boxesOf(page, ".stage-area")).toMatchObject([{ height: stage!.height }]);
   await openTab("Log");
   await click("Heal all");
-  await buttonOf(page, /^Node \d.*crashed/).waitFor({ state: "detached" });
+  await advanceUntil(buttonOf(page, /^Node \d.*crashed/), { state: "detached" });
 
-  // Frozen time makes sure that the put reaches the leader before it steps down.
   await page.getByLabel("Value", { exact: true }).fill("plum");
-  for (const name of ["Freeze", "Partition", "Put", "Unfreeze"]) await click(name);
-  await waitForResult("can no longer commit");
+  for (const name of ["Partition", "Put"]) await click(name);
+  await advanceUntil(result.getByText("can no longer commit"));
   await expectTidy(page, "partition");
   await click("Faults and settings");
   for (const name of ["Delay", "Loss", "Disk of node 1"])
@@ -108,30 +111,30 @@ test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async
 
   await click("Crash the leader");
   await click("Put");
-  await waitForResult("Stop waiting");
+  await advanceUntil(result.getByText("Stop waiting"));
   await expectTidy(page, "no quorum");
 });
 
 test.each(SMALL_WINDOWS)(
   "at $width by $height, the newest event and a lock stay in view",
   async (viewport) => {
-    const page = await openPage({ viewport });
+    const page = await openPage({ viewport, reducedMotion: "reduce" });
     const click = (name: string) => buttonOf(page, name).click();
-    await page.goto(newcomerUrl());
+    await installSimulationClock(page);
+    await page.goto(frozenUrl(5));
     await leaderOf(page).waitFor();
-    await page.getByLabel("Speed").selectOption("0.2");
     await click("Put");
-    await page.getByRole("region", { name: "Result" }).getByText("Committed").first().waitFor();
-    for (const name of ["Freeze", "Crash the leader"]) await click(name);
+    await advanceUntil(page.getByRole("region", { name: "Result" }).getByText("Committed"));
+    await click("Crash the leader");
     const crash = page.locator(".story-panel .story-title", { hasText: "crashed" });
     await expect.poll(() => isInView(crash)).toBe(true);
     await expectTidy(page, "frozen crash", [viewport]);
 
-    for (const name of ["Unfreeze", "Faults and settings", "add a lock contender"])
+    await unfreezeAtLowestSpeed(page);
+    for (const name of ["Faults and settings", "add a lock contender", "Faults and settings"])
       await click(name);
-    await click("Faults and settings");
     const holder = page.locator(".stage").getByText("worker-1 has the lock");
-    await holder.waitFor();
+    await advanceUntil(holder);
     for (const [name, content] of Object.entries({ Time: ".time-field", Outages: ".outages" })) {
       await page.getByRole("tab", { name }).click();
       await page.locator(content).waitFor();

@@ -4,23 +4,45 @@ import { startPlayground } from "../processes/playground.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { boxesOf, findOverlaps } from "./bounding-boxes.ts";
 import {
-  displayedLeaderId,
+  button,
   clientResult,
+  displayedLeaderId,
+  nodeButton,
   page,
-  playground,
-  useLivePage,
-  useSimulatedPage,
-} from "./live-page.ts";
+  setCurrentPage,
+} from "./current-page.ts";
+import { playground, useLivePage } from "./live-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil } from "./simulation-clock.ts";
 
-const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
 const heading = (name: string | RegExp) => page.getByRole("heading", { name });
 
-describe("a simulated cluster", () => {
-  useSimulatedPage(3);
+/**
+ * Simulates only the first of the 200 crashes, which take several CPU seconds, and then stops. The
+ * seeds are fixed, so the results are the same on every host.
+ */
+async function simulateFirstCrashes(count: number): Promise<void> {
+  await page.evaluate(`{
+    const { postMessage } = Worker.prototype;
+    Worker.prototype.postMessage = function (message) {
+      if (message.kind !== "failovers") return postMessage.call(this, message);
+      Worker.prototype.postMessage = postMessage;
+      this.postMessage({ ...message, count: ${count} });
+    };
+    undefined;
+  }`);
+  await button("Simulate 200 leader crashes").click();
+  await heading(` of ${count} runs recovered within`).waitFor();
+  await button("Stop simulating").click();
+}
 
-  test("an election's line opens its outage, which is marked among the simulated crashes", async () => {
-    const leaderId = await displayedLeaderId();
-    await button("Crash the leader").click();
+describe("a simulated cluster", () => {
+  const open = useSimulatedPage();
+
+  test("an election's line opens its outage, which is marked among the simulated crashes and shown in a plot", async () => {
+    const leaderId = 2;
+    await open(frozenUrl(3, [{ kind: "crash", nodeId: leaderId }], { speed: "0.5" }));
     const link = button(/ without writes$/);
     const duration = (await link.innerText()).replace(" without writes", "");
     await link.press("Enter");
@@ -28,22 +50,18 @@ describe("a simulated cluster", () => {
       new RegExp(`^Writes stopped for ${duration} \\(.* at 0.5×\\) when node ${leaderId} crashed`),
     ).waitFor();
     await button("Start steady writes").click();
-    await page.locator('[data-put="ok"]').first().waitFor();
-    await button("Freeze").click();
-    await button("Simulate 200 leader crashes").click();
-    await heading(/^Half of 200 runs recovered within \d+ ms/).waitFor();
+    await advanceUntil(page.locator('[data-put="ok"]'));
+    await simulateFirstCrashes(8);
     await page.getByText(`Your crash took ${duration}.`).waitFor();
 
     await button("Crash the leader").click();
     await heading(/^Writes have been stopped for /).waitFor();
-    await button("Simulate 200 leader crashes").click();
+    await simulateFirstCrashes(4);
     await page.getByText("never recovered, because the crash left no majority").waitFor();
     await page.getByRole("rowheader", { name: "3 of 3 nodes up before" }).waitFor();
     expect(await page.locator(".own-crash").count()).toBe(0);
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
-  });
 
-  test("a click on the plot shows that moment, and the tab fits a phone", async () => {
     await page.getByText("Other outages (1)").click();
     await button(/^Writes stopped for /).click();
     await page.locator('rect[data-part="timer"]').click();
@@ -87,39 +105,44 @@ describe("real processes", () => {
     // The test itself is a client, because it starts the elections.
     expect(clients.filter(({ pid }) => pid !== process.pid)).toEqual([]);
   });
+});
 
-  test("the tutorial's crash is marked, and a longer random range raises the median", async () => {
-    // The fixture that elects the shared playground's leader would end the extra delay.
-    const fresh = await startPlayground(["--nodes", "3"]);
-    onTestFinished(async () => {
-      await page.goto("about:blank");
-      await fresh.close();
-    });
-    const simulate = async (): Promise<number> => {
-      await button("Simulate 200 leader crashes").click();
-      await button("Stop simulating").waitFor();
-      await button("Stop simulating").waitFor({ state: "detached" });
-      return Number(/(\d+) ms/.exec(await heading(/^Half of 200 runs/).innerText())![1]);
-    };
-    await page.goto(fresh.url);
-    await displayedLeaderId();
-    await button("Put").click();
-    await clientResult()
-      .getByText(/took \d+ ms \(.* at 0\.05×\)/)
-      .waitFor();
-    await button("Crash the leader").click();
-    await page.getByRole("tab", { name: "Outages" }).click();
-    const sentence = await heading(/^Writes stopped for .* at 0\.05×\) when node/).innerText();
-    const medianMs = await simulate();
-    await page.getByText(`Your crash took ${/for (.*) \(/.exec(sentence)![1]}.`).waitFor();
-    expect(await page.locator(".own-crash").count()).toBe(1);
-
-    await button("Faults and settings").click();
-    await page.getByRole("combobox", { name: "Random range" }).selectOption({ label: "600 ms" });
-    await page.getByText("A follower campaigns after 300 to 900 ms").waitFor();
-    expect(await simulate()).toBeGreaterThan(medianMs);
-    await button("Heal all").click();
-    await page.getByText("A follower campaigns after 300 to 600 ms").waitFor();
-    expect(await fresh.view()).toMatchObject({ extraDelayMs: 20 });
+test("the tutorial's crash is marked, and a longer random range raises the median", async () => {
+  // The fixture that elects a stable playground's leader would end the extra delay.
+  const [fresh, browser] = await Promise.all([startPlayground(["--nodes", "3"]), launchBrowser()]);
+  onTestFinished(async () => {
+    await browser.close();
+    await fresh.close();
   });
+  const opened = await openPage(browser, fresh.url, { width: 1440, height: 900 });
+  setCurrentPage(opened.page);
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  const readMedianMs = async (count: number): Promise<number> => {
+    const text = await heading(`Half of ${count} runs recovered within`).innerText();
+    return Number(/(\d+) ms/.exec(text)![1]);
+  };
+  const leaderId = await displayedLeaderId();
+  await button("Put").click();
+  await clientResult()
+    .getByText(/took \d+ ms \(.* at 0\.05×\)/)
+    .waitFor();
+  await button("Crash the leader").click();
+  await page.getByRole("tab", { name: "Outages" }).click();
+  // The simulated crashes run while the real nodes wait for their election.
+  await nodeButton(leaderId, "crashed").waitFor();
+  await button("Simulate 200 leader crashes").click();
+  const sentence = await heading(/^Writes stopped for .* at 0\.05×\) when node/).innerText();
+  const medianMs = await readMedianMs(200);
+  await page.getByText(`Your crash took ${/for (.*) \(/.exec(sentence)![1]}.`).waitFor();
+  expect(await page.locator(".own-crash").count()).toBe(1);
+
+  await button("Faults and settings").click();
+  await page.getByRole("combobox", { name: "Random range" }).selectOption({ label: "600 ms" });
+  await page.getByText("A follower campaigns after 300 to 900 ms").waitFor();
+  await simulateFirstCrashes(32);
+  expect(await readMedianMs(32)).toBeGreaterThan(medianMs);
+  await button("Heal all").click();
+  await page.getByText("A follower campaigns after 300 to 600 ms").waitFor();
+  expect(await fresh.view()).toMatchObject({ extraDelayMs: 20 });
+  expect(opened.consoleErrors, "browser console errors").toEqual([]);
 });

@@ -47,6 +47,8 @@ export function useSimulatedPage(): (
   return async (query, options) => {
     const { page, consoleErrors, visit } = await openBuiltPage(browser, built, {
       viewport: { width: 1440, height: 900 },
+      // Animations and transitions take half of a page's CPU time.
+      reducedMotion: "reduce",
       ...options,
     });
     onTestFinished(async () => {
