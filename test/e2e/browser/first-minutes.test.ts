@@ -8,9 +8,14 @@ const open = useSimulatedPage();
 
 // The clock runs, because the autopilot and the throttling of the panels follow it.
 test("a crash appears in all panels at once, a drag cuts links, and the autopilot runs until it is stopped", async () => {
-  await open(newcomerUrl(), { reducedMotion: "no-preference" });
+  await open(newcomerUrl());
   const waitForHealAll = (disabled: boolean) =>
     page.getByRole("button", { name: "Heal all", disabled }).waitFor();
+  // The tabs and the options appear with the first request.
+  await button("Put").click();
+  await page.getByRole("tab", { name: "Store" }).waitFor();
+  await page.getByText("Options", { exact: true }).waitFor();
+
   await page.evaluate(`{
     const shows = (selector) => document.querySelector(selector).textContent.includes("crashed");
     window.firstRender = new Promise((resolve) => {
@@ -52,10 +57,10 @@ test("a crash appears in all panels at once, a drag cuts links, and the autopilo
   await button("Autopilot is on · Stop").waitFor({ state: "detached" });
 });
 
-test("a lesson replaces the playground at once", async () => {
+test("a lesson replaces the playground at once, Back shows each earlier step even after a reload, and the list marks it as finished", async () => {
   await open(newcomerUrl());
   await button("Lessons").click();
-  const link = page.getByRole("link", { name: "Why consensus" });
+  const link = page.getByRole("link", { name: "Log replication" });
   await link.waitFor();
   let finishDownload = (): void => {};
   const download = new Promise<void>((resolve) => {
@@ -65,13 +70,10 @@ test("a lesson replaces the playground at once", async () => {
   await link.click();
   await nodeButton(5).waitFor({ state: "detached" });
   finishDownload();
-  await page.getByText("Lesson 1 of").waitFor();
+  await page.getByText(/Lesson \d+ of/).waitFor();
   expect(await page.getByRole("link", { name: "Exit lesson" }).getAttribute("href")).toBe(".");
-});
 
-test("Back shows the cluster of each earlier step, even after a reload, and the list marks the finished lesson", async () => {
   const marks = () => page.locator(".scene .mark").allInnerTexts();
-  await open("?lesson=a-write");
   await button("Do it for me").waitFor();
   await page.getByLabel("Speed").selectOption("1");
   for (let step = 1; step <= 5; step += 1) {

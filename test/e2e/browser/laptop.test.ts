@@ -101,7 +101,7 @@ test.each(NODE_COUNTS)("with %i nodes, no control overlaps or is cut off", async
 
   await page.getByLabel("Value", { exact: true }).fill("plum");
   for (const name of ["Partition", "Put"]) await click(name);
-  await advanceUntil(result.getByText("can no longer commit"));
+  await advanceUntil(result.getByText("can no longer commit"), { stepMs: 1000 });
   await expectTidy(page, "partition");
   await click("Faults and settings");
   for (const name of ["Delay", "Loss", "Disk of node 1"])

@@ -30,7 +30,9 @@ test("a stale leader stays under the paper's elections and catches up by snapsho
   const elections = story().getByText("without PreVote and CheckQuorum, as in the paper");
   await elections.waitFor();
   await button("Partition").click();
-  await advanceUntil(page.getByText(`Node ${staleId} still believes that it leads`));
+  await advanceUntil(page.getByText(`Node ${staleId} still believes that it leads`), {
+    stepMs: 1000,
+  });
   await button("Put").click();
   await advanceUntil(resultWith(/^✓ Committed/));
   for (const id of ["1", "2", "3"].filter((each) => each !== staleId)) {

@@ -1,12 +1,8 @@
-/**
- * Fixtures that share one cluster, real or simulated, and one browser page among the tests of a
- * file, with common web UI actions.
- */
+/** A fixture that shares one real cluster among the tests of a file. */
 import { beforeAll, expect } from "vitest";
-import { buildPage, launchBrowser, openBuiltPage, openPage } from "./recorded-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
 import { startStablePlayground, type StablePlayground } from "../processes/stable-playground.ts";
-import { newcomerUrl } from "./newcomer-url.ts";
-import { nodeButton, page, setCurrentPage } from "./current-page.ts";
+import { setCurrentPage } from "./current-page.ts";
 
 export * from "./current-page.ts";
 
@@ -30,27 +26,6 @@ export function useLivePage(
       await browser.close();
       await playground.close();
       expect(violations, "invariant violations").toEqual([]);
-      expect(opened.consoleErrors, "browser console errors").toEqual([]);
-    };
-  });
-}
-
-/**
- * Opens the web UI on a simulated cluster, whose clock does not depend on the host's speed. Prefer
- * it to `useLivePage`, unless the test needs something that only real processes have.
- */
-export function useSimulatedPage(nodeCount: number): void {
-  beforeAll(async () => {
-    const built = buildPage();
-    const browser = await launchBrowser();
-    const opened = await openBuiltPage(browser, built, { viewport: { width: 1440, height: 900 } });
-    setCurrentPage(opened.page);
-    await opened.visit(newcomerUrl(nodeCount));
-    await page.getByLabel("Speed").selectOption("0.5");
-    await nodeButton("\\d+", "leader").waitFor();
-    return async () => {
-      await browser.close();
-      built[Symbol.dispose]();
       expect(opened.consoleErrors, "browser console errors").toEqual([]);
     };
   });

@@ -42,7 +42,7 @@ describe("panels on a simulated cluster", () => {
   const advanceToResult = (pattern: RegExp) => advanceUntil(resultWith(pattern));
 
   test("the client form takes a put by keyboard, shows the result of each request, and refuses invalid input", async () => {
-    await open(frozenUrl(5));
+    await open(frozenUrl(3));
     await expectResult(/^Press Put/);
     const leaderId = await displayedLeaderId();
     const follower = leaderId === "1" ? "2" : "1";
@@ -98,7 +98,7 @@ describe("panels on a simulated cluster", () => {
   });
 
   test("long keys, documents and HTML are stored, shown as text, found and copied in full", async () => {
-    await open(frozenUrl(5), { permissions: ["clipboard-read", "clipboard-write"] });
+    await open(frozenUrl(3), { permissions: ["clipboard-read", "clipboard-write"] });
     const keyOf = (name: string) => `${"/segment".repeat(8)}/${name}${"/segment".repeat(4)}`;
     const yaml = `items:\n${"  - path: C:\\new 🍐\n".repeat(8)}`;
     const dialog = page.getByRole("dialog");
@@ -133,8 +133,8 @@ describe("panels on a simulated cluster", () => {
     expect(await copyFrom(clientResult())).toBe(`${yaml}b`);
   });
 
-  test("the inspector and the hammer tool restart a crashed node, and the leader's menu disables a transfer", async () => {
-    await open(frozenUrl(5));
+  test("the inspector and the hammer tool restart a crashed node, and the timeline seeks into the past before the crash", async () => {
+    await open(frozenUrl(3));
     const leaderId = await displayedLeaderId();
     const victim = leaderId === "1" ? "2" : "1";
     await clickNodeMenuItem(victim, "Crash");
@@ -165,22 +165,40 @@ describe("panels on a simulated cluster", () => {
     const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
     expect(await item.getAttribute("aria-disabled")).toBe("true");
     expect(await item.getAttribute("aria-description")).toBe("it leads");
+    await page.keyboard.press("Escape");
+
+    const slider = page.getByRole("slider", { name: "Moment shown" });
+    const backToLive = page.getByRole("button", { name: "Back to live" });
+    const shown = () => slider.getAttribute("aria-valuetext");
+    await slider.press("Home");
+    await expect.poll(shown).toMatch(/^00:\d\d\.\d, in the/);
+    await backToLive.waitFor();
+    await expect.poll(eventFeedText).not.toContain("crashed");
+    await slider.press("End");
+    await backToLive.waitFor({ state: "detached" });
+    await expect.poll(eventFeedText).toContain("crashed");
+    await button("More").click();
+    await page.getByRole("menuitem", { name: "Pause playback" }).click();
+    await backToLive.click();
+    await expect.poll(shown).toBe("now, live");
   });
 
   test("the client panel reports an overwritten write, and axe finds no violations with the store and the inspector open", async () => {
-    await open(frozenUrl(5));
+    await open(frozenUrl(3));
     const leaderId = await displayedLeaderId();
     await clickNodeMenuItem(leaderId, "Isolate");
     await page.locator(".wall-label").waitFor();
     await chooseNode(leaderId);
     await sendRequest("Put", "lost", "write");
-    await expectResult(/^○ Waiting lost = write .*reaches 1 of 5.*Heal the partition/);
+    await expectResult(/^○ Waiting lost = write .*reaches 1 of 3.*Heal the partition/);
     await page.getByRole("button", { name: "Stop waiting" }).click();
     await expectResult(/^\? Unknown .*unknown to the client: you stopped waiting/);
     await sendRequest("Put", "lost", "again");
     await expectResult(/^○ Waiting lost = again Node \d appended/);
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
-    await advanceToResult(/^\? Unknown .*this page canceled the request/);
+    await advanceUntil(resultWith(/^\? Unknown .*this page canceled the request/), {
+      stepMs: 1000,
+    });
     await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();
     await chooseNode("");
     // The long value adds the button that shows it in full.
@@ -200,24 +218,6 @@ describe("panels on a simulated cluster", () => {
     await clickNodeMenuItem(await displayedLeaderId(), "Inspect");
     await page.getByText("Details", { exact: true }).click();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
-  });
-
-  test("the timeline seeks into the past and returns to the live view", async () => {
-    await open(frozenUrl(3, [{ kind: "crash", nodeId: 1 }]));
-    const slider = page.getByRole("slider", { name: "Moment shown" });
-    const backToLive = page.getByRole("button", { name: "Back to live" });
-    const shown = () => slider.getAttribute("aria-valuetext");
-    await slider.press("Home");
-    await expect.poll(shown).toMatch(/^00:\d\d\.\d, in the/);
-    await backToLive.waitFor();
-    await expect.poll(eventFeedText).not.toContain("crashed");
-    await slider.press("End");
-    await backToLive.waitFor({ state: "detached" });
-    await expect.poll(eventFeedText).toContain("crashed");
-    await button("More").click();
-    await page.getByRole("menuitem", { name: "Pause playback" }).click();
-    await backToLive.click();
-    await expect.poll(shown).toBe("now, live");
   });
 });
 

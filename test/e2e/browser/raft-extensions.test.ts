@@ -36,7 +36,7 @@ test("an exactly-once write is applied once across a leader's crash, and the nex
   await button("Put").click();
   await resultWith("Waiting").waitFor();
   await clickNodeMenuItem(crashedId, "Crash");
-  await advanceUntil(resultWith(/session \d+, sent \d+ times/));
+  await advanceUntil(resultWith(/session \d+, sent \d+ times/), { stepMs: 1000 });
   await clientResult()
     .getByTitle(/^revision 3, /)
     .waitFor();

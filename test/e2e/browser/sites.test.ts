@@ -10,10 +10,9 @@ const open = useSimulatedPage();
 const select = (name: string, label: string) =>
   page.getByRole("combobox", { name }).selectOption({ label });
 const siteButton = (name: string) => page.getByRole("button", { name: `Site ${name}, node` });
-const advanceToHeadline = (text: string) =>
-  advanceUntil(page.locator(".sentence", { hasText: text }));
-const advanceToLabel = (name: string, text: string) =>
-  advanceUntil(siteButton(name).and(page.locator(`[aria-description="${text}"]`)));
+const headline = (hasText: string) => page.locator(".sentence", { hasText });
+const labeled = (name: string, text: string) =>
+  siteButton(name).and(page.locator(`[aria-description="${text}"]`));
 
 async function chooseForSite(name: string, item: string): Promise<void> {
   await siteButton(name).press("Enter");
@@ -26,11 +25,11 @@ test("a put confirms a site's prediction, and the site's menu acts on all of its
   await button("Faults and settings").click();
   await select("Round trip between sites", "30 ms");
   await select("Layout", "3 + 2");
-  await advanceToHeadline("Writes succeed, but stop if site A fails.");
-  await advanceToLabel("A", "a put here takes a few ms");
+  await headline("Writes succeed, but stop if site A fails.").waitFor();
+  await labeled("A", "a put here takes a few ms").waitFor();
   await chooseForSite("B", "Move the leader here");
-  await advanceToLabel("A", "a put here takes 60 ms");
-  await advanceToLabel("B", "a put here takes 30 ms");
+  await advanceUntil(labeled("A", "a put here takes 60 ms"));
+  await labeled("B", "a put here takes 30 ms").waitFor();
   await page.getByText("Round trip between sites: 30 ms").waitFor();
   expect(await page.getByLabel("Endpoint").textContent()).toContain("node 5, site B");
   await page.getByRole("textbox", { name: "Key" }).fill("db/primary");
@@ -44,19 +43,20 @@ test("a put confirms a site's prediction, and the site's menu acts on all of its
   await button("Freeze").click();
 
   await select("Layout", "2 + 2 + 1");
-  await advanceToHeadline("Writes succeed, even if any one site fails.");
+  await headline("Writes succeed, even if any one site fails.").waitFor();
   await chooseForSite("A", "Crash site");
-  await advanceToLabel("A", "crashed");
+  await labeled("A", "crashed").waitFor();
   await page.getByRole("listitem").getByText("Site A crashed: nodes 1 and 2").waitFor();
-  await advanceToHeadline("Writes succeed, but stop if site B or C fails.");
+  await headline("Writes succeed, but stop if site B or C fails.").waitFor();
   await chooseForSite("A", "Restart site");
+  await advanceUntil(headline("Writes succeed, even if any one site fails."));
   await chooseForSite("A", "Cut off site");
-  await advanceToLabel("A", "cut off");
+  await labeled("A", "cut off").waitFor();
   await chooseForSite("A", "Reconnect site");
-  await advanceToHeadline("Writes succeed, even if any one site fails.");
+  await advanceUntil(headline("Writes succeed, even if any one site fails."));
 
   await button("Partition").click();
-  await advanceToLabel("B", "cut off");
+  await labeled("B", "cut off").waitFor();
   await page.setViewportSize({ width: 375, height: 667 });
   await page.locator('.stage > svg[viewBox="0 0 375 420"]').waitFor();
   const parts = ".site-button, .node-button, .stage-corner, .node :is(.word, .value, .outcome)";
