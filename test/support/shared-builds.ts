@@ -28,12 +28,14 @@ export async function setup({ vitest }: TestProject): Promise<() => void> {
 async function preparePrograms(directory: string): Promise<void> {
   // Several projects have this setup.
   if (process.env["BUILT_COMMAND"] !== undefined) return;
-  const command = await bundleCommandIn(directory);
-  const playground = await bundlePlaygroundIn(directory);
-  const page = await ensureWebUiBuilt(resolve(), null, (problem) => {
-    // Do not test an older build.
-    throw new Error(problem);
-  });
+  const [command, playground, page] = await Promise.all([
+    bundleCommandIn(directory),
+    bundlePlaygroundIn(directory),
+    ensureWebUiBuilt(resolve(), null, (problem) => {
+      // Do not test an older build.
+      throw new Error(problem);
+    }),
+  ]);
   cpSync(page, join(dirname(command), "page"), { recursive: true });
   cpSync("apps/see/helpers", join(dirname(command), "helpers"), { recursive: true });
   Object.assign(process.env, {

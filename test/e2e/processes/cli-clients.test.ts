@@ -10,6 +10,7 @@ import { stringify } from "yaml";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { runCli } from "../../../apps/cli/src/testing/run.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
+import { bundledCommand } from "./bundled-command.ts";
 import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import {
@@ -22,7 +23,7 @@ import {
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 import { STABLE_TIMING } from "./elections.ts";
 
-const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+const program = [await bundledCommand(), "client"];
 const missingEtcdctl = missingCommand("etcdctl", "version");
 let cluster: StableCluster;
 
@@ -46,7 +47,7 @@ const endpoints = (): string => cluster.addresses.join(",");
 
 function raftClientProcess(...argv: string[]): Promise<ProcessResult> {
   return finish(
-    startChildProcess(process.execPath, [program, "--endpoints", endpoints(), ...argv]),
+    startChildProcess(process.execPath, [...program, "--endpoints", endpoints(), ...argv]),
   );
 }
 
@@ -90,7 +91,7 @@ describe("raft-client", () => {
 
   test("raft-client txn exits after the third section of its input, although stdin stays open", async () => {
     const running = startChildProcess(process.execPath, [
-      program,
+      ...program,
       "--endpoints",
       endpoints(),
       "txn",
@@ -117,7 +118,7 @@ describe("raft-client", () => {
   test("raft-client elect prints JSON, and a second candidate gives up after --timeout", async () => {
     const argv = ["--output", "json", "elect", "chair"];
     const leader = startChildProcess(process.execPath, [
-      program,
+      ...program,
       "--endpoints",
       endpoints(),
       ...argv,

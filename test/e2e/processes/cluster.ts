@@ -78,12 +78,14 @@ async function loopbackHosts(count: number): Promise<NodeHost[]> {
   }));
 }
 
+let nodeBundle: Promise<string> | undefined;
+
 /**
- * Returns the path of the raft-node bundle, which is built once and shared by all tests and
- * playgrounds.
+ * Returns the path of the raft-node bundle, which all tests and playgrounds share. Only the first call
+ * checks whether it is stale, because that visits every source file.
  */
 export const nodeProgram = (): Promise<string> =>
-  bundleNode(join(import.meta.dirname, "../../.."), null);
+  (nodeBundle ??= bundleNode(join(import.meta.dirname, "../../.."), null));
 
 /**
  * Writes the configuration files of `count` nodes and starts all of them, with production timeouts.

@@ -4,9 +4,12 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
+import { bundledCommand } from "./bundled-command.ts";
 
 const urlOf = (path: string): string => new URL(`../../../${path}`, import.meta.url).href;
+const LIBRARY = new URL("lib/server.js", pathToFileURL(await bundledCommand())).href;
 
 /**
  * The program under test. It reports one document's revision and the number of restores, at startup
@@ -14,7 +17,7 @@ const urlOf = (path: string): string => new URL(`../../../${path}`, import.meta.
  * or `restored`.
  */
 const PROGRAM = `
-import { startNode } from "${urlOf("apps/raftarium/libraries/server.ts")}";
+import { startNode } from "${LIBRARY}";
 import { documents } from "${urlOf("examples/sqlite/documents.mjs")}";
 process.on("disconnect", () => process.exit());
 const reach = (moment) => moment === process.argv[2] && process.kill(process.pid, "SIGKILL");
