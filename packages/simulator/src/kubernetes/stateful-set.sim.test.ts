@@ -6,7 +6,8 @@ import { simulate } from "../fuzz/simulation.ts";
 
 type Rules = NonNullable<Sabotage["kubernetes"]>;
 
-const SEEDS = Array.from({ length: 100 }, (_, at) => at + 1);
+/** The seeds that are known to expose the bugs come first. The others serve if those runs change. */
+const SEEDS = [...new Set([1, 13, 35, ...Array.from({ length: 100 }, (_, at) => at + 1)])];
 
 const violationOf = (seed: number, kubernetes: Rules = {}) =>
   simulate({ seed, nodeCount: 3, seconds: 10, runsStatefulSet: true, sabotage: { kubernetes } })
