@@ -86,7 +86,9 @@ test("the `see` command rejects a missing input file and an unknown --helper lan
 test("see serves the input file to the web UI and keeps running until SIGINT", async () => {
   const file = join(directory, "run.log");
   writeFileSync(file, BAD);
-  const running = startChildProcess(process.execPath, [...program, file]);
+  // Unlike the bundle, `pnpm see` must find the web UI in the checkout.
+  const sources = join(import.meta.dirname, "../../../apps/see/src/main.ts");
+  const running = startChildProcess(process.execPath, [sources, file]);
   onTestFinished(() => stopChildProcess(running));
   const [, address = ""] = await eventually("an address", () =>
     /^ +(http\S+&run=1&at=\S+)$/m.exec(running.output()),
