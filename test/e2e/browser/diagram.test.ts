@@ -1,18 +1,14 @@
 /** Tests navigation in the web UI's space-time diagram, using a recording. */
 import { expect, test } from "vitest";
 import { crashedAndPaused } from "../../support/fixtures/scenarios.ts";
-import { showAllEvents } from "./live-page.ts";
+import { showAllEvents } from "./current-page.ts";
 import { findAxeViolations } from "./accessibility.ts";
-import { buildPage, launchBrowser, openRecording } from "./recorded-page.ts";
+import { useRecordings, withScenario } from "./shared-recordings.ts";
+
+useRecordings();
 
 test("the space-time diagram navigates between events and messages by keyboard and mouse", async () => {
-  using built = buildPage();
-  const browser = await launchBrowser();
-  try {
-    const { observations } = crashedAndPaused();
-    const viewport = { width: 1440, height: 900 };
-    const opened = await openRecording(browser, built, observations, "&at=end", { viewport });
-    const { page, consoleErrors } = opened;
+  await withScenario(crashedAndPaused, { viewport: { width: 1440, height: 900 } }, async (page) => {
     await page.getByRole("tab", { name: "Time" }).click();
     const diagram = page.getByRole("application", { name: "Diagram of time" });
     await diagram.focus();
@@ -66,8 +62,5 @@ test("the space-time diagram navigates between events and messages by keyboard a
     await page.getByRole("button", { name: /^Node \d, .*paused/ }).waitFor({ state: "detached" });
     await events.press("ArrowUp");
     await expect.poll(() => slider.getAttribute("aria-valuetext")).toBe(pauseTime);
-    expect(consoleErrors).toEqual([]);
-  } finally {
-    await browser.close();
-  }
+  });
 });

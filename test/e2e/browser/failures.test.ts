@@ -25,6 +25,23 @@ test.each([
     .waitFor();
 });
 
+test("a panel whose code fails to load shows an error and can be retried while the rest keeps working", async () => {
+  const page = await openPage({ viewport: { width: 1440, height: 900 } });
+  await page.goto("?simulate=42&at=1");
+  await leaderOf(page).waitFor();
+  await buttonOf(page, "Put").click();
+  await resultOf(page).getByText("Waiting").first().waitFor();
+  await page.getByRole("tab", { name: "Time" }).waitFor();
+  await page.route("**/*", (route) => route.abort());
+  await page.getByRole("tab", { name: "Time" }).click();
+  const failed = page.getByRole("alert").filter({ hasText: "could not be loaded" });
+  await failed.waitFor();
+  await leaderOf(page).waitFor();
+  await page.unroute("**/*");
+  await failed.getByRole("button", { name: "Try again" }).click();
+  await page.getByRole("application", { name: "Diagram of time" }).waitFor();
+});
+
 test("an exception in the simulation worker ends a waiting put, and Reload recovers", async () => {
   const page = await openPage();
   await page.goto("?simulate=42&at=1");
@@ -43,7 +60,7 @@ test("an exception in the simulation worker ends a waiting put, and Reload recov
 test("an old browser gets a warning, and a put that throws there does not keep waiting", async () => {
   const page = await openPage();
   await page.addInitScript("delete AbortSignal.any");
-  await page.goto("?simulate");
+  await page.goto("?simulate=42&at=1");
   await page
     .getByRole("alert")
     .getByText(/too old.*Safari 17\.5/)
@@ -57,7 +74,7 @@ test("an old browser gets a warning, and a put that throws there does not keep w
 
 test("the page reports its own unhandled rejection, but not those of a browser extension", async () => {
   const page = await openPage();
-  await page.goto("?simulate=42&nodes=1");
+  await page.goto("?simulate=42&nodes=1&at=1");
   await leaderOf(page).waitFor();
   const session = await page.context().newCDPSession(page);
   for (const [reason, url] of [

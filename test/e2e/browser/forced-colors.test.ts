@@ -2,7 +2,8 @@
 import type { Locator } from "playwright-core";
 import { expect, test } from "vitest";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
-import { newcomerUrl } from "./newcomer-url.ts";
+import { frozenUrl } from "./simulated-page.ts";
+import { advanceUntil, installSimulationClock } from "./simulation-clock.ts";
 
 const openPage = setUpSitePages();
 
@@ -44,13 +45,14 @@ test("inverted labels are legible in light and dark forced colors", async () => 
           .toBeGreaterThan(4.5);
     }
   };
-  await page.goto(newcomerUrl(3));
+  await installSimulationClock(page);
+  await page.goto(frozenUrl(3));
   await leaderOf(page).click();
   const crash = page.getByRole("menuitem", { name: "Crash", exact: true });
   await expectLegible(crash, buttonOf(page, "Put"));
   await crash.press("Escape");
   await buttonOf(page, "Put").click();
-  await page.getByText("A majority stored it").waitFor();
+  await advanceUntil(page.getByText("A majority stored it"));
   for (const name of ["Replay", /commits entry/, "Code"]) await buttonOf(page, name).click();
   await expectLegible(page.locator("pre mark"), buttonOf(page, "Next"), page.locator(".tag"));
 });

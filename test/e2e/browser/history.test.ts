@@ -5,11 +5,12 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { page, playground, useLivePage } from "./live-page.ts";
+import { page } from "./current-page.ts";
+import { playground, useLivePage } from "./live-page.ts";
 import { openPage } from "./recorded-page.ts";
 
 const SIZE = { width: 1280, height: 720 };
-useLivePage(["--nodes", "3", "--speed", "0.5"], SIZE);
+const visit = useLivePage(["--nodes", "3", "--speed", "0.5"], SIZE);
 
 const timelineOf = (tab: Page) => tab.getByRole("slider", { name: "Moment shown" });
 const clockOf = (tab: Page) => tab.locator(".tape-clock").textContent();
@@ -39,6 +40,7 @@ async function timeOf(tab: Page, text: string): Promise<number> {
 }
 
 test("a reloaded page and a new visitor both see the complete history", async () => {
+  await visit();
   const leader = await playground.leader();
   await playground.put("fruit", "pear");
   await page.getByRole("gridcell", { name: "fruit" }).first().waitFor();

@@ -7,9 +7,9 @@ const openPage = setUpSitePages();
 
 const TABLET = { viewport: { width: 820, height: 1180 }, hasTouch: true };
 
-test("a second click or tap on a menu's button closes the menu", async () => {
+test("on a tablet, a second click or tap closes a menu, and fingers zoom and pan the time diagram", async () => {
   const page = await openPage(TABLET);
-  await page.goto(newcomerUrl(5, { at: "1" }));
+  await page.goto(newcomerUrl(5, { at: "3" }));
   // The menu avoids the nodes, which must not push it over its button.
   await leaderOf(page).waitFor();
   for (const press of ["click", "tap"] as const) {
@@ -18,12 +18,7 @@ test("a second click or tap on a menu's button closes the menu", async () => {
     await buttonOf(page, "More")[press]();
     await expect.poll(() => buttonOf(page, "More").getAttribute("aria-expanded")).toBe("false");
   }
-});
 
-test("on a tablet, fingers zoom and pan the time diagram, whose search field is usable", async () => {
-  const page = await openPage(TABLET);
-  await page.goto(newcomerUrl(5, { at: "3" }));
-  await leaderOf(page).waitFor();
   await buttonOf(page, "Time").tap();
   expect((await page.locator(".time-finder input").boundingBox())!.width).toBeGreaterThan(120);
   const diagram = page.getByRole("application", { name: "Diagram of time" });
@@ -50,7 +45,7 @@ test("on a tablet, fingers zoom and pan the time diagram, whose search field is 
   }
 });
 
-test("the Enter that confirms an input method's text sends no request", async () => {
+test("the Enter that confirms an input method's text sends no request, and Escape closes a popover that has no focused button", async () => {
   const page = await openPage();
   await page.goto(newcomerUrl(5, { at: "1" }));
   await leaderOf(page).waitFor();
@@ -61,11 +56,7 @@ test("the Enter that confirms an input method's text sends no request", async ()
   await value.press("Enter");
   await page.getByRole("region", { name: "Result" }).getByText("fruit = plum").first().waitFor();
   expect(await page.getByText("fruit = 梨").count()).toBe(0);
-});
 
-test("Escape closes a link's popover after a click that focuses no button", async () => {
-  const page = await openPage();
-  await page.goto(newcomerUrl(5, { at: "1" }));
   await page.locator(".stage svg [aria-haspopup=dialog]").first().press("Enter");
   const popover = page.getByRole("dialog");
   await popover.getByRole("heading").click();

@@ -1,32 +1,53 @@
 /** A fixture that shares one real cluster among the tests of a file. */
-import { beforeAll, expect } from "vitest";
-import { launchBrowser, openPage } from "./recorded-page.ts";
+import type { Browser } from "playwright-core";
+import { beforeAll, expect, onTestFinished } from "vitest";
 import { startStablePlayground, type StablePlayground } from "../processes/stable-playground.ts";
-import { setCurrentPage } from "./current-page.ts";
-
-export * from "./current-page.ts";
+import { nodeButton, setCurrentPage } from "./current-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
 
 export let playground: StablePlayground;
 
 /**
- * Starts the playground and opens its web UI before the tests. After the tests, asserts that no
- * invariant was violated and that the browser logged no errors or warnings.
+ * Starts one playground for the file, and returns a function that opens it as the current page.
+ * After each test, the cluster is healthy again, but keeps its keys and history. A test fails if
+ * the browser logs an error or a warning.
  */
 export function useLivePage(
   args: readonly string[],
   viewport = { width: 1440, height: 900 },
-): void {
+): (url?: string) => Promise<void> {
+  let browser: Browser;
   beforeAll(async () => {
-    const [started, browser] = await Promise.all([startStablePlayground(args), launchBrowser()]);
-    playground = started;
-    const opened = await openPage(browser, playground.url, viewport);
-    setCurrentPage(opened.page);
+    [playground, browser] = await Promise.all([startStablePlayground(args), launchBrowser()]);
     return async () => {
       const violations = await playground.violations();
       await browser.close();
       await playground.close();
       expect(violations, "invariant violations").toEqual([]);
-      expect(opened.consoleErrors, "browser console errors").toEqual([]);
     };
   });
+  return async (url = playground.url) => {
+    const opened = await openPage(browser, url, viewport);
+    onTestFinished(async () => {
+      await opened.page.context().close();
+      await restoreCluster();
+      expect(opened.consoleErrors, "browser console errors").toEqual([]);
+    });
+    setCurrentPage(opened.page);
+    await nodeButton(1).waitFor();
+  };
+}
+
+/** Ends what a test has left behind, and waits until all nodes have applied the same entries. */
+async function restoreCluster(): Promise<void> {
+  for (const method of ["SetLoad", "SetTiming", "Heal", "Thaw"]) await playground.call(method);
+  for (const { id: nodeId, health } of await playground.nodes()) {
+    if (health === "HEALTH_CRASHED") await playground.call("RestartNode", { nodeId });
+    if (health === "HEALTH_PAUSED") await playground.call("ResumeNode", { nodeId });
+  }
+  // An unexpected election fails this test, but not the following ones.
+  await playground.leader().finally(() => playground.electLeader());
+  const indexes = async () =>
+    (await playground.nodes()).flatMap(({ lastIndex, appliedIndex }) => [lastIndex, appliedIndex]);
+  await expect.poll(async () => new Set(await indexes()).size).toBe(1);
 }

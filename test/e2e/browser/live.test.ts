@@ -3,23 +3,22 @@
  * injected from the browser.
  */
 import type { Page } from "playwright-core";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import {
   clickNodeMenuItem,
   clientForm,
+  clientResult,
   displayedLeaderId,
   nodeButton,
   page,
-  playground,
-  clientResult,
-  useLivePage,
-} from "./live-page.ts";
+} from "./current-page.ts";
+import { playground, useLivePage } from "./live-page.ts";
 import type { NodeStatus } from "../processes/playground.ts";
 import { ACTION_TIMEOUT_MS } from "./recorded-page.ts";
 
 // The web UI's requests time out in cluster time, so slow motion gives a busy host longer.
-useLivePage(["--speed", "0.2"], { width: 1280, height: 720 });
+const visit = useLivePage(["--speed", "0.2"], { width: 1280, height: 720 });
 
 const LEADER = /^Node \d+, leader, term \d+, running$/;
 
@@ -46,18 +45,25 @@ async function get(key: string): Promise<string> {
 }
 
 /** Elects another leader than `oldId`, and waits until the web UI shows it. */
-async function replaceLeader(oldId: string): Promise<void> {
-  const { id } = await playground.electLeader([oldId]);
-  await nodeButton(id, "leader, .*running").waitFor();
+async function replaceLeader(oldId: string): Promise<NodeStatus> {
+  const leader = await playground.electLeader([oldId]);
+  await nodeButton(leader.id, "leader, .*running").waitFor();
+  return leader;
 }
 
-test("the web UI shows five nodes and one leader, with no accessibility violations in either theme", async () => {
-  await displayedLeaderId();
+test("the web UI shows five nodes and one leader without accessibility violations, and pauses and resumes a node", async () => {
+  await visit();
+  const victim = (await displayedLeaderId()) === "1" ? "2" : "1";
   expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
   expect(await findAxeViolationsInThemes(page)).toEqual([]);
+  await clickNodeMenuItem(victim, "Pause");
+  await nodeButton(victim, "paused").waitFor();
+  await clickNodeMenuItem(victim, "Resume");
+  await nodeButton(victim, "running").waitFor();
 });
 
-test("a write survives a crash of the leader that accepted it", async () => {
+test("a write survives a crash of the leader that accepted it, and the failover can be replayed", async () => {
+  await visit();
   const first = await displayedLeaderId();
   await put("fruit", "apple");
   await put("fruit", "pear");
@@ -65,52 +71,63 @@ test("a write survives a crash of the leader that accepted it", async () => {
   await nodeButton(first, "crashed").waitFor();
   await clickNodeMenuItem(first, "Inspect");
   await page.getByText(/killed \d+ s ago, signal 9/).waitFor();
-  await replaceLeader(first);
+  const { term } = await replaceLeader(first);
   expect(await get("fruit")).toContain("pear");
   const crashed = (await playground.nodes()).find((node) => node.id === first);
   expect(crashed?.health).toBe("HEALTH_CRASHED");
 
-  await clickNodeMenuItem(first, "Restart");
-  await nodeButton(first, "follower, term \\d+, running").waitFor();
-  const applied = async () => (await playground.nodes()).map(({ appliedIndex }) => appliedIndex);
-  await expect.poll(async () => new Set(await applied()).size).toBe(1);
-});
-
-test("a refusal to act in the past ends with the return to the present", async () => {
+  // A refusal to act in the past ends with the return to the present.
   await clientResult().getByTitle("Show this moment").click();
   await clientForm().getByLabel("Value", { exact: true }).press("Enter");
   await clientResult().getByText("This is the past").waitFor();
   expect(await clientForm().locator("[aria-invalid=true]").count()).toBe(0);
   await page.getByRole("button", { name: "Back to live" }).click();
   await expect.poll(() => clientResult().textContent()).toMatch(/^✓ Read fruit = pear/);
+
+  const election = page.getByRole("listitem").filter({ hasText: `won term ${term}` });
+  await election.getByRole("button", { name: "Replay" }).click();
+  await page.getByRole("button", { name: `wins the election for term ${term}` }).click();
+  await page.getByRole("cell", { name: /a majority/ }).waitFor();
+  await page.getByRole("button", { name: "Back to live" }).click();
+  await nodeButton(first, "crashed").waitFor();
+
+  await page.getByRole("button", { name: "Heal all" }).click();
+  await nodeButton(first, "follower, term \\d+, running").waitFor();
+  const applied = async () => (await playground.nodes()).map(({ appliedIndex }) => appliedIndex);
+  await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
 
 test("an isolated leader is replaced and rejoins as a follower when the partition heals", async () => {
+  await visit();
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Isolate");
   await page.locator(".wall-label", { hasText: "cut off" }).waitFor();
-  await replaceLeader(oldLeader);
+  const { id } = await replaceLeader(oldLeader);
   await page.getByRole("button", { name: "Heal all" }).click();
   await page.locator(".wall").first().waitFor({ state: "detached" });
   await nodeButton(oldLeader, "follower, term \\d+, running").waitFor();
-  const endpoint = clientForm().getByRole("combobox", { name: "Endpoint" });
-  await endpoint.selectOption(oldLeader);
-  const { id } = await playground.leader();
+  await clientForm().getByRole("combobox", { name: "Endpoint" }).selectOption(oldLeader);
   await put("fruit", "plum");
   await clientResult().getByText(`Node ${oldLeader} forwarded it to node ${id}`).waitFor();
-  await endpoint.selectOption("");
 });
 
-test("a node is shown as paused after Pause and as running after Resume", async () => {
-  const leader = await displayedLeaderId();
-  const victim = leader === "1" ? "2" : "1";
-  await clickNodeMenuItem(victim, "Pause");
-  await nodeButton(victim, "paused").waitFor();
-  await clickNodeMenuItem(victim, "Resume");
-  await nodeButton(victim, "running").waitFor();
+test("two nodes that campaign simultaneously after a leader crash become candidates in the same term", async () => {
+  await visit();
+  const oldLeader = await playground.leader();
+  const others = ["1", "2", "3"].filter((id) => id !== oldLeader.id).slice(0, 2);
+  for (const id of others) await nodeButton(id, "follower, .*running").waitFor();
+  await playground.call("Freeze");
+  await playground.call("CrashNode", { nodeId: oldLeader.id });
+  await nodeButton(oldLeader.id, "crashed").waitFor();
+  for (const id of others) await playground.call("Campaign", { nodeId: id });
+  const term = Number(oldLeader.term) + 1;
+  for (const id of others) await nodeButton(id, `candidate, term ${term},`).waitFor();
+  await playground.call("Thaw");
+  await playground.electLeader([oldLeader.id]);
 });
 
 test("seven tabs of one browser all show the new leader after a failover", async () => {
+  await visit();
   const context = page.context();
   const tabs: Page[] = [];
   // Freeze time, so that the open tabs are idle while the others load.
@@ -118,7 +135,6 @@ test("seven tabs of one browser all show the new leader after a failover", async
   // Open six more tabs. Seven tabs exceed the browser's limit of six connections per host.
   while (tabs.length < 6) {
     const tab = await context.newPage();
-    onTestFinished(() => tab.close());
     await tab.setViewportSize({ width: 390, height: 600 });
     // A headless browser animates all tabs at the full frame rate, which starves a small host.
     await tab.addInitScript("window.requestAnimationFrame = (draw) => setTimeout(draw, 500)");
@@ -146,7 +162,7 @@ test("seven tabs of one browser all show the new leader after a failover", async
 });
 
 test("a lesson runs to completion on real processes", async () => {
-  await page.goto(`${playground.url}/?lesson=a-write&real`);
+  await visit(`${playground.url}/?lesson=a-write&real`);
   const lesson = page.getByRole("region", { name: "Lesson" });
   const button = (name: string) => lesson.getByRole("button", { name, exact: true });
   const polling = { interval: 250, timeout: ACTION_TIMEOUT_MS };

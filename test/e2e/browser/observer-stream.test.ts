@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { pipeline } from "node:stream";
-import type { BrowserContext, Page } from "playwright-core";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+import type { Browser, BrowserContext, Page } from "playwright-core";
+import { beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
 import {
   ACTION_TIMEOUT_MS,
@@ -15,6 +15,7 @@ import {
 const GRPC_WEB = "application/grpc-web+proto";
 
 let playground: Playground;
+let browser: Browser;
 let context: BrowserContext;
 let proxyUrl: string;
 
@@ -25,15 +26,20 @@ beforeAll(async () => {
   await once(proxy, "listening");
   proxyUrl = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   playground = await startPlayground(["--nodes", "1", "--allow-origin", proxyUrl]);
-  const browser = await launchBrowser();
-  context = await browser.newContext();
-  context.setDefaultTimeout(ACTION_TIMEOUT_MS);
-  await limitFrameRate(context);
+  browser = await launchBrowser();
   return async () => {
     await browser.close();
     proxy.close();
     await playground.close();
   };
+});
+
+// The tabs of one context compete for the lock on the gRPC-Web stream.
+beforeEach(async () => {
+  context = await browser.newContext();
+  context.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  await limitFrameRate(context);
+  return () => context.close();
 });
 
 const waitForNode = (page: Page, health: string): Promise<void> =>
@@ -48,10 +54,7 @@ async function loadWithHistory(page: Page, navigate: () => Promise<unknown>): Pr
 async function openTab(url: string): Promise<{ page: Page; streams: readonly string[] }> {
   const page = await context.newPage();
   const consoleErrors = collectConsoleErrors(page);
-  onTestFinished(async () => {
-    await page.close();
-    expect(consoleErrors).toEqual([]);
-  });
+  onTestFinished(() => expect(consoleErrors).toEqual([]));
   const streams: string[] = [];
   page.on("websocket", () => streams.push("WebSocket"));
   page.on("request", (request) => {
@@ -79,7 +82,6 @@ test("a tab behind a proxy on loopback uses a WebSocket", async () => {
 
 test("a put that is pressed before the stream begins gets its result", async () => {
   const page = await context.newPage();
-  onTestFinished(() => page.close());
   const pressed = page.getByRole("button", { name: "Put" }).click();
   await page.route("**/", async (route) => {
     if (route.request().method() === "HEAD") await pressed;
@@ -90,8 +92,8 @@ test("a put that is pressed before the stream begins gets its result", async () 
 });
 
 test("a tab whose gRPC-Web stream is held back changes to a WebSocket", async () => {
-  await context.route("**/Observe", () => {});
-  // The other name has a lock of its own, which no closing tab still holds.
-  const url = Object.assign(new URL(playground.url), { hostname: "127.0.0.1" });
-  expect((await openTab(url.href)).streams).toEqual([GRPC_WEB, "WebSocket"]);
+  await context.clock.install();
+  // The page waits ten seconds for the first response.
+  await context.route("**/Observe", () => context.clock.fastForward(10_000));
+  expect((await openTab(playground.url)).streams).toEqual([GRPC_WEB, "WebSocket"]);
 });

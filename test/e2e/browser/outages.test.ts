@@ -79,9 +79,10 @@ describe("a simulated cluster", () => {
 });
 
 describe("real processes", () => {
-  useLivePage(["--nodes", "3", "--speed", "0.2"]);
+  const visitPlayground = useLivePage(["--nodes", "3", "--speed", "0.2"]);
 
   test("the writer finds the next leader, and a reload keeps the outage and the writer", async () => {
+    await visitPlayground();
     const leaderId = await displayedLeaderId();
     await button("More").click();
     await page.getByRole("menuitem", { name: "Show all controls" }).click();

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer, request, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Browser } from "playwright-core";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
 import { launchBrowser, openPage } from "./recorded-page.ts";
 
@@ -55,6 +55,8 @@ beforeAll(async () => {
   ]);
   token = new URL(playground.url).search;
 });
+
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 
 afterAll(async () => {
   await browser?.close();

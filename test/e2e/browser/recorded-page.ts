@@ -85,6 +85,7 @@ export interface OpenedPage {
 export function collectConsoleErrors(page: Page): readonly string[] {
   const consoleErrors: string[] = [];
   page.on("console", (message) => {
+    if (message.text() === "Service Worker registration blocked by Playwright") return;
     if (message.type() === "error" || message.type() === "warning")
       consoleErrors.push(message.text());
   });

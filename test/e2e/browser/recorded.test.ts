@@ -48,9 +48,9 @@ test("the web UI's initial scripts are a production build and under 250 kB gzipp
 });
 
 describe("accessibility", () => {
-  // live.test.ts checks a healthy cluster.
-  const scenarios = { splitVote, crashedAndPaused, lostDirectory, slowLink };
-  test.each(sampleInCi(Object.entries(scenarios), 2))(
+  // live.test.ts checks a healthy cluster, and a test below checks a lost data directory.
+  const scenarios = { splitVote, crashedAndPaused, slowLink };
+  test.each(sampleInCi(Object.entries(scenarios), 3))(
     "axe finds no accessibility violations in either theme in the %s scenario",
     async (_name, scenario) => {
       await withScenario(scenario, DESKTOP, async (page) => {
@@ -191,15 +191,22 @@ test("log entries, the commit line and the selected tab are visible in forced-co
   });
 });
 
-test("a long status line is truncated, expands on focus and never shifts the layout", async () => {
-  for (const viewport of [
-    { width: 1280, height: 720 },
-    { width: 390, height: 844 },
-  ]) {
-    await withScenario(healthy, { viewport }, async (page) => {
-      const line = "document.querySelector('.sentence')";
-      const isTruncated = `${line}.scrollWidth > ${line}.clientWidth || ${line}.scrollHeight > 60`;
-      const top = async () => (await page.locator(".stage-area").boundingBox())?.y;
+test("a long status line wraps on a desktop, is truncated elsewhere, expands on focus and never shifts the layout", async () => {
+  await withScenario(partition, DESKTOP, async (page) => {
+    const line = "document.querySelector('.sentence')";
+    await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(8)`);
+    const heights = `[${line}.scrollWidth - ${line}.clientWidth, ${line}.scrollHeight, ${line}.clientHeight]`;
+    expect(await page.evaluate(heights)).toEqual([0, 42, 42]);
+
+    const isTruncated = `${line}.scrollWidth > ${line}.clientWidth || ${line}.scrollHeight > 60`;
+    const top = async () => (await page.locator(".stage-area").boundingBox())?.y;
+    for (const viewport of [
+      { width: 1280, height: 720 },
+      { width: 390, height: 844 },
+    ]) {
+      await page.setViewportSize(viewport);
+      await waitForAnimations(page);
+      await page.evaluate(`${line}.textContent = "Nobody leads."`);
       const before = await top();
       await page.evaluate(`${line}.textContent = "Nobody leads. ".repeat(20)`);
       expect(await top()).toBe(before);
@@ -208,16 +215,9 @@ test("a long status line is truncated, expands on focus and never shifts the lay
       await page.locator(".sentence[data-whole]").waitFor();
       expect(await page.evaluate(`${line}.scrollHeight > ${line}.clientHeight`)).toBe(false);
       expect(await top()).toBe(before);
-    });
-  }
-});
-
-test("on a desktop, the status line wraps to two lines next to the toolbar buttons", async () => {
-  await withScenario(partition, DESKTOP, async (page) => {
-    const line = "document.querySelector('.sentence')";
-    await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(8)`);
-    const heights = `[${line}.scrollWidth - ${line}.clientWidth, ${line}.scrollHeight, ${line}.clientHeight]`;
-    expect(await page.evaluate(heights)).toEqual([0, 42, 42]);
+      await page.locator(".sentence").blur();
+      await page.locator(".sentence[data-whole]").waitFor({ state: "detached" });
+    }
   });
 });
 
@@ -246,55 +246,39 @@ test("a glossary term shows its definition and source on hover, on focus and on 
   });
 });
 
-describe("keyboard control", () => {
-  test("a node's menu opens with C and Enter, moves with the arrow keys and restores focus on Escape", async () => {
-    await withScenario(crashedAndPaused, DESKTOP, async (page) => {
-      await page.keyboard.press("c");
-      await page.keyboard.press("Enter");
-      const items = page.getByRole("menuitem");
-      await items.first().waitFor();
-      const focused = () => page.evaluate("document.activeElement.getAttribute('aria-label')");
-      expect(await focused()).toBe("Inspect");
-      await page.keyboard.press("ArrowDown");
-      expect(await focused()).toBe("More actions");
-      await page.keyboard.press("ArrowUp");
-      await page.keyboard.press("ArrowUp");
-      const names = await items.allTextContents();
-      expect(await focused()).toBe(names.at(-1));
-      await page.keyboard.press("Home");
-      expect(await focused()).toBe("Inspect");
-      await page.keyboard.press("ArrowDown");
-      await page.keyboard.press("Enter");
-      await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
-      expect([...names, ...(await items.allTextContents())]).toEqual(
-        expect.arrayContaining(["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]),
-      );
-      await page.keyboard.press("Escape");
-      expect(await items.count()).toBe(0);
-      expect(await focused()).toMatch(/^Node 1,/);
-    });
-  });
+test("the keyboard operates a node's menu, and K toggles the hammer tool outside text fields", async () => {
+  await withScenario(crashedAndPaused, DESKTOP, async (page) => {
+    await page.keyboard.press("c");
+    await page.keyboard.press("Enter");
+    const items = page.getByRole("menuitem");
+    await items.first().waitFor();
+    const focused = () => page.evaluate("document.activeElement.getAttribute('aria-label')");
+    expect(await focused()).toBe("Inspect");
+    await page.keyboard.press("ArrowDown");
+    expect(await focused()).toBe("More actions");
+    await page.keyboard.press("ArrowUp");
+    await page.keyboard.press("ArrowUp");
+    const names = await items.allTextContents();
+    expect(await focused()).toBe(names.at(-1));
+    await page.keyboard.press("Home");
+    expect(await focused()).toBe("Inspect");
+    await page.keyboard.press("ArrowDown");
+    await page.keyboard.press("Enter");
+    await page.getByRole("menuitem", { name: "Transfer leadership here" }).waitFor();
+    expect([...names, ...(await items.allTextContents())]).toEqual(
+      expect.arrayContaining(["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]),
+    );
+    await page.keyboard.press("Escape");
+    expect(await items.count()).toBe(0);
+    expect(await focused()).toMatch(/^Node 1,/);
 
-  test("the K key toggles the hammer tool, except while a text field has focus", async () => {
-    await withScenario(healthy, DESKTOP, async (page) => {
-      const notice = page.getByText("Click a node to crash it");
-      await page.keyboard.press("k");
-      await notice.waitFor();
-      await page.keyboard.press("k");
-      await notice.waitFor({ state: "detached" });
-      await page.getByLabel("Key", { exact: true }).press("k");
-      expect(await notice.count()).toBe(0);
-    });
-  });
-});
-
-test("the buttons whose names start with Node are exactly the five nodes", async () => {
-  await withScenario(partition, DESKTOP, async (page) => {
-    const names = await page
-      .getByRole("button", { name: /^Node / })
-      .evaluateAll((buttons) => buttons.map((button) => button.getAttribute("aria-label")));
-    expect(names).toHaveLength(5);
-    for (const name of names) expect(name).toMatch(/^Node \d, [a-z-]+, term \d+, [a-z]+$/);
+    const notice = page.getByText("Click a node to crash it");
+    await page.keyboard.press("k");
+    await notice.waitFor();
+    await page.keyboard.press("k");
+    await notice.waitFor({ state: "detached" });
+    await page.getByLabel("Key", { exact: true }).press("k");
+    expect(await notice.count()).toBe(0);
   });
 });
 
@@ -306,17 +290,24 @@ test("a lost data directory is reported in the cluster diagram, in the inspector
     await page.getByText(`It ${reason}.`).waitFor();
     await page.locator(".stage .node.gone", { hasText: "excluded: data lost" }).waitFor();
     await page.getByText(/^Node \d is excluded: its data directory was lost$/).waitFor();
+    expect(await findAxeViolationsInThemes(page)).toEqual([]);
   });
 });
 
-test("clicking a control that is unavailable on a recording shows the reason", async () => {
-  await withScenario(healthy, DESKTOP, async (page) => {
+test("only the nodes' buttons have names that start with Node, and an unavailable control gives its reason", async () => {
+  await withScenario(partition, DESKTOP, async (page) => {
+    const names = await page
+      .getByRole("button", { name: /^Node / })
+      .evaluateAll((buttons) => buttons.map((button) => button.getAttribute("aria-label")));
+    expect(names).toHaveLength(5);
+    for (const name of names) expect(name).toMatch(/^Node \d, [a-z-]+, term \d+, [a-z]+$/);
+
     await page.getByRole("button", { name: "Freeze" }).click({ force: true });
     await page.getByText("nothing can be asked of it").waitFor();
   });
 });
 
-test("clicking a message in flight shows its type, sender and receiver", async () => {
+test("a click on a message in flight describes it, and only a drag across a link requests a cut", async () => {
   const fold = createFold();
   for (const observation of healthy().observations) fold.apply(observation);
   const view = fold.snapshot();
@@ -333,6 +324,21 @@ test("clicking a message in flight shows its type, sender and receiver", async (
     await dialog.getByText(`${mark.flight.source} → ${mark.flight.target}`).waitFor();
     await page.mouse.click(stage.x + 5, stage.y + stage.height - 5);
     await dialog.waitFor({ state: "detached" });
+
+    const line = await page.getByRole("button", { name: /^Link between 3 and 4/ }).boundingBox();
+    if (line === null) throw new Error("expected a link");
+    const stroke = async (x: number, fromY: number, toY: number) => {
+      await page.mouse.move(x, fromY);
+      await page.mouse.down();
+      await page.mouse.move(x, toY, { steps: 6 });
+      await page.mouse.up();
+    };
+    const rejectionNotice = page.locator(".notice", { hasText: "This is a recording" });
+    await stroke(stage.x + 40, stage.y + 150, stage.y + 250);
+    expect(await rejectionNotice.count()).toBe(0);
+    const [x, y] = [line.x + line.width / 2, line.y + line.height / 2];
+    await stroke(x, y - 30, y + 30);
+    await rejectionNotice.first().waitFor();
   });
 });
 
@@ -364,26 +370,6 @@ test("the web UI draws nodes and links with the same styles as the exported SVG"
       }
     });
   }
-});
-
-test("dragging across a link requests a cut, and dragging across empty space does not", async () => {
-  await withScenario(healthy, DESKTOP, async (page) => {
-    const stage = await page.locator(".stage").boundingBox();
-    const line = await page.getByRole("button", { name: /^Link between 3 and 4/ }).boundingBox();
-    if (stage === null || line === null) throw new Error("expected a stage and a link");
-    const stroke = async (x: number, fromY: number, toY: number) => {
-      await page.mouse.move(x, fromY);
-      await page.mouse.down();
-      await page.mouse.move(x, toY, { steps: 6 });
-      await page.mouse.up();
-    };
-    const rejectionNotice = page.locator(".notice", { hasText: "This is a recording" });
-    await stroke(stage.x + 40, stage.y + 150, stage.y + 250);
-    expect(await rejectionNotice.count()).toBe(0);
-    const [x, y] = [line.x + line.width / 2, line.y + line.height / 2];
-    await stroke(x, y - 30, y + 30);
-    await rejectionNotice.first().waitFor();
-  });
 });
 
 test("the selected theme persists across a reload", async () => {

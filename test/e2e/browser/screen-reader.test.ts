@@ -68,7 +68,7 @@ test("Step announces each event of an election, and the next one", async () => {
   `);
 });
 
-test("Step announces each event of a write, and the next one", async () => {
+test("Step announces each event of a write, and the next one, also if it starts a branch at a past moment", async () => {
   const page = await openFrozenCluster();
   expect(await stepAfter(page, "Put", "committed index")).toMatchInlineSnapshot(`
     [
@@ -85,18 +85,16 @@ test("Step announces each event of a write, and the next one", async () => {
       "Node 2 learns that the log of node 1 matches its own up to index 3. Node 2 committed index 3: on 2 of 3 disks. Node 2 responded to its client after a while. Node 2 sent Heartbeat to nodes 1 and 3. Next: AppendEntries reply 3 to 2 (match 3).",
     ]
   `);
-});
 
-test("Step is also announced if it starts a branch at a past moment", async () => {
-  const page = await openFrozenCluster();
-  await stepAfter(page, "Step", "Heartbeat");
   await page.getByRole("slider").press("Space");
   await listen(page, /^Viewing the past/);
   await press(page, "Step");
-  expect((await listen(page, /Next: /)).at(-1)).toMatch(/^Node \d received Heartbeat/);
+  expect((await listen(page, /Next: /)).at(-1)).toMatch(
+    /^Node 2 learns that the log of node 3 matches/,
+  );
 });
 
-test("a lesson announces each step once, with its task, question or result", async () => {
+test("a lesson announces each step once, with its task, question or result, and Escape does not end it", async () => {
   const page = await openPage();
   await page.addInitScript(RECORD_STATUS);
   await page.goto("?lesson=why-consensus");
@@ -118,6 +116,12 @@ test("a lesson announces each step once, with its task, question or result", asy
     expect.stringMatching(/^Deliver .+\.$/),
     expect.stringMatching(/^Step 1 of \d: .+\. .+\. Done\. .+\.$/),
   ]);
+
+  await press(page, "Lessons");
+  await page.getByRole("list", { name: "Lessons" }).press("Escape");
+  await page.keyboard.press("Escape");
+  await buttonOf(page, "Next").waitFor();
+  expect(await focusedName(page)).toBe("Lessons");
 });
 
 test("at 400 % zoom, a lesson has one column, and Tab reaches no covered control", async () => {
@@ -192,7 +196,7 @@ test("K announces its mode, unless the remembered switch has turned the shortcut
   await page.getByRole("menuitem", { name: "Crash" }).waitFor();
 });
 
-test("Escape closes the panels in reverse order and returns the focus, but keeps a lesson", async () => {
+test("Escape closes the panels in reverse order and returns the focus", async () => {
   const page = await openFrozenCluster();
   const panels = ["Connect your program", "Faults and settings", "Challenges"];
   for (const name of panels) {
@@ -204,11 +208,4 @@ test("Escape closes the panels in reverse order and returns the focus, but keeps
     await page.getByRole("region", { name }).waitFor({ state: "detached" });
     expect(await focusedName(page)).toBe(name);
   }
-  await page.goto("?lesson=a-write");
-  await buttonOf(page, "Next").waitFor();
-  await press(page, "Lessons");
-  await page.getByRole("list", { name: "Lessons" }).press("Escape");
-  await page.keyboard.press("Escape");
-  await buttonOf(page, "Next").waitFor();
-  expect(await focusedName(page)).toBe("Lessons");
 });

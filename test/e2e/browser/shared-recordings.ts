@@ -15,6 +15,8 @@ interface PageOptions extends Pick<
   "colorScheme" | "forcedColors" | "hasTouch"
 > {
   readonly viewport: { readonly width: number; readonly height: number };
+  /** The URL parameters that choose the moment. Defaults to "&at=end". */
+  readonly query?: string;
 }
 
 export let built: BuiltPage;
@@ -34,14 +36,15 @@ export function useRecordings(): void {
 }
 
 /**
- * Opens a scenario's recording at its end, as on a first visit. Then runs `act`, and asserts that no
+ * Opens a scenario's recording, as on a first visit. Then runs `act`, and asserts that no
  * console errors were logged.
  */
-export async function withScenario(
-  scenario: () => Scene,
-  { viewport, colorScheme = "light", forcedColors = "none", hasTouch = false }: PageOptions,
-  act: (page: Page) => Promise<void>,
-): Promise<void> {
+export async function withScenario<Result>(
+  scenario: () => Pick<Scene, "observations">,
+  options: PageOptions,
+  act: (page: Page) => Promise<Result>,
+): Promise<Result> {
+  const { viewport, colorScheme = "light", forcedColors = "none", hasTouch = false } = options;
   // Touch support is fixed when a context is created.
   const opened = hasTouch ? await openBuiltPage(browser, built, { hasTouch }) : shared;
   const { page, consoleErrors } = opened;
@@ -49,10 +52,11 @@ export async function withScenario(
   await page.mouse.move(0, 0);
   await page.setViewportSize(viewport);
   await page.emulateMedia({ media: null, reducedMotion: null, colorScheme, forcedColors });
-  await opened.visitRecording(scenario().observations, "&at=end");
+  await opened.visitRecording(scenario().observations, options.query ?? "&at=end");
   try {
-    await act(page);
+    const result = await act(page);
     expect(consoleErrors.slice(earlierErrorCount)).toEqual([]);
+    return result;
   } finally {
     if (opened === shared) await page.evaluate("localStorage.clear(), sessionStorage.clear()");
     else await page.context().close();

@@ -1,11 +1,11 @@
 /** Tests that links, pictures and frames show a simulated run as its sender saw it. */
 import { readFileSync } from "node:fs";
-import { deflateRawSync } from "node:zlib";
 import { NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { buttonOf, leaderOf, setUpSitePages } from "./site-pages.ts";
-import { newcomerUrl } from "./newcomer-url.ts";
+import { frozenUrl } from "./simulated-page.ts";
+import { advanceUntil, installSimulationClock } from "./simulation-clock.ts";
 
 const openPage = setUpSitePages();
 
@@ -22,12 +22,6 @@ const LOSS: ClusterAction = {
   ),
 };
 
-/** Returns a link to the second after an action. */
-function linkWith(action: ClusterAction): string {
-  const actions = deflateRawSync(JSON.stringify([{ atUs: 1_000_000, action }]));
-  return `?simulate=42&at=2&actions=${actions.toString("base64url")}`;
-}
-
 /** Saves an SVG, and returns the text that an XML parser finds in it. */
 async function savedText(page: Page): Promise<string> {
   const download = page.waitForEvent("download");
@@ -40,7 +34,7 @@ async function savedText(page: Page): Promise<string> {
 
 test("a link's past has the default speed, and another speed keeps its later actions", async () => {
   const page = await openPage();
-  await page.goto(linkWith({ kind: "crash", nodeId: 2 }));
+  await page.goto(frozenUrl(5, [{ kind: "crash", nodeId: 2 }]));
   const crashed = buttonOf(page, /^Node 2,.*crashed/);
   await page
     .getByText(/^Frozen/)
@@ -59,12 +53,15 @@ test("a link's past has the default speed, and another speed keeps its later act
 
 test("pictures of free play and of a walkthrough have the headline, shared faults and logs", async () => {
   const page = await openPage();
-  await page.goto(`${linkWith(LOSS)}&speed=0.2`);
-  await buttonOf(page, "Unfreeze").click();
+  await installSimulationClock(page);
+  await page.goto(frozenUrl(5, [LOSS], { speed: "0.2" }));
+  await leaderOf(page).waitFor();
   await page.locator("[name=value]").fill("]]><b>&");
   await buttonOf(page, "Put").click();
-  await page.getByTitle(/^revision/).waitFor();
-  expect(await savedText(page)).toMatch(/^Node \d leads.*All links: 10 % lost.*fruit=]]><b>&/);
+  await advanceUntil(page.getByTitle(/^revision/));
+  expect(await savedText(page)).toMatch(
+    /^Frozen\. Node \d leads.*All links: 10 % lost.*fruit=]]><b>&/,
+  );
   await buttonOf(page, "Replay").click();
   await buttonOf(page, /stores? entry 3/).click();
   expect(await page.locator(".step-ring .reply").count()).toBeGreaterThan(0);
@@ -78,7 +75,7 @@ test("pictures of free play and of a walkthrough have the headline, shared fault
 
 test("a small frame has its link's theme, and shows the fault that all links share", async () => {
   const page = await openPage({ colorScheme: "dark" });
-  const body = `<iframe src="./${linkWith(LOSS)}&theme=light" width="640" height="360"></iframe>`;
+  const body = `<iframe src="./${frozenUrl(5, [LOSS])}&theme=light" width="640" height="360"></iframe>`;
   await page.route("**/blog", (route) => route.fulfill({ body, contentType: "text/html" }));
   await page.goto("blog");
   const frame = page.frameLocator("iframe");
@@ -92,7 +89,7 @@ test("on a phone, an exercise shows its faults, and no power button covers a nod
     hasTouch: true,
     isMobile: true,
   });
-  await page.goto(`${linkWith(LOSS)}&editor`);
+  await page.goto(`${frozenUrl(5, [LOSS])}&editor`);
   await leaderOf(page).waitFor();
   await buttonOf(page, "Faults and settings").click();
   await page.getByLabel("Disk of node 2").selectOption({ index: 1 });
@@ -118,7 +115,7 @@ test("on a phone, an exercise shows its faults, and no power button covers a nod
 
 test("settings that are chosen before the cluster reports any of them all hold", async () => {
   const page = await openPage();
-  await page.goto(newcomerUrl(5, { at: "1" }));
+  await page.goto(frozenUrl(5));
   await leaderOf(page).waitFor();
   await buttonOf(page, "Faults and settings").click();
   await page.getByLabel("Jitter").waitFor();

@@ -4,9 +4,10 @@ import { afterAll, beforeAll, onTestFinished } from "vitest";
 import { ACTION_TIMEOUT_MS, launchBrowser, limitFrameRate } from "./recorded-page.ts";
 import { buildSite, type Site } from "./static-site.ts";
 
+export let site: Site;
+
 /** Returns a function that opens an empty page, whose URLs are relative to the site. */
 export function setUpSitePages(): (options?: BrowserContextOptions) => Promise<Page> {
-  let site: Site;
   let browser: Browser;
   beforeAll(async () => {
     [site, browser] = await Promise.all([buildSite(), launchBrowser()]);

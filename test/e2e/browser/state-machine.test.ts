@@ -3,7 +3,8 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { clientForm, page, clientResult, useLivePage } from "./live-page.ts";
+import { clientForm, clientResult, page } from "./current-page.ts";
+import { useLivePage } from "./live-page.ts";
 
 const file = join(mkdtempSync(join(tmpdir(), "stock-")), "stock.ts");
 writeFileSync(
@@ -21,7 +22,7 @@ writeFileSync(
 );
 
 // A single node stays the leader however slow the host is.
-useLivePage(["--nodes", "1", "--speed", "1", "--state-machine", file]);
+const visit = useLivePage(["--nodes", "1", "--speed", "1", "--state-machine", file]);
 
 async function send(field: string, button: string, text: string): Promise<void> {
   await clientForm().getByRole("textbox", { name: field }).fill(text);
@@ -29,6 +30,7 @@ async function send(field: string, button: string, text: string): Promise<void> 
 }
 
 test("the client form proposes and queries JSON, and the log and the table show the outcome", async () => {
+  await visit();
   await clientResult()
     .getByText(/^Propose a command/)
     .waitFor();

@@ -1,5 +1,4 @@
-/** Tests single-stepping, frozen time and the network settings of the web UI on real processes. */
-import { readFile } from "node:fs/promises";
+/** Tests single-stepping and frozen time in the web UI on real processes. */
 import { isDeepStrictEqual } from "node:util";
 import { pendingEventsOf } from "@raftarium/observer";
 import { formatPendingEvent } from "@raftarium/narration";
@@ -7,13 +6,14 @@ import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
 import { findAxeViolations } from "./accessibility.ts";
-import { nodeButton, page, playground, clientResult, useLivePage } from "./live-page.ts";
+import { clientResult, nodeButton, page } from "./current-page.ts";
+import { playground, useLivePage } from "./live-page.ts";
 import { DEFAULT_TIMING } from "@raftarium/faults";
 
 /** The step limit. An election takes about ten steps. */
 const STEPS_MAX = 50;
 
-useLivePage(["--nodes", "3", "--speed", "0.5"]);
+const visit = useLivePage(["--nodes", "3", "--speed", "0.5"]);
 
 const button = (name: string | RegExp): Locator => page.getByRole("button", { name });
 const pendingPanel = (): Locator => page.getByRole("region", { name: "Pending events" });
@@ -54,7 +54,8 @@ async function actOnPendingEvent(line: string, choice: string): Promise<void> {
   await choices.getByRole("button", { name: choice, exact: true }).click();
 }
 
-test("dropping the winning vote while stepping through an election lets another node become leader", async () => {
+test("dropping the winning vote of an election lets another node lead, and 'What if' copies that moment", async () => {
+  await visit();
   const oldLeader = await playground.leader();
   await button("Freeze").click();
   await pendingPanel().waitFor();
@@ -78,9 +79,8 @@ test("dropping the winning vote while stepping through an election lets another 
   await nodeButton(voter, "leader, .*running").waitFor();
   // Time is frozen, so the other node does not know the new leader yet.
   await playground.successor([candidate]);
-});
 
-test("the 'What if' button continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
+  // "What if" continues in a simulated copy of the cluster, and leaves the real nodes unchanged.
   const leaderButton = button(/^Node \d, leader, .*running/);
   const leader = (await leaderButton.getAttribute("aria-label")) ?? "";
   const before = await playground.nodes();
@@ -109,6 +109,8 @@ test("the 'What if' button continues in a simulated copy of the cluster and leav
 });
 
 test("neither requests nor election timers time out while time is frozen", async () => {
+  await visit();
+  await button("Freeze").click();
   await page.getByLabel("Run until").waitFor();
   const leader = await button(/^Node \d, leader, .*running/).getAttribute("aria-label");
   await page.getByLabel("Value", { exact: true }).fill("frozen");
@@ -125,51 +127,4 @@ test("neither requests nor election timers time out while time is frozen", async
     .getByTitle(/^revision \d+, /)
     .waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
-});
-
-test("one panel sets network, disk, timing and load options, and Heal all resets the faults", async () => {
-  await button("Faults and settings").click();
-  await page.getByLabel("Loss").selectOption("0.05");
-  await page.getByText("All links: 5 % lost").waitFor();
-  await page.getByLabel("Disk of node 1").selectOption("+20 ms per write");
-  await page.getByLabel("Election timeout").selectOption("100 ms");
-  await page.getByText("A follower campaigns after 100 to 400 ms").waitFor();
-  await page.getByLabel("Writes").selectOption("10 a second");
-  await page.getByText(/Reached: [1-9]\d* a second/).waitFor();
-  expect(await findAxeViolations(page)).toEqual([]);
-  await button("Heal all").click();
-  await page.getByText("A follower campaigns after 300 to 600 ms").waitFor();
-  expect(await page.getByLabel("Loss").inputValue()).toBe("0");
-  expect(await page.getByLabel("Disk of node 1").inputValue()).toBe("0");
-  await page.getByText("All links: ").waitFor({ state: "detached" });
-
-  const saving = page.waitForEvent("download");
-  await button("save to a file").click();
-  const list = JSON.parse(await readFile(await (await saving).path(), "utf8")) as {
-    readonly actions: readonly { readonly action: { readonly kind: string } }[];
-  };
-  const kinds = list.actions.map(({ action }) => action.kind);
-  expect(kinds).toContain("step");
-  expect(kinds.slice(-8, -4)).toEqual(["links", "disk", "timing", "load"]);
-  // The election timeout of 100 ms may have ended the term.
-  await playground.electLeader();
-});
-
-test("two nodes that campaign simultaneously after a leader crash become candidates in the same term", async () => {
-  // The node that the previous test's Heal all restarted may still be starting.
-  await expect
-    .poll(async () => (await playground.nodes()).every(({ health }) => health === "HEALTH_RUNNING"))
-    .toBe(true);
-  const oldLeader = await playground.leader();
-  const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== oldLeader.id);
-  for (const id of others) await nodeButton(id, "follower, .*running").waitFor();
-  await playground.call("Freeze");
-  await playground.call("CrashNode", { nodeId: oldLeader.id });
-  await nodeButton(oldLeader.id, "crashed").waitFor();
-  for (const id of others) await playground.call("Campaign", { nodeId: id });
-  const term = Number(oldLeader.term) + 1;
-  for (const id of others)
-    await button(new RegExp(`^Node ${id}, candidate, term ${term},`)).waitFor();
-  await playground.call("Thaw");
-  await playground.electLeader([oldLeader.id]);
 });

@@ -40,7 +40,7 @@ const LITERAL =
   /packages\/raft|fruit = pear|AppendEntries|RequestVote|[a-z](Index|Term)\b|votedFor/;
 
 async function openTranslated(query: string) {
-  const page = await openPage({ serviceWorkers: "allow" });
+  const page = await openPage();
   const consoleErrors = collectConsoleErrors(page);
   await page.addInitScript(TRANSLATOR);
   await page.goto(query);
@@ -108,12 +108,4 @@ test("a translated question checks an answer", async () => {
   await click("Check");
   await waitForText(page, "Not correct");
   await expectCurrent();
-});
-
-test("without a translator, no element has a replaced method", async () => {
-  const page = await openPage();
-  await page.goto("?simulate");
-  await leaderOf(page).waitFor();
-  const isPatched = `[...document.querySelectorAll("*")].some((each) => !String(each.removeChild).includes("[native code]"))`;
-  expect(await page.evaluate(isPatched)).toBe(false);
 });
