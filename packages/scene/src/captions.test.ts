@@ -9,6 +9,7 @@ import { stageOf } from "./stage.ts";
 import type { Size, Stage } from "./types.ts";
 
 const LAPTOP = { width: 947, height: 399 };
+const SHORT_LAPTOP = { width: 1011, height: 346 };
 const PROJECTOR = { width: 1420, height: 690 };
 const PHONE = { width: 390, height: 270 };
 
@@ -27,7 +28,7 @@ function captioned(count: number, size: Size, value = "pear", key = "fruit"): St
 }
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("with %d nodes, no added line covers anything", (count) => {
-  for (const size of [LAPTOP, PROJECTOR, PHONE]) {
+  for (const size of [LAPTOP, SHORT_LAPTOP, PROJECTOR, PHONE]) {
     const { layout, nodes } = captioned(count, size, "長".repeat(40));
     const lines = nodes.flatMap(({ caption = [] }) => caption);
     for (const line of lines.filter(({ text }) => text !== "follower")) {
@@ -52,6 +53,7 @@ test("a long value avoids the Symbols button beside the open settings", () => {
 test("no line is dropped for up to nine nodes on a laptop, or five on a phone", () => {
   for (const [size, countMax] of [
     [LAPTOP, 9],
+    [SHORT_LAPTOP, 9],
     [PROJECTOR, 9],
     [PHONE, 5],
   ] as const) {

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { BLANK_SUMMARY, linkKey, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, cut, health, killed, links, message } from "@raftarium/observer/testing";
 import { nodeLabel } from "@raftarium/narration";
+import { pairs } from "d3-array";
 import type { Layout, NodePosition } from "./types.ts";
 import {
   angleAt,
@@ -110,6 +111,18 @@ describe("ring layout", () => {
     const { positions } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
     const along = [...positions.values()].map(({ x }) => x);
     expect(Math.max(...along) - Math.min(...along)).toBeGreaterThan(984 / 2);
+  });
+
+  test("on a screen of 1366 by 768, five nodes use most of the stage, and six keep apart", () => {
+    const size = { width: 1011, height: 346 };
+    const five = layoutOf([1, 2, 3, 4, 5], size);
+    const span = five.positions.get(2)!.x - five.positions.get(5)!.x + 2 * five.timerRadius;
+    expect(span).toBeGreaterThan(0.55 * size.width);
+    for (const hasClients of [false, true]) {
+      const { positions, timerRadius } = layoutOf([1, 2, 3, 4, 5, 6], size, hasClients);
+      for (const [a, b] of pairs([...positions.values()]))
+        expect(Math.hypot(a.x - b.x, a.y - b.y) - 2 * timerRadius).toBeGreaterThan(80);
+    }
   });
 
   test("a long node status, such as 'follower, slow clock', fits within the cluster drawing", () => {

@@ -212,7 +212,7 @@ test("a program that keeps a lease without keys alive has a row of its own", () 
   });
 });
 
-test.each([3, 5, 9])("the page's line to each of %i nodes has a label", (count) => {
+test.each([3, 5, 6, 7, 9])("the page's line to each of %i nodes has a label", (count) => {
   for (let nodeId = 1; nodeId <= count; nodeId += 1) {
     const view = clusterOf(count, [[nodeId, { ...STARTED, description: "put" }]]);
     const { clientMotion } = sceneOf(view, view.timeUs, { width: 947, height: 399 }, OPTIONS);

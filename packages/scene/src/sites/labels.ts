@@ -1,6 +1,13 @@
 /** Places each site's label next to its outline, where it covers nothing. */
-import { least, mean } from "d3-array";
-import { controlBoxes, isInsideDrawing, labelBox, overlapArea, type Box } from "../boxes.ts";
+import { least, mean, sum } from "d3-array";
+import {
+  controlBoxes,
+  isInsideDrawing,
+  labelBox,
+  nodeBox,
+  overlapArea,
+  type Box,
+} from "../boxes.ts";
 import { LINE_HEIGHT, WIDE_STAGE_WIDTH } from "../layout.ts";
 import type { Layout, Point, SiteArea, SiteLabel, SiteOutline } from "../types.ts";
 import { areApart, cornersOf, hullOf, pointsAround } from "./polygons.ts";
@@ -98,8 +105,14 @@ export function placeSiteLabels(
 
 /** Keeps a site's menu reachable in a drawing that has no free room for its label. */
 export function forceSiteLabel(layout: Layout, site: SiteOutline): SiteArea {
-  const label = least(candidatesFor(layout, site, "brief"), (each) =>
-    angleFrom(layout, site, each),
+  const taken = [...layout.positions.values()].flatMap((node) => [
+    nodeBox(layout, node),
+    labelBox(layout, node),
+  ]);
+  // A covered pixel costs more than a label that is off the middle of its site.
+  const label = least(
+    candidatesFor(layout, site, "brief"),
+    (each) => angleFrom(layout, site, each) + sum(taken, (box) => overlapArea(each, box)),
   );
   const box = { ...centerOf(site), halfWidth: FORMS.brief.width / 2, halfHeight: LINE_HEIGHT };
   return { ...site, label: label ?? { ...box, form: "brief", anchor: "middle" } };

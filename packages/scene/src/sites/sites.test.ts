@@ -167,6 +167,16 @@ test("nine nodes keep their outlines and labels in a drawing that is too small f
   expect(sites.filter(({ label }) => !isInsideDrawing(layout, label))).toEqual([]);
 });
 
+test("on a laptop, the labels of three sites cover no caption of their nine nodes", () => {
+  const size = { width: 1011, height: 322 };
+  const { sites, nodes } = captionedScene(viewOf(groupsOf("3+3+3")), size).stage;
+  const lines = nodes.flatMap(({ caption = [] }) => caption.map(lineBox));
+  expect(lines).toHaveLength(27);
+  expect(
+    cross(sites, lines, ({ label }, line) => overlapArea(label, line)).filter(Boolean),
+  ).toEqual([]);
+});
+
 test("a saved picture has the outlines, and says which site crashed or is cut off", () => {
   const { nodes } = clusterOf(5, [[5, killed]]);
   const svg = toSvg(
