@@ -29,6 +29,7 @@ export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";
 export { describeTimeouts, resolveTiming } from "./timeouts.ts";
 export * from "./format.ts";
 export * from "./outages.ts";
+export { muteOldMarks, type RunHistory } from "./marks/age.ts";
 export { electionMarkOf } from "./marks/election.ts";
 export { tallyOf, type Mark, type Tally } from "./marks/mark.ts";
 export * from "./marks/outcomes.ts";

@@ -91,9 +91,9 @@ function drawName(pen: Pen, mark: NodeMark, palette: Palette): void {
 }
 
 function drawCaptionLine(pen: Pen, mark: NodeMark, line: CaptionLine, palette: Palette): void {
-  const { part, text, size, width, x, y, tally, isWarning = false } = line;
+  const { part, text, size, width, x, y, tally, isWarning = false, isMuted = false } = line;
   const leads = mark.role === "leader" && !isDrawnAsOutline(mark);
-  const isStrong = part === "outcome" || (part === "word" && (leads || isWarning));
+  const isStrong = (part === "outcome" && !isMuted) || (part === "word" && (leads || isWarning));
   const fill = isStrong || (part === "value" && !isWarning) ? palette.text : palette.muted;
   const pitch = size * DOT_PITCH;
   let [anchor, left] = [mark.textAnchor, x - width / 2];

@@ -122,6 +122,8 @@ export interface CaptionLine extends Point {
   readonly tally?: Tally;
   /** True if the line shows that the node is behind. */
   readonly isWarning?: boolean;
+  /** True if the line is a mark that is no longer news. */
+  readonly isMuted?: boolean;
 }
 
 export interface NodeMark extends Point {

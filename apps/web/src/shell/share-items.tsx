@@ -25,7 +25,7 @@ const itemsOf = (services: AppServices): readonly ShareItem[] => [
     async () => {
       // The cluster moves on while the code loads.
       const frame = services.timeline.frame(performance.now());
-      return (await moments()).slideOf(frame);
+      return (await moments()).slideOf(frame, services.timeline.recording());
     },
     async () => (await moments()).clipOf(services.timeline),
     "ten seconds from here",

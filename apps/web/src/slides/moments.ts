@@ -1,5 +1,5 @@
 /** Turns moments of the timeline into slides, as the playground, a lesson or a challenge shows them. */
-import { spansToText } from "@raftarium/narration";
+import { spansToText, type RunHistory } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import * as scene from "@raftarium/scene";
 import { drawClientMotion, drawClients } from "@raftarium/scene/clients";
@@ -26,7 +26,11 @@ function headlineAt(view: ClusterView, direction: Direction): Pick<Slide, "headl
   return { headline: spansToText(spans), isBroken };
 }
 
-export function slideOf(frame: TimelineFrame, direction: Direction = directionStore.get()): Slide {
+export function slideOf(
+  frame: TimelineFrame,
+  history: RunHistory,
+  direction: Direction = directionStore.get(),
+): Slide {
   const { timeUs, flightUs, playbackRate } = frame;
   const directed = direction.hasAllControls ? null : direction.view;
   const view = withoutSymbols(frame.view, directed?.hidden);
@@ -34,7 +38,7 @@ export function slideOf(frame: TimelineFrame, direction: Direction = directionSt
   const voters = declared.some(({ kind }) => kind === "group") ? [] : scene.voterGroupsOf(view);
   const marks = [...declared, ...voters.map((group) => ({ ...group, kind: "group" as const }))];
   const options = { expectedFlightUs: flightUs, marksMax: DRAWN_MESSAGES_MAX, playbackRate };
-  const outcomes = directed === null ? outcomesOf(view) : [];
+  const outcomes = directed === null ? outcomesOf(view, history) : [];
   const moment = scene.sceneOf(view, timeUs, stageSizeOf(view), options, outcomes);
   return {
     ...headlineAt(frame.view, direction),
@@ -73,7 +77,7 @@ export async function clipOf(timeline: Timeline): Promise<Clip> {
     lengthMs: Math.min(CLIP_MS, (nowUs - fromUs) / 1000 / rate),
     slideAt(elapsedMs) {
       player.advance(elapsedMs, nowUs);
-      return slideOf({ ...player.shown()!, flightUs }, direction);
+      return slideOf({ ...player.shown()!, flightUs }, timeline.recording(), direction);
     },
   };
 }

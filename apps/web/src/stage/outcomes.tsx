@@ -2,15 +2,18 @@
 import {
   describeOutcome,
   electionMarkOf,
+  muteOldMarks,
   nodeOutcomesOf,
   type NodeOutcome,
+  type RunHistory,
 } from "@raftarium/narration";
 import { hasProcess, type ClusterView } from "@raftarium/observer";
-import { isJsonEqual, useThrottledTimeline } from "../state/hooks.ts";
+import { directionStore } from "../state/direction.ts";
+import { isJsonEqual, useServices, useThrottledTimeline } from "../state/hooks.ts";
 import { isThirdPartyCluster, nodeName } from "../state/node-names.ts";
 import { pageKeyIn } from "../state/page-requests.ts";
 
-export function outcomesOf(view: ClusterView): readonly NodeOutcome[] {
+function listOutcomes(view: ClusterView): readonly NodeOutcome[] {
   if (!isThirdPartyCluster()) return nodeOutcomesOf(view, pageKeyIn(view));
   // The output of another Raft says nothing about disks or stores, and may omit its logs.
   return view.nodes
@@ -18,9 +21,16 @@ export function outcomesOf(view: ClusterView): readonly NodeOutcome[] {
     .map((node) => ({ nodeId: node.nodeId, mark: electionMarkOf(view, node, nodeName) }));
 }
 
+/** Returns the outcomes of a view. A lesson or a challenge keeps the emphasis of old marks. */
+export function outcomesOf(view: ClusterView, history: RunHistory): readonly NodeOutcome[] {
+  const outcomes = listOutcomes(view);
+  return directionStore.get().view === null ? muteOldMarks(outcomes, view, history) : outcomes;
+}
+
 /** Returns the outcomes of the displayed moment. Under load, only a new status appears at once. */
 export function useOutcomes(): readonly NodeOutcome[] {
-  return useThrottledTimeline(({ view }) => outcomesOf(view), isJsonEqual);
+  const { timeline } = useServices();
+  return useThrottledTimeline(({ view }) => outcomesOf(view, timeline.recording()), isJsonEqual);
 }
 
 export function descriptionElementId(nodeId: number): string {

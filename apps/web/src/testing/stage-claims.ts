@@ -65,6 +65,14 @@ const REFUSALS: Readonly<Record<string, string>> = {
   "had a later term": "later-term",
 };
 
+function hasMissed(world: TrueClusterState, nodeId: number, entry: Entry): boolean {
+  return (
+    isCommitted(world, entry) &&
+    (world.truth.termAt(nodeId, entry.index) !== entry.term ||
+      reportedIndexOf(world, nodeId, "lastIndex") < entry.index)
+  );
+}
+
 export const MARK_CLAIMS: SentenceChecks = [
   [
     /^(v\d+v) in log, not applied yet$/,
@@ -83,13 +91,14 @@ export const MARK_CLAIMS: SentenceChecks = [
   ],
   [
     /^missed (v\d+v)$/,
-    (world, id, [value]) =>
-      entriesOf(world, value).some(
-        (entry) =>
-          isCommitted(world, entry) &&
-          (world.truth.termAt(id, entry.index) !== entry.term ||
-            reportedIndexOf(world, id, "lastIndex") < entry.index),
-      ),
+    (world, id, [value]) => entriesOf(world, value).some((entry) => hasMissed(world, id, entry)),
+  ],
+  [
+    /^missed entry (\d+)$/,
+    (world, id, [digits]) => {
+      const index = Number(digits);
+      return hasMissed(world, id, { index, term: world.truth.committedTerms.get(index) ?? 0 });
+    },
   ],
   [
     /^its (v\d+v) cannot commit$/,

@@ -68,12 +68,7 @@ export function laterElectionMarkOf(view: ClusterView, voter: ClusterNode): Mark
   return mark;
 }
 
-/** Returns the node's part in the election of its term, or null if it is not known to have one. */
-export function electionMarkOf(
-  view: ClusterView,
-  node: ClusterNode,
-  nameOf: NodeNamer = String,
-): Mark | null {
+function markPart(view: ClusterView, node: ClusterNode, nameOf: NodeNamer): Mark | null {
   const { nodeId, role, term, votedFor } = node;
   if (role === "leader") return winnerMark(view, node, nameOf);
   if (isCampaigning(node) && node.votesGranted.length > 0) return candidateMark(view, node);
@@ -85,4 +80,14 @@ export function electionMarkOf(
     .filter(({ election }) => election?.term === term && !election.preVote)
     .flatMap((candidate) => responseMark(nodeId, candidate, nameOf) ?? []);
   return refusal;
+}
+
+/** Returns the node's part in the election of its term, or null if it is not known to have one. */
+export function electionMarkOf(
+  view: ClusterView,
+  node: ClusterNode,
+  nameOf: NodeNamer = String,
+): Mark | null {
+  const mark = markPart(view, node, nameOf);
+  return mark === null || isCampaigning(node) ? mark : { ...mark, electionTerm: node.term };
 }

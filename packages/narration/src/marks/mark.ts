@@ -1,6 +1,6 @@
 /** Defines the short statements that the stage attaches to nodes. */
 import { voterSetsOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { NodeId, Term } from "@raftarium/raft";
 
 /** The progress of a write or an election toward a majority of one set of voters. */
 export interface Tally {
@@ -19,6 +19,10 @@ export interface Mark {
   /** Adds a check mark or a cross. */
   readonly tone?: "yes" | "no";
   readonly tally?: Tally;
+  /** The term of the election that the mark reports. Omitted while the node campaigns. */
+  readonly electionTerm?: Term;
+  /** The time at which the write that the mark reports was decided, or 0 if that is unknown. */
+  readonly decidedAtUs?: number;
 }
 
 /** Counts the node's voters among `nodeIds`. Of two sets, it picks one that lacks a majority. */

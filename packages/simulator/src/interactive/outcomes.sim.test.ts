@@ -31,6 +31,15 @@ test("a crashed node shows its stale value and the write that it missed", () => 
   expect(said(b)).toBe("fruit = pear (stale); missed plum; 1 entry behind");
 });
 
+test("a node that has a value does not say that it missed that value", () => {
+  const { sim, leaderId, b, said } = start();
+  sim.act({ kind: "crash", nodeId: b });
+  sim.ask(PUT_REQUEST);
+  expect(said(b)).toBe(
+    `fruit = pear; missed entry ${sim.node(leaderId).lastIndex}; 1 entry behind`,
+  );
+});
+
 test("a mark has a shorter form only if it would repeat the node's value", () => {
   const { sim, leaderId, a, put } = start();
   const shorten = (nodeId: number) => nodeOutcomesOf(sim.view)[nodeId - 1]!.mark?.belowValue?.[0];
