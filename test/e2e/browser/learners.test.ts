@@ -1,0 +1,62 @@
+/** Takes a learner's path through the controls of challenges, a lesson and a laptop's Outages tab. */
+import { expect, test } from "vitest";
+import { button, clickNodeMenuItem, nodeButton, page, resultWith } from "./current-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil } from "./simulation-clock.ts";
+
+const open = useSimulatedPage();
+
+test("the confident reader is won without typing, and Start over restores its form", async () => {
+  await open("?challenge=confident-reader");
+  const endpoint = page.getByRole("combobox", { name: "Endpoint" });
+  await clickNodeMenuItem("1", "Isolate");
+  await clickNodeMenuItem("2", "Time out now");
+  await advanceUntil(nodeButton(2, "leader"));
+  await endpoint.selectOption("2");
+  await button("Put").click();
+  await advanceUntil(resultWith("Committed"));
+  await endpoint.selectOption("1");
+  await button("Get").click();
+  await page.getByText("Goal reached").waitFor();
+  await button("Start over").click();
+  await expect.poll(() => endpoint.inputValue()).toBe("");
+});
+
+test("at real time, Unfreeze skips no step of a lesson, and a second press stops it", async () => {
+  await open("?lesson=a-write");
+  const lesson = page.getByRole("region", { name: "Lesson" });
+  await lesson.getByText("Send a write").waitFor();
+  await page.getByLabel("Speed").selectOption("1");
+  await button("Put").click();
+  await lesson.getByText("has not responded yet").waitFor();
+  await button("Next").click();
+  await lesson.getByText("Replicate it").waitFor();
+  // Both presses are in one task, so that the second one stops the stepping after its first event.
+  await page.evaluate(
+    `for (const key of "ff") document.dispatchEvent(new KeyboardEvent("keydown", { key }))`,
+  );
+  await button("Unfreeze").waitFor();
+  expect(await lesson.innerText()).not.toContain("Done.");
+  await button("Unfreeze").click();
+  await lesson.getByText("have the entry on disk").waitFor();
+  await button("Next").click();
+  await lesson.getByText("Commit it").waitFor();
+  expect(await lesson.innerText()).toContain("When will the client get its response?");
+});
+
+test("on a laptop, Outages shows the axis of its plot beside the clients", async () => {
+  const client = { name: "worker-1", does: "lock", key: "job", nodeId: null } as const;
+  const url = frozenUrl(5, [
+    { kind: "client", client },
+    { kind: "steady-writes", running: true },
+    { kind: "crash", nodeId: 2 },
+  ]);
+  await open(url, { viewport: { width: 1366, height: 657 } });
+  await page.getByRole("tab", { name: "Outages" }).click();
+  await page.getByText("Writes stopped for").waitFor();
+  await page.locator(".stage").getByText("worker-1 has the lock").waitFor();
+  const [tab, plot] = await Promise.all(
+    [".log-area", ".plot"].map(async (selector) => (await page.locator(selector).boundingBox())!),
+  );
+  expect(plot!.y + plot!.height).toBeLessThanOrEqual(tab!.y + tab!.height);
+});
