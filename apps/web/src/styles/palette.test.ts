@@ -1,7 +1,7 @@
 /** Tests that the CSS colors match the scene's palette and are accessible. */
 import { readFileSync } from "node:fs";
 import { DARK, LIGHT, termColor, termInk, type Palette } from "@raftarium/scene";
-import { rgb } from "d3";
+import { interpolateRgb, rgb } from "d3";
 import { expect, test } from "vitest";
 
 const css = readFileSync(new URL("tokens.css", import.meta.url), "utf8");
@@ -136,6 +136,15 @@ for (const [theme, palette] of themes) {
       for (const ground of [palette.ground, palette.raised]) {
         expect(contrast(ink, ground), ink).toBeGreaterThanOrEqual(4.5);
       }
+    }
+  });
+
+  test(`${theme} theme: the log cells of a node that is down meet WCAG AA contrast in every term`, () => {
+    const tables = readFileSync(new URL("tables.css", import.meta.url), "utf8");
+    const percent = Number(/\.faint \.cell[^{]*\{\s*background:[^%]* (\d+)%/.exec(tables)?.[1]);
+    for (const term of TERMS) {
+      const cell = interpolateRgb(palette.ground, termColor(palette, term))(percent / 100);
+      expect(contrast(palette.muted, cell), `term ${term}`).toBeGreaterThanOrEqual(4.5);
     }
   });
 
