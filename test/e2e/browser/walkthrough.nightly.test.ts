@@ -46,7 +46,8 @@ beforeAll(async () => {
   consoleErrors = collectConsoleErrors(page);
   page.on("request", (request) => requested.push(request.url()));
   await page.goto(site.url + newcomerUrl());
-  await button(/^Node \d, leader/).waitFor();
+  // The put is entry 3 only if the leader has already appended its own two entries.
+  await page.getByTitle("Index 2").getByText("committed up to").waitFor();
   await button("Put").click();
   await result()
     .getByTitle(/revision/)
