@@ -32,6 +32,12 @@ async function runLoop(
           return {
             ...result,
             ...extra,
+            ...(extra.visitFurtherNodes && {
+              async visitFurtherNodes() {
+                calls.push(`visit-${name}`);
+                return { ...result, ...(await extra.visitFurtherNodes!()) };
+              },
+            }),
             needsRestart: name === "breaks",
           } as unknown as ScenarioResult;
         },
@@ -54,6 +60,7 @@ async function runLoop(
       linkTo: async () => "",
       nowUs: () => 0,
       onSpawned: () => calls.push("load"),
+      onDecided: () => {},
       onScenarioEnded: () => savedCounts.push(results.rows.length),
     },
     results,
@@ -111,4 +118,21 @@ test.each([
   const [problem] = (await runLoop(0, 1, {}, output)).problems;
   expect(problem!.output[0]).toBe(first);
   expect(problem!.message.includes("--verbose")).toBe(isCut);
+});
+
+const visitFurtherNodes = async () => ({ status: "warn", needsRestart: true }) as ScenarioResult;
+
+test("further nodes are visited after the last scenario, and each visit amends its row", async () => {
+  const { calls, rows } = await runLoop(Infinity, 1, { visitFurtherNodes });
+  expect(calls).toBe(
+    "start load breaks start breaks start harmless harmless " +
+      "visit-breaks start visit-breaks start visit-harmless start visit-harmless",
+  );
+  expect(rows.map(({ status }) => status)).toEqual(["warn", "warn", "warn", "warn"]);
+});
+
+test("a failed restart after a visit is a note, and leaves the drill conclusive", async () => {
+  const { rows, problems, notes } = await runLoop(3, 1, { visitFurtherNodes });
+  expect(rows.map(({ status }) => status)).toEqual(["warn", "ok", "ok", "ok"]);
+  expect([problems, notes]).toEqual([[], [expect.stringContaining("did not restart")]]);
 });

@@ -43,6 +43,16 @@ export interface RunLoopContext {
   readonly onSpawned: () => void;
   /** Called once a scenario's row is in the results, and before it is displayed. */
   readonly onScenarioEnded: () => void;
+  /** Called after the last scenario. Nothing that follows may change the exit code. */
+  readonly onDecided: () => void;
+}
+
+interface PendingVisit {
+  /** The index of the row that the visit amends. */
+  readonly at: number;
+  readonly scenario: Scenario;
+  readonly run: number;
+  readonly visit: () => Promise<ScenarioResult>;
 }
 
 /** The numbers of output lines that are shown before and after the time of a finding. */
@@ -51,7 +61,8 @@ const LINES_AFTER = 6;
 
 export async function runScenarios(context: RunLoopContext, results: DrillResults): Promise<void> {
   const { drill, program, progress } = context;
-  if (!(await startProgram(context, results))) return;
+  if (!(await startProgram(context, results))) return context.onDecided();
+  const visits: PendingVisit[] = [];
   let needsRestart = false;
   let isBroken = false;
   for (const scenario of context.scenarios) {
@@ -68,11 +79,39 @@ export async function runScenarios(context: RunLoopContext, results: DrillResult
         needsRestart = result.needsRestart;
         addNote(results, result.note);
         row = await rowOf(context, scenario, run, result);
+        const { visitFurtherNodes: visit } = result;
+        if (visit !== undefined) visits.push({ at: results.rows.length, scenario, run, visit });
       }
       results.rows.push(row);
       context.onScenarioEnded();
       progress.scenarioEnded(row);
     }
+  }
+  context.onDecided();
+  if (!isBroken && visits.length > 0) await runVisits(context, results, visits, needsRestart);
+}
+
+/** Runs the visits last, because they move the program's watches and could change a later scenario. */
+async function runVisits(
+  context: RunLoopContext,
+  results: DrillResults,
+  visits: readonly PendingVisit[],
+  needsFirstRestart: boolean,
+): Promise<void> {
+  const { program, progress } = context;
+  progress.note("Other nodes also serve watches, so the drill repeats these faults there.");
+  let needsRestart = needsFirstRestart;
+  for (const { at, scenario, run, visit } of visits) {
+    const isStopped = needsRestart || program.exit() !== null;
+    if (isStopped && !(await startProgram(context, { ...results, problems: [] }))) {
+      return addNote(results, "Some nodes were not tested, because the program did not restart.");
+    }
+    progress.scenarioStarted(scenario, run);
+    const result = await visit();
+    needsRestart = result.needsRestart;
+    results.rows[at] = await rowOf(context, scenario, run, result);
+    context.onScenarioEnded();
+    progress.scenarioEnded(results.rows[at]);
   }
 }
 

@@ -19,6 +19,7 @@ export interface ProgressDisplay {
   status(text: string): void;
   profile(profile: UsageProfile): void;
   scenarioStarted(scenario: Scenario, run: number): void;
+  /** Reports a row, and again once the visits to further nodes have amended it. */
   scenarioEnded(row: ScenarioRow): void;
   /** Completes the table. */
   end(): void;
@@ -121,7 +122,8 @@ function createLogProgress(
   const style = textStyleOf(screen);
   const print = (text: string): void => void screen.write(`${text}\n`);
   const rows: ScenarioRow[] = [];
-  const prefixOf = (name: string) => `[${rows.length + 1}/${scenarios.length * repeat}] ${name}: `;
+  const total = scenarios.length * repeat;
+  const prefixOf = (name: string) => `[${Math.min(rows.length + 1, total)}/${total}] ${name}: `;
   let prefix = "";
   const loggedSteps = new Set<string>();
 
@@ -142,7 +144,8 @@ function createLogProgress(
       print(prefix + formatResult(row, prefix.length, style));
       prefix = "";
       loggedSteps.clear();
-      rows.push(row);
+      const at = rows.findIndex(({ name, run }) => name === row.name && run === row.run);
+      rows[at < 0 ? rows.length : at] = row;
     },
     end() {
       if (rows.length === 0) return;

@@ -105,8 +105,9 @@ function drillOf(pid = PID, load = 0, registers = true) {
   async function run(name: string, react: () => void = () => {}): Promise<ScenarioResult> {
     const result = drill.run({ name, title: "", description: "" });
     setTimeout(react, 1000);
+    const whole = result.then((first) => first.visitFurtherNodes?.() ?? first);
     await vi.advanceTimersByTimeAsync(120_000);
-    return result;
+    return whole;
   }
   return {
     drill,
@@ -432,6 +433,14 @@ test.each([
     expect(cluster.pause.mock.calls.flat()).toEqual(visited);
   },
 );
+
+test("a scenario itself injects its fault only at the first node", async () => {
+  const { drill, cluster } = drillWithWatchesAt([1, 2]);
+  const result = drill.run({ name: "frozen-node", title: "", description: "" });
+  await vi.advanceTimersByTimeAsync(120_000);
+  expect(await result).toHaveProperty("visitFurtherNodes");
+  expect(cluster.pause.mock.calls).toEqual([[1]]);
+});
 
 test.each([
   [1, undefined],

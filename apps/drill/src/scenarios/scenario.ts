@@ -138,6 +138,8 @@ export interface ScenarioResult {
   /** The start of the scenario, on the clock of the observations. */
   readonly startedUs: number;
   readonly durationMs: number;
+  /** Repeats the fault at the other nodes that serve a watch, and returns the amended result. */
+  readonly visitFurtherNodes?: () => Promise<ScenarioResult>;
 }
 
 export interface Scenario {

@@ -5,35 +5,46 @@
 import { ScenarioRun, type DrillState, type ScenarioScript } from "./run.ts";
 import type { ScenarioResult } from "./scenario.ts";
 
-const watchedNodeIds = ({ models }: ScenarioRun): readonly number[] =>
-  models.flatMap(({ watches }) => watches.nodeIds());
+type Visit = NonNullable<ScenarioRun["further"]>;
 
-/** Injects a fault at `firstId`, and schedules it for the other nodes that serve a watch now. */
+const watchedNodeIds = (models: ScenarioRun["models"]): readonly number[] => [
+  ...new Set(models.flatMap(({ watches }) => watches.nodeIds())),
+];
+
+/** Injects a fault at `firstId`, and schedules its repetition if another node serves a watch. */
 export function visitWatchedNodes(
   run: ScenarioRun,
   firstId: number,
-  visit: (run: ScenarioRun, nodeId: number) => Promise<void>,
+  inject: Visit["inject"],
 ): Promise<void> {
-  for (const nodeId of watchedNodeIds(run).filter((each) => each !== firstId)) {
-    run.visits.set(nodeId, async (next) => {
-      if (watchedNodeIds(next).includes(nodeId)) await visit(next, nodeId);
-    });
-  }
-  return visit(run, firstId);
+  if (watchedNodeIds(run.models).some((id) => id !== firstId)) run.further = { firstId, inject };
+  return inject(run, firstId);
 }
 
-/** Runs a scenario, and then the visits that it has scheduled, for as long as the program works. */
 export async function runScenario(
   state: DrillState,
   script: ScenarioScript,
 ): Promise<ScenarioResult> {
   const run = new ScenarioRun(state, script.title);
-  let result = await run.execute(script);
-  for (const [nodeId, play] of run.visits) {
-    if (result.needsRestart || result.status === "not-exercised") break;
-    // The copy keeps a visit's findings from shortening or skipping later scenarios.
-    const copy = { ...state, known: new Set(state.known) };
-    const visit = await new ScenarioRun(copy, script.title).execute({ ...script, play });
+  const result = await run.execute(script);
+  const { further } = run;
+  if (further === null || result.needsRestart || result.status === "not-exercised") return result;
+  return { ...result, visitFurtherNodes: () => visitEach(state, script, further, result) };
+}
+
+/** Repeats the fault at the other nodes that serve a watch now, for as long as the program works. */
+async function visitEach(
+  state: DrillState,
+  script: ScenarioScript,
+  { firstId, inject }: Visit,
+  first: ScenarioResult,
+): Promise<ScenarioResult> {
+  let result = first;
+  for (const nodeId of watchedNodeIds(state.subject.models())) {
+    if (result.needsRestart) break;
+    if (nodeId === firstId || !watchedNodeIds(state.subject.models()).includes(nodeId)) continue;
+    const play = (run: ScenarioRun): Promise<void> => inject(run, nodeId);
+    const visit = await new ScenarioRun(state, script.title).execute({ ...script, play });
     result = addVisit(result, visit, nodeId);
   }
   return result;
