@@ -125,6 +125,15 @@ describe("ring layout", () => {
     }
   });
 
+  test.each([6, 7])("%i nodes do not overlap beside the clients on a small laptop", (count) => {
+    const nodeIds = Array.from({ length: count }, (_, at) => at + 1);
+    for (let width = 660; width <= 1020; width += 20) {
+      const { positions, timerRadius } = layoutOf(nodeIds, { width, height: 380 }, true);
+      for (const [a, b] of pairs([...positions.values()]))
+        expect(Math.hypot(a.x - b.x, a.y - b.y), `${width} px`).toBeGreaterThan(2 * timerRadius);
+    }
+  });
+
   test("a long node status, such as 'follower, slow clock', fits within the cluster drawing", () => {
     for (const width of [640, 768, 947]) {
       for (const count of [5, 9]) {
