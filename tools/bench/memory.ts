@@ -1,6 +1,7 @@
 /** Measures the resident memory under puts over 10,000 keys, of three nodes or of a bare server. */
 import { join } from "node:path";
-import { NODE_FLAGS, type TestCluster } from "../../test/e2e/processes/cluster.ts";
+import { chooseNodeFlags } from "@raftarium/system/node-flags";
+import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
 import { eventually, startChildProcess, stopChildProcess } from "../../test/e2e/processes/spawn.ts";
 import type { LoadClient } from "./go-client.ts";
 import { runLoad } from "./load.ts";
@@ -58,7 +59,7 @@ export async function measureBareServer(
   log: (line: string) => void,
 ): Promise<{ peakMb: number; puts: number }> {
   const program = join(import.meta.dirname, "bare-server.mjs");
-  const server = startChildProcess(process.execPath, [...NODE_FLAGS, program]);
+  const server = startChildProcess(process.execPath, [...chooseNodeFlags(), program]);
   try {
     const port = await eventually("the port", () => /port (\d+)/.exec(server.output())?.[1]);
     const load = {

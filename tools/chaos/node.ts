@@ -16,6 +16,7 @@ import {
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { stringify } from "yaml";
+import { chooseNodeFlags } from "@raftarium/system/node-flags";
 import type { Host } from "../../test/e2e/network/network.ts";
 import { JWT_SECRET, TOKEN_TTL_MS } from "./auth.ts";
 
@@ -27,8 +28,7 @@ const DISK_MIB = 64;
  * followers within minutes.
  */
 const LIMITS = { snapshotEntries: 4000, trailingEntries: 1000, segmentBytes: 1024 * 1024 };
-/** The same Node.js flags that `pnpm raft-node` uses. */
-const NODE_FLAGS = ["--max-semi-space-size=16"];
+const NODE_FLAGS = chooseNodeFlags();
 /**
  * The delay before restarting a node that exited unexpectedly. It doubles after each exit and is
  * reset when a fault kills the node.

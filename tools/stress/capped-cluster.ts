@@ -23,6 +23,7 @@ export async function startCappedCluster(
   const hosts = (await freePorts(count)).map((port): NodeHost => ({
     address: `127.0.0.1:${port}`,
     target: `127.0.0.1:${port}`,
+    memoryBytes: memoryMb * 2 ** 20,
     inside: (program, args) => [
       "prlimit",
       "--core=0",

@@ -11,6 +11,7 @@ import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { bundleNode } from "../../../apps/playground/src/local/bundle.ts";
 import { freePorts } from "@raftarium/supervisor";
+import { chooseNodeFlags } from "@raftarium/system/node-flags";
 import {
   stopChildProcess,
   startChildProcess,
@@ -54,18 +55,14 @@ const FAST_RECONNECT_OPTIONS = {
 /** The maximum election timeout in a node's default configuration. */
 export const ELECTION_TIMEOUT_MS_MAX = 600;
 
-/**
- * The Node.js flags that `pnpm raft-node` and the playground also use (docs/guides/tuning.md,
- * Memory).
- */
-export const NODE_FLAGS = ["--max-semi-space-size=16"];
-
 /** The network environment in which a node runs. */
 export interface NodeHost {
   /** The address on which the node listens and which its peers dial. */
   readonly address: string;
   /** The gRPC target at which the test process reaches the node. */
   readonly target: string;
+  /** The node's memory limit, if it is lower than that of the test process. */
+  readonly memoryBytes?: number;
   /** Returns the command line that runs a program on this host. */
   inside(program: string, args: readonly string[]): readonly [string, ...string[]];
 }
@@ -131,8 +128,9 @@ export async function startCluster(
     },
     start(id) {
       const member = cluster.member(id);
-      const args = [...NODE_FLAGS, program, "--config", member.config];
-      const [first, ...rest] = (hosts[id - 1] as NodeHost).inside(process.execPath, args);
+      const host = hosts[id - 1] as NodeHost;
+      const args = [...chooseNodeFlags(host.memoryBytes), program, "--config", member.config];
+      const [first, ...rest] = host.inside(process.execPath, args);
       member.process = startChildProcess(first, rest);
     },
     async kill(id) {

@@ -1,8 +1,9 @@
 /**
  * Implements `raftarium agent`, which starts nodes from configuration files and supervises them.
  */
-import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
+import { onLauncherExit, ignoreOutputErrors, memoryLimitBytes, printLine } from "@raftarium/system";
 import { EXIT_USAGE } from "@raftarium/system/command-line";
+import { chooseNodeFlags } from "@raftarium/system/node-flags";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
@@ -14,8 +15,6 @@ import { startAgentServer } from "./server.ts";
 const START_MS_MAX = 300_000;
 /** The pause keeps a node that cannot start from occupying the host. */
 const RESTART_DELAY_MS = 5000;
-/** Node.js flags for a node process. See "Memory" in docs/guides/tuning.md. */
-const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalWarning"];
 
 /** Runs the agent until it receives a signal. `program` is the path of the node program. */
 export async function agent(args: readonly string[], program: string): Promise<void> {
@@ -31,7 +30,8 @@ export async function agent(args: readonly string[], program: string): Promise<v
 
 async function start(options: AgentOptions, program: string): Promise<void> {
   const { host, port, tls } = options;
-  const specs = options.files.map((file) => nodeSpecOf(file, program));
+  const nodeCommand = [...chooseNodeFlags(memoryLimitBytes() / options.files.length), program];
+  const specs = options.files.map((file) => nodeSpecOf(file, nodeCommand));
   const supervisor = createSupervisor({
     onChange: (view) => printLine(process.stdout, formatHealth(view)),
     startMsMax: START_MS_MAX,
@@ -67,7 +67,7 @@ export function formatHealth({ nodeId, health, pid, cause, lastWords }: ProcessV
   return `node ${nodeId}: ${[health, ...details].join(", ")}`;
 }
 
-function nodeSpecOf(file: string, program: string): NodeSpec {
+function nodeSpecOf(file: string, nodeCommand: readonly string[]): NodeSpec {
   const { config } = loadConfig(file);
   return {
     nodeId: config.id,
@@ -75,7 +75,7 @@ function nodeSpecOf(file: string, program: string): NodeSpec {
     command: process.execPath,
     // Pass --keep-running, because the agent already watches for the exit of its parent terminal or
     // runner, and the node must not do so too.
-    args: [...NODE_FLAGS, program, "--config", file, "--keep-running"],
+    args: [...nodeCommand, "--config", file, "--keep-running"],
     logFile: `${config.dataDir}.log`,
   };
 }
