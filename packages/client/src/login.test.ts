@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, createRaftClient } from "./client.ts";
 import { deferred } from "./http2-channel.ts";
 import { lock } from "./lease.ts";
+import { AUTH_FAILED_ERROR } from "./login.ts";
 
 const key = Uint8Array.of(1);
 
@@ -338,4 +339,59 @@ test("a write cancels its login at a node without a leader, and logs in at anoth
   expect(logins[0]).toMatchObject({ aborted: true });
   await vi.advanceTimersByTimeAsync(1000);
   expect(await put).toMatchObject({ outcome: "ok", endpoint: "b" });
+});
+
+/**
+ * Creates a client whose first call timed out after the node had rejected its primary password.
+ * Each login takes 200 ms of fake time, and a call has time for only one by default.
+ */
+async function interruptFallbackLogin() {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const node = { password: "fallback", error: AUTH_FAILED_ERROR, logins: [] as string[] };
+  const transport = createRouterTransport(({ rpc }) => {
+    rpc(KV.method.put, () => ({}));
+    rpc(Auth.method.authenticate, async ({ password }) => {
+      node.logins.push(password);
+      await delay(200);
+      if (password !== node.password) throw new ConnectError(node.error, Code.InvalidArgument);
+      return { token: "token" };
+    });
+  });
+  const user = { name: "ann", password: "primary", fallback: { name: "bo", password: "fallback" } };
+  const client = createRaftClient({ endpoints: [{ name: "a", transport }], user });
+  async function put(timeoutMs = 300) {
+    const result = client.put({ key }, { timeoutMs });
+    await vi.advanceTimersByTimeAsync(1000);
+    return result;
+  }
+  expect(await put()).toMatchObject({ outcome: "failed", code: "deadline exceeded" });
+  expect(node.logins.splice(0)).toEqual(["primary", "fallback"]);
+  return { node, put };
+}
+
+test("calls begin with the fallback credentials while timeouts interrupt their login", async () => {
+  const { node, put } = await interruptFallbackLogin();
+  expect(await put(100)).toMatchObject({ outcome: "failed", code: "deadline exceeded" });
+  expect(await put()).toMatchObject({ outcome: "ok" });
+  expect(node.logins).toEqual(["fallback", "fallback"]);
+});
+
+test.each([AUTH_FAILED_ERROR, "password was given for no password user"])(
+  "a call that began with the fallback credentials tries the primary ones after %j",
+  async (error) => {
+    const { node, put } = await interruptFallbackLogin();
+    [node.password, node.error] = ["primary", error];
+    expect(await put(500)).toMatchObject({ outcome: "ok" });
+    expect(node.logins).toEqual(["fallback", "primary"]);
+  },
+);
+
+test("a call fails if both credentials are rejected, and the next begins with the primary ones", async () => {
+  const { node, put } = await interruptFallbackLogin();
+  node.password = "other";
+  expect(await put(500)).toMatchObject({ outcome: "failed", message: AUTH_FAILED_ERROR });
+  node.password = "primary";
+  expect(await put()).toMatchObject({ outcome: "ok" });
+  expect(node.logins).toEqual(["fallback", "primary", "primary"]);
 });
