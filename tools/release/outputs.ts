@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import type * as Observer from "@raftarium/observer/testing";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
 import type { runCli } from "../../apps/cli/src/testing/run.ts";
+import type * as Server from "../../apps/raftarium/libraries/server.ts";
 import type * as Recording from "../../packages/recording/src/file.ts";
 import { playgroundOf, type Playground } from "../../test/e2e/processes/playground.ts";
 import { eventually, startChildProcess } from "../../test/e2e/processes/spawn.ts";
@@ -69,6 +70,16 @@ const FAULTS = [
   "recording FOLDER/playground.jsonl.gz",
 ];
 
+/** The client's commands for a counter, each with its exit code. A rejection exits with 1. */
+const COUNTER_REQUESTS = [
+  ['propose {"add":2}', 0],
+  ['propose --once {"add":2}', 0],
+  ['propose {"add":-5}', 1],
+  ['propose --once {"add":-5}', 1],
+  ["query", 0],
+  ["query --serializable", 0],
+] as const;
+
 export const RECORDINGS = ["playground.jsonl.gz", "simulated.jsonl.gz"];
 
 /** Returns the path of every field. Keys that are not identifiers are data, such as the names of faults. */
@@ -122,6 +133,7 @@ export function argumentsOfScript(checkout: Checkout, name: string): string[] {
 /** Returns a function that runs the client in this process, because a process for each command is slow. */
 export async function loadClient(
   checkout: Checkout,
+  expectedExitCode = 0,
 ): Promise<(...args: string[]) => Promise<string>> {
   const module = await checkout.load<{ runCli?: typeof runCli; run: typeof runCli }>(
     "apps/cli/src/testing/run.ts",
@@ -134,8 +146,10 @@ export async function loadClient(
       "60s",
       ...args,
     ]);
-    if (exitCode === 0) return output;
-    throw new Error(`expected ${args.join(" ")} to succeed, got ${exitCode}: ${output}${stderr}`);
+    if (exitCode === expectedExitCode) return output;
+    throw new Error(
+      `expected ${args.join(" ")} to exit with ${expectedExitCode}, got ${exitCode}: ${output}${stderr}`,
+    );
   };
 }
 
@@ -224,7 +238,30 @@ export async function listOutputs(
     ...Object.keys(JSON.parse(report) as object).map((key) => `json simulate => .${key}`),
     ...(checkout.isAfter("0.6.0") ? await listSequenceFields(checkout, folder) : []),
     ...(checkout.isAfter("0.9.0") ? await listGradeFields(checkout) : []),
+    ...(checkout.isAfter("0.14.0") ? await listStateMachineFields(checkout) : []),
   ];
+}
+
+async function listStateMachineFields(checkout: Checkout): Promise<string[]> {
+  const server = await checkout.load<typeof Server>("apps/raftarium/libraries/server.ts");
+  // The definitions in examples/ import the built package, which a checkout lacks.
+  const stateMachine = server.defineStateMachine({
+    name: "counter",
+    initial: () => ({ total: 0 }),
+    apply(state, { add }: { add: number }) {
+      if (state.total + add < 0) throw new Error("the total must not be negative");
+      return (state.total += add);
+    },
+    query: (state) => state.total,
+  });
+  await using cluster = await server.startCluster({ nodes: 1, stateMachine });
+  const lines: string[] = [];
+  for (const [command, exitCode] of COUNTER_REQUESTS) {
+    const client = await loadClient(checkout, exitCode);
+    const output = await client("--endpoints", cluster.endpoints.join(), ...command.split(" "));
+    lines.push(...fieldsOfLines(`client ${command}`, output));
+  }
+  return lines;
 }
 
 async function listGradeFields(checkout: Checkout): Promise<string[]> {
