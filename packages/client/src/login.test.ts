@@ -348,13 +348,18 @@ test("a write cancels its login at a node without a leader, and logs in at anoth
 async function interruptFallbackLogin() {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
   onTestFinished(() => void vi.useRealTimers());
-  const node = { password: "fallback", error: AUTH_FAILED_ERROR, logins: [] as string[] };
+  const logins: string[] = [];
+  const node = { password: "fallback", error: AUTH_FAILED_ERROR, logins, isBusy: false };
   const transport = createRouterTransport(({ rpc }) => {
     rpc(KV.method.put, () => ({}));
     rpc(Auth.method.authenticate, async ({ password }) => {
       node.logins.push(password);
       await delay(200);
       if (password !== node.password) throw new ConnectError(node.error, Code.InvalidArgument);
+      if (node.isBusy) {
+        node.isBusy = false;
+        throw new ConnectError("etcdserver: too many requests", Code.ResourceExhausted);
+      }
       return { token: "token" };
     });
   });
@@ -362,7 +367,7 @@ async function interruptFallbackLogin() {
   const client = createRaftClient({ endpoints: [{ name: "a", transport }], user });
   async function put(timeoutMs = 300) {
     const result = client.put({ key }, { timeoutMs });
-    await vi.advanceTimersByTimeAsync(1000);
+    await vi.advanceTimersByTimeAsync(Math.max(1000, timeoutMs));
     return result;
   }
   expect(await put()).toMatchObject({ outcome: "failed", code: "deadline exceeded" });
@@ -386,6 +391,12 @@ test.each([AUTH_FAILED_ERROR, "password was given for no password user"])(
     expect(node.logins).toEqual(["fallback", "primary"]);
   },
 );
+
+test("a call that began with the fallback credentials retries their temporary error", async () => {
+  const { node, put } = await interruptFallbackLogin();
+  node.isBusy = true;
+  expect(await put(5000)).toMatchObject({ outcome: "ok" });
+});
 
 test("a call fails if both credentials are rejected, and the next begins with the primary ones", async () => {
   const { node, put } = await interruptFallbackLogin();
