@@ -13,6 +13,7 @@ async function runLoop(
   instanceCount = 1,
   extra: Partial<ScenarioResult> = {},
   output = new OutputLog(() => 0),
+  signal = new AbortController().signal,
 ) {
   const calls: string[] = [];
   const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
@@ -59,6 +60,7 @@ async function runLoop(
       begunUs: 0,
       linkTo: async () => "",
       nowUs: () => 0,
+      signal,
       onSpawned: () => calls.push("load"),
       onDecided: () => {},
       onScenarioEnded: () => savedCounts.push(results.rows.length),
@@ -135,4 +137,13 @@ test("a failed restart after a visit is a note, and leaves the drill conclusive"
   const { rows, problems, notes } = await runLoop(3, 1, { visitFurtherNodes });
   expect(rows.map(({ status }) => status)).toEqual(["warn", "ok", "ok", "ok"]);
   expect([problems, notes]).toEqual([[], [expect.stringContaining("did not restart")]]);
+});
+
+test("an error during a visit is a note, unless the drill was interrupted", async () => {
+  const extra = { visitFurtherNodes: () => Promise.reject(new Error("spawn failed")) };
+  const { problems, notes } = await runLoop(Infinity, 1, extra);
+  expect([problems, notes]).toEqual([[], [expect.stringContaining("spawn failed")]]);
+  await expect(runLoop(Infinity, 1, extra, undefined, AbortSignal.abort())).rejects.toThrow(
+    "spawn",
+  );
 });

@@ -36,6 +36,7 @@ export interface RunLoopContext {
   readonly begunUs: number;
   readonly linkTo: (finding: DrillFinding) => Promise<string>;
   readonly nowUs: () => number;
+  readonly signal: AbortSignal;
   /**
    * Called after the program is first spawned, to start the load: the program may not connect to
    * the cluster until it receives load.
@@ -88,7 +89,11 @@ export async function runScenarios(context: RunLoopContext, results: DrillResult
     }
   }
   context.onDecided();
-  if (!isBroken && visits.length > 0) await runVisits(context, results, visits, needsRestart);
+  if (isBroken || visits.length === 0) return;
+  await runVisits(context, results, visits, needsRestart).catch((error: Error) => {
+    if (context.signal.aborted) throw error;
+    addNote(results, `Some nodes were not tested, because of this error: ${error.message}`);
+  });
 }
 
 /** Runs the visits last, because they move the program's watches and could change a later scenario. */

@@ -230,6 +230,7 @@ async function drillProgram(
         begunUs: stream.begunUs,
         linkTo: createFindingUrlBuilder(stream),
         nowUs,
+        signal,
         onScenarioEnded,
         onSpawned() {
           if (options.load !== undefined) loads.push(startLoadCommand(expand(options.load), hooks));
