@@ -21,8 +21,9 @@ class Leader {
   constructor({ commitUs = 2000, inFlight = 8, canLinger = true } = {}) {
     const linger = (_delayUs: number, task: () => void) => {
       if (!this.isSaturated) return null;
-      this.timers.add(task);
-      return () => void this.timers.delete(task);
+      const timer = () => task();
+      this.timers.add(timer);
+      return () => void this.timers.delete(timer);
     };
     const defer = (task: () => void) => void this.#turn.push(task);
     const scheduler = { nowUs: () => this.nowUs, defer, ...(canLinger && { linger }) };
@@ -97,6 +98,22 @@ test.each([
   const leader = Object.assign(new Leader(options), state);
   leader.propose(1);
   expect(leader.batches).toEqual([1]);
+});
+
+test.each([
+  [8000, true],
+  [60_000, false],
+])("under sustained load with commits of %i µs, waiting is %s", (commitUs, isWaiting) => {
+  // The first commit counts as near for only a second.
+  const leader = Object.assign(new Leader({ inFlight: 10 }), { isSaturated: false });
+  while (leader.nowUs < 2_000_000) {
+    leader.nowUs += commitUs / 10;
+    leader.propose(1);
+    leader.applyOne();
+  }
+  leader.isSaturated = true;
+  leader.propose(1);
+  expect(leader.timers.size).toBe(isWaiting ? 1 : 0);
 });
 
 test("a batch whose wait ends during backpressure is proposed once the disk has caught up", () => {
