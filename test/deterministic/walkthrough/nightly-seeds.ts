@@ -12,8 +12,11 @@ const FIRST_SEED = Number(
   process.env["FIRST_SEED"] ?? Math.floor(Date.now() / DAY_MS) * PARTS * SEEDS_PER_PART,
 );
 
-/** These seeds have a long apply, a resumed candidate that wins, and an unreported reply after a commit. */
-const REGRESSION_SEEDS = [1_082_645, 1_082_668, 1_082_688];
+/**
+ * These seeds have a long apply, a resumed candidate that wins, an unreported reply after a commit,
+ * and two responses with the same read index.
+ */
+const REGRESSION_SEEDS = [1_082_645, 1_082_668, 1_082_688, 1_082_765];
 
 /** Defines the tests of one part. Each part has its own file, so that the parts run in parallel. */
 export async function testSeedsOfPart(part: 1 | 2 | 3 | 4): Promise<void> {
