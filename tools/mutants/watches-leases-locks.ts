@@ -41,8 +41,8 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "watch/watches.ts",
-        from: "    this.#fallBehind(watch, revision, null);",
-        to: "    this.#fallBehind(watch, revision + 1, null);",
+        from: "    this.#fallBehind(watch, revision, this.#holdFor(watch));",
+        to: "    this.#fallBehind(watch, revision + 1, this.#holdFor(watch));",
       },
     ],
   },

@@ -301,3 +301,15 @@ test("a write in the documented order survives a crash after each of its steps",
     expect(only(restarted.effects, "apply").flatMap((each) => each.entries)).toEqual(committed);
   }
 });
+
+test("the commit index gets a write of its own only on request, and only if it is new", () => {
+  const node = new Driver(optionsFor(1, { recovered: recovered(4, logOf(4, 4)) }), false);
+  const heartbeat = append(4, [2, 4], [], { leaderCommit: 2 });
+  expect(only(node.receive(2, heartbeat), "persist")).toEqual([]);
+  expect(only(node.step({ kind: "persist-commit-index" }), "persist")).toMatchObject([
+    { hardState: { term: 4, commitIndex: 2 }, entries: [] },
+  ]);
+  expect(only(node.step({ kind: "persist-commit-index" }), "persist")).toEqual([]);
+  // The write delays no response to a heartbeat.
+  expect(messages(node.receive(2, heartbeat), "append-entries-response")).toHaveLength(1);
+});

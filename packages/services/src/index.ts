@@ -8,6 +8,7 @@
  *     services.close();            // fails the open requests
  */
 export type { Cryptography, Claims, JwtProvider } from "./auth/cryptography.ts";
+export { AccessGuard } from "./auth/guard.ts";
 export { authRequirementOf } from "./auth/permissions.ts";
 export { Authenticator } from "./auth/principals.ts";
 export { BuiltInTokenProvider } from "./auth/tokens.ts";

@@ -65,7 +65,7 @@ export class WatchCatchUp {
     }
     backlog.queue.add(watch);
     backlog.size += 1;
-    if (watch.listener.isFull) return;
+    if (isSlow(watch)) return;
     watch.hold = hold;
     if (hold !== null && !backlog.holds.has(hold)) backlog.holds.add(hold.share());
     this.resume(owner);
@@ -97,7 +97,7 @@ export class WatchCatchUp {
       const watch = backlog.queue.shift()!;
       if (watch.listener.isFull) {
         // History is not retained for a slow client, so a compaction may cancel its watches.
-        releaseHolds(backlog);
+        if (isSlow(watch)) releaseHolds(backlog);
         backlog.queue.add(watch);
       } else {
         yield* this.#takeTurn(watch, backlog, budget);
@@ -172,6 +172,10 @@ export class WatchCatchUp {
     if (watch.isClosed) return;
     if (bytes === 0 || watch.listener.flush() !== false) watch.next = next;
   }
+}
+
+function isSlow({ listener }: Watcher): boolean {
+  return listener.isFull && listener.isPaused !== true;
 }
 
 function releaseHolds({ holds }: Backlog): void {

@@ -135,3 +135,24 @@ test("a permission that is revoked during an earlier permission check cancels it
   });
   expect(notices).toMatchObject([{ created: true }, { cancelReason: "denied" }]);
 });
+
+test.each([
+  ["starts in the past", 2],
+  ["is synced", 0],
+])("a paused watch that %s keeps its events through a compaction", (_, startRevision) => {
+  const { machine, stream, notices, order, write } = openStream();
+  apply(machine, put("watched", "1"));
+  stream.setPaused(true);
+  stream.create({ key, startRevision });
+  apply(machine, put("watched", "2"));
+  write();
+  apply(machine, put("watched", "3"));
+  apply(machine, { kind: "compact", revision: 5 });
+  write();
+  machine.reclaim();
+  expect(order).toEqual(["created"]);
+  stream.sent = { count: 0, last: null };
+  stream.setPaused(false);
+  expect(notices).toHaveLength(1);
+  expect(stream.sent.count).toBe(startRevision === 0 ? 2 : 3);
+});

@@ -22,6 +22,11 @@ export interface WatchListener {
   readonly owner?: object;
   /** True while the owner applies backpressure. Call `Watches.resume` when it becomes false. */
   readonly isFull: boolean;
+  /**
+   * True while the node withholds the events. `isFull` is then true too, but the client is not slow,
+   * so the events are kept from being pruned.
+   */
+  readonly isPaused?: boolean;
   /** Adds an event. The events of one revision are consecutive and never separated by `flush`. */
   add(event: KvEvent): void;
   /**

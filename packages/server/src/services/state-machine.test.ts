@@ -12,7 +12,7 @@ import {
   stateMachineService,
   ReadPath,
   RpcTracker,
-  Authenticator,
+  AccessGuard,
   WritePath,
 } from "@raftarium/services";
 import { SERVICE_COMPONENTS, type ServiceHost } from "@raftarium/services";
@@ -48,7 +48,7 @@ function query(question: Uint8Array, serializable: boolean): unknown {
   } as Partial<ServiceHost>;
   const requests = new RpcTracker(
     host as ServiceHost,
-    new Authenticator(null, host as ServiceHost),
+    new AccessGuard(host as ServiceHost, null),
     () => undefined,
   );
   const node = {
@@ -126,7 +126,7 @@ test("a proposal waits during a tie, and gets the tie's error when it expires", 
     requestTimeoutMs: () => 1000,
     observing: () => false,
   } as ServiceHost;
-  const requests = new RpcTracker(host, new Authenticator(null, host), () => undefined);
+  const requests = new RpcTracker(host, new AccessGuard(host, null), () => undefined);
   const tie = new RpcError(Status.DATA_LOSS, "a tie");
   const writes = new WritePath(requests, {} as never, undefined, () => tie);
   const operation = { method: StateMachineService.method.propose, kind: "command", encode() {} };

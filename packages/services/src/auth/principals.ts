@@ -13,6 +13,7 @@ import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { Cryptography, JwtProvider } from "./cryptography.ts";
 import { BuiltInTokenProvider } from "./tokens.ts";
+import type { AuthTracker } from "./tracker.ts";
 import type { EventLoop } from "../base/event-loop.ts";
 
 /** The part of a call that carries its credentials. */
@@ -41,6 +42,7 @@ export class Authenticator {
   readonly tokens: BuiltInTokenProvider;
   readonly #machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null;
   readonly #options: AuthenticatorOptions;
+  readonly #tracker: AuthTracker | null;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
   readonly #principals = new WeakMap<Caller, Principal>();
 
@@ -48,7 +50,9 @@ export class Authenticator {
   constructor(
     machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null,
     options: AuthenticatorOptions,
+    tracker: AuthTracker | null = null,
   ) {
+    this.#tracker = tracker;
     this.#machine = machine;
     this.#options = options;
     this.tokens = new BuiltInTokenProvider(
@@ -63,8 +67,23 @@ export class Authenticator {
     const cached = this.#principals.get(call.caller);
     if (cached !== undefined) return cached;
     const principal = this.#resolve(call);
-    if (!(principal instanceof RpcError)) this.#principals.set(call.caller, principal);
+    // The rules of a replay may accept a token that later entries revoke.
+    if (!(principal instanceof RpcError) && this.#tracker?.isReady !== false)
+      this.#principals.set(call.caller, principal);
     return principal;
+  }
+
+  /** Makes the call's next check verify its built-in token again, whose key may have changed. */
+  forgetToken(call: CallWithCredentials): void {
+    const token = tokenIn(call);
+    if (token !== undefined && (this.#options.jwt?.read(token) ?? null) === null)
+      this.#principals.delete(call.caller);
+  }
+
+  /** Returns true if the call has the operator key, which no auth change can revoke. */
+  isOperator({ caller }: CallWithCredentials): boolean {
+    const { operatorKey: key, crypto } = this.#options;
+    return key !== undefined && crypto.isEqual(caller.header(OPERATOR_HEADER) ?? "", key);
   }
 
   /** Returns the error to reject the call with, or null if its principal has the permission. */
@@ -74,10 +93,10 @@ export class Authenticator {
   }
 
   /**
-   * Returns the principal whose permissions decide whether the call's open watches continue. As in
-   * etcd, watches survive a password change. Returns null if the client has to authenticate again.
+   * Returns the principal whose permissions decide whether an open stream continues. As in etcd,
+   * streams survive a password change. Returns null if the client has to authenticate again.
    */
-  principalOfOpenWatches(call: CallWithCredentials): Principal | null {
+  principalOfOpenStream(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
     const principal = this.authenticate(call);
@@ -124,17 +143,16 @@ export class Authenticator {
 
   #resolve(call: CallWithCredentials): Principal | RpcError {
     const token = tokenIn(call);
-    const { operatorKey, certifiedName, jwt, crypto } = this.#options;
+    const { certifiedName, jwt } = this.#options;
     const users = this.#machine!.users();
     if (token !== undefined) {
       const claims = jwt?.read(token) ?? null;
+      if (claims === null && this.#tracker?.isKeyReplaced === true) return INVALID_TOKEN;
       if (claims === null) return this.tokens.read(token) ?? INVALID_TOKEN;
       if (claims.revision < users.revision) return kvFailure(ERRORS.oldLogin);
       return users.get(claims.username) ?? INVALID_TOKEN;
     }
-    const presentedKey = call.caller.header(OPERATOR_HEADER);
-    if (operatorKey !== undefined && crypto.isEqual(presentedKey ?? "", operatorKey))
-      return "cluster";
+    if (this.isOperator(call)) return "cluster";
     return users.get(certifiedName?.(call) ?? "") ?? "nobody";
   }
 }

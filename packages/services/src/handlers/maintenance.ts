@@ -13,7 +13,7 @@ import { differenceText } from "../replica/reports.ts";
 import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { awaitedVotersText, unexpectedAddressText } from "../base/membership.ts";
-import { snapshotHandler } from "./snapshot-stream.ts";
+import { snapshotHandler, type SnapshotSource } from "./snapshot-stream.ts";
 import { diagnoseLocally } from "./diagnosis.ts";
 import { pollUntil } from "../base/event-loop.ts";
 
@@ -24,7 +24,7 @@ const TRANSFER_POLL_MS = 10;
 
 const { hash, hashKV } = Maintenance.method;
 
-export interface MaintenanceParts extends AlarmParts {
+export interface MaintenanceParts extends AlarmParts, SnapshotSource {
   readonly reads: ReadPath;
 }
 

@@ -70,7 +70,7 @@ export function memberChangeHandler<I extends DescMessage, O extends DescMessage
     const operation: WriteOperation<O> = {
       method,
       kind: "membership",
-      propose: (rpc, onOutcome) => change.propose(rpc, onOutcome),
+      propose: (rpc, onOutcome, retry) => change.propose(rpc, onOutcome, retry),
       describe: () => ({
         description: change.latest ? describeChange(change.latest) : "change the members",
       }),
@@ -107,7 +107,7 @@ class MemberChange {
     }
   }
 
-  propose(rpc: Rpc, done: (outcome: ProposalOutcome<null>) => void): void {
+  propose(rpc: Rpc, done: (outcome: ProposalOutcome<null>) => void, retry: () => void): void {
     if (rpc.over) return;
     const { role, leaderId } = this.#node.status();
     if (role !== "leader") return done({ kind: "refused", reason: "not-leader", leaderId });
@@ -121,7 +121,7 @@ class MemberChange {
         // Retry later: the silent voters will either respond to the next heartbeat or soon count as
         // inactive.
         const { loop, retryMs } = rpc.requests.host;
-        loop.after(retryMs, () => this.propose(rpc, done));
+        loop.after(retryMs, retry);
         return;
       }
       this.latest = planned.change;

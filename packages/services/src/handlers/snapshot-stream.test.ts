@@ -2,6 +2,7 @@
 import { Replica, type StateMachine } from "@raftarium/node";
 import { Status, type RpcError } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
+import { AccessGuard } from "../auth/guard.ts";
 import { SNAPSHOT_STREAMS_MAX, snapshotHandler } from "./snapshot-stream.ts";
 
 /** Serves backups at a follower of node 2, whose state machine stores its own state on disk. */
@@ -42,7 +43,9 @@ function serve(overrides: object = {}, requestHeaders: Record<string, string> = 
   }
   const hosted = { kind: "custom", node, machine, replica };
   const headers = { now: () => ({ clusterId: 1n, memberId: 1n, raftTerm: 1n }) };
-  const handler = snapshotHandler({ host: { loop, backup }, hosted, headers } as never);
+  const host = { loop, backup };
+  const guard = new AccessGuard(host as never, null);
+  const handler = snapshotHandler({ host, guard, hosted, headers } as never);
   const open = () => {
     const write = vi.fn<(response: unknown, onRead: () => void) => void>();
     const end = vi.fn<(error?: RpcError) => void>();

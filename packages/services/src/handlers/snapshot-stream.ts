@@ -5,9 +5,11 @@
 import { knob } from "@raftarium/bytes";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, type ServerStreamCall, type RpcError } from "@raftarium/protocol/rpc";
+import { Maintenance } from "@raftarium/protocol/etcd";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
 import { ALLOW_EXCLUDED_HEADER } from "@raftarium/protocol/headers";
 import { headerToWire } from "@raftarium/protocol/kv";
+import type { AccessGuard } from "../auth/guard.ts";
 import { exclusionErrorOf, failed } from "../base/errors.ts";
 import { divergenceText } from "../replica/reports.ts";
 import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
@@ -28,7 +30,10 @@ const IDLE_TIMEOUT_MS = 60_000;
 /** The limit on concurrent snapshots, each of which buffers chunks of several megabytes. */
 export const SNAPSHOT_STREAMS_MAX = knob("backup.snapshotStreamsMax", 4, [1]);
 
+const BACKUP_READ = { method: Maintenance.method.snapshot, permission: null, serializable: true };
+
 export interface SnapshotSource {
+  readonly guard: AccessGuard;
   readonly host: ServiceHost;
   readonly hosted: HostedStateMachine;
   readonly headers: ResponseHeaders;
@@ -43,8 +48,9 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
       if (active.size >= SNAPSHOT_STREAMS_MAX.value) return;
       waiting.delete(call);
       active.add(call);
-      whenCurrent(call, source.hosted, (refusal) => {
+      whenCurrent(call, source.hosted, (obstacle) => {
         if (call.cancelled) return;
+        const refusal = obstacle ?? source.guard.checkRead(BACKUP_READ, call);
         if (refusal === null) return send(call, source, () => finish(call));
         call.end(refusal);
         finish(call);

@@ -48,7 +48,7 @@ export interface WatchServiceParts {
   readonly host: ServiceHost;
   readonly headers: ResponseHeaders;
   readonly writes: Pick<WritePath, "acknowledged">;
-  readonly requests: Pick<RpcTracker, "scheduler" | "authenticator">;
+  readonly requests: Pick<RpcTracker, "scheduler" | "authenticator" | "guard">;
   readonly streamBudget: StreamBudget;
   readonly staleNode: StaleNodeCheck;
 }
@@ -63,11 +63,6 @@ export class WatchService {
   };
   readonly #timers: readonly Cancel[];
   readonly #unfollow: () => void;
-  /**
-   * The auth store revision at which the watches' permissions were last checked, or 0 if auth is
-   * disabled.
-   */
-  #checkedRevision = 0;
   #isNotifying = false;
 
   constructor(parts: WatchServiceParts) {
@@ -79,10 +74,10 @@ export class WatchService {
     this.watches = watches;
     const memory = new WatchMemory(host.watchSettings);
     const streamParts = { ...parts, watches, memory, encoder: new WatchResponseEncoder() };
-    this.#unfollow = hosted.node.follow(() => {
-      this.#checkPermissions();
-      watches.advance();
+    requests.guard.onChange(() => {
+      for (const call of this.#calls.values()) call.checkPermissions();
     });
+    this.#unfollow = hosted.node.follow(() => watches.advance());
     this.handlers = {
       watch: (call) => {
         const { peer } = call.caller;
@@ -129,15 +124,6 @@ export class WatchService {
       yield;
     }
     this.#isNotifying = false;
-  }
-
-  /** Checks the watches' permissions after an auth change, before any later write is delivered. */
-  #checkPermissions(): void {
-    const { isEnabled, revision } = this.#parts.hosted.machine.users();
-    const checked = isEnabled ? revision : 0;
-    if (checked === this.#checkedRevision) return;
-    this.#checkedRevision = checked;
-    for (const call of this.#calls.values()) call.checkPermissions();
   }
 
   #endIfExcluded(): void {
@@ -201,6 +187,7 @@ class WatchCallAdapter {
     const account = parts.streamBudget.open(call);
     const sender = senderTo(call, account, parts, () => this.#onRead());
     this.stream = new parts.host.components.WatchStream(parts.watches, sender, clientOf(call));
+    this.stream.setPaused(parts.requests.guard.mustWait(call));
     this.#call = call;
     this.#parts = parts;
     this.#account = account;
@@ -241,13 +228,14 @@ class WatchCallAdapter {
 
   /** Applies a change of users, roles or the auth status to the open watches. */
   checkPermissions(): void {
-    const { authenticator } = this.#parts.requests;
-    const principal = authenticator.principalOfOpenWatches(this.#call);
+    const { authenticator, guard } = this.#parts.requests;
+    const principal = authenticator.principalOfOpenStream(this.#call);
     if (principal === null) return this.end(LOGIN_REQUIRED);
     this.stream.cancelDenied(
       (range) =>
         authenticator.authorizePrincipal(principal, { kind: "range", ...range })?.details ?? null,
     );
+    this.stream.setPaused(guard.mustWait(this.#call));
   }
 
   end(reason: RpcError): void {

@@ -2,23 +2,16 @@
  * The read path: linearizable reads wait for ReadIndex, and serializable reads use the local state.
  */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
-import type { GuardedRequest } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
 import type { Chunks, RpcError, Call, Respond } from "@raftarium/protocol/rpc";
+import { NOT_CAUGHT_UP, type GuardedRead } from "../auth/guard.ts";
 import { Rpc, type RpcTracker } from "./request.ts";
 import type { WritePath } from "./writes.ts";
 
 type ReadResult<Response> = Response | Chunks | RpcError;
 
-export interface ReadOperation<Response> {
+export interface ReadOperation<Response> extends GuardedRead {
   readonly method: DescMethodUnary;
-  /** The permission that the caller needs when the read executes, or null if it needs none. */
-  readonly permission: GuardedRequest | null;
-  /**
-   * True if the read is served from local state, and so waits only for the writes that this node
-   * has acknowledged.
-   */
-  readonly serializable: boolean;
   describe(): string;
   /** Returns the key of a single-key read, formatted for display. Other reads have none. */
   key?(): string | undefined;
@@ -61,9 +54,11 @@ export class ReadPath {
     request.whenWritable(() => {
       this.#requests.longReads.read(
         request,
-        () =>
-          (read.permission === null ? null : request.authorize(read.permission)) ?? read.execute(),
-        (result) => request.respond(result),
+        () => this.#requests.guard.checkRead(read, request.call) ?? read.execute(),
+        (result) => {
+          if (result !== NOT_CAUGHT_UP) return request.respond(result);
+          this.#writes.dispatcher.retry(request, NOT_CAUGHT_UP, () => this.#execute(read, request));
+        },
       );
     });
   }

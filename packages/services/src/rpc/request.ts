@@ -12,7 +12,7 @@ import {
   statusName,
 } from "@raftarium/protocol/rpc";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
-import { RESPONSE_BYTES_MAX, type GuardedRequest, type Principal } from "@raftarium/kv";
+import { RESPONSE_BYTES_MAX, type Principal } from "@raftarium/kv";
 import { LongReadLimiter, OpenRequest, RequestTracker, isSteps } from "@raftarium/node";
 import type {
   CooperativeScheduler,
@@ -38,6 +38,7 @@ import {
 } from "@raftarium/protocol/headers";
 import { clientOf, formatClientHeader } from "./client-info.ts";
 import { indeterminateErrorOf, requestEndOf, failed, failureOf, unknown } from "../base/errors.ts";
+import type { AccessGuard } from "../auth/guard.ts";
 import type { Authenticator } from "../auth/principals.ts";
 import type { ServiceHost } from "./host.ts";
 import { Backpressure } from "./backpressure.ts";
@@ -54,19 +55,17 @@ export class RpcTracker extends RequestTracker<RpcError> {
   readonly scheduler: CooperativeScheduler;
   readonly longReads: LongReadLimiter;
   readonly observe: (body: ObservationBody) => void;
+  readonly guard: AccessGuard;
   readonly authenticator: Authenticator;
   /** Cancels the next timeout check. It is null if no request is open. */
   #cancelSweep: Cancel | null = null;
 
-  constructor(
-    host: ServiceHost,
-    authenticator: Authenticator,
-    observe: (body: ObservationBody) => void,
-  ) {
+  constructor(host: ServiceHost, guard: AccessGuard, observe: (body: ObservationBody) => void) {
     super(host, host.loop.nowMs());
     this.scheduler = new host.components.CooperativeScheduler(host.loop);
     this.longReads = new LongReadLimiter(this.scheduler);
-    this.authenticator = authenticator;
+    this.guard = guard;
+    this.authenticator = guard.authenticator;
     this.observe = observe;
     this.backpressure = new Backpressure(host.backpressureLimits, host.loop);
   }
@@ -171,13 +170,6 @@ export class Rpc extends OpenRequest<RpcError> {
   /** The caller's principal, or an error if its credentials are invalid. */
   get principal(): Principal | RpcError {
     return this.requests.authenticator.authenticate(this.call);
-  }
-
-  /**
-   * Returns the error to fail the request with, or null if the caller currently has the permission.
-   */
-  authorize(operation: GuardedRequest): RpcError | null {
-    return this.requests.authenticator.authorize(this.call, operation);
   }
 
   /** Returns the headers to send with the request when it is forwarded. */

@@ -1,0 +1,163 @@
+/**
+ * Enforces the table in permissions.ts. A node knows only the rules that it has applied, so the
+ * check on arrival is not enough. This class keeps the three guarantees of SECURITY.md:
+ *
+ * 1. A caller whom an acknowledged change excludes starts nothing that takes effect, and reads no
+ *    later data. A command is authorized when it is applied, every other write by
+ *    `createLeaderCheck`, and a read by `checkRead` against the state that it reads.
+ * 2. A restarted or joining node does not answer from its store under older rules (`mustWait`).
+ * 3. An open stream is checked again after each auth change (`onChange`).
+ */
+import type { DescMethod, DescService } from "@bufbuild/protobuf";
+import type { GuardedRequest } from "@raftarium/kv";
+import { Status, handlerOf, toRpcError } from "@raftarium/protocol/rpc";
+import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
+import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
+import { failed } from "../base/errors.ts";
+import { pollUntil } from "../base/event-loop.ts";
+import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import { authRequirementOf, findRecheck, type AuthRequirement } from "./permissions.ts";
+import { Authenticator } from "./principals.ts";
+import { AuthTracker } from "./tracker.ts";
+
+/** A check returns this if it must be repeated later. A call gets it at its timeout. */
+export const NOT_CAUGHT_UP = failed(
+  Status.UNAVAILABLE,
+  "raftarium: cannot check permissions, because this node has not caught up; " +
+    "try again, or use another endpoint",
+);
+
+export interface GuardedRead {
+  readonly method: DescMethod;
+  /** The permission that the caller needs, or null for the method's entry in permissions.ts. */
+  readonly permission: GuardedRequest | null;
+  /** True if the read is served from local state, without a read index. */
+  readonly serializable: boolean;
+}
+
+/** Returns null if the leader may act now, and otherwise `NOT_CAUGHT_UP` or the refusal. */
+export type LeaderCheck = () => RpcError | null;
+
+export class AccessGuard {
+  readonly authenticator: Authenticator;
+  readonly #host: ServiceHost;
+  /** Null for a custom state machine, which has no users. */
+  readonly #kv: { readonly node: HostedKv["node"]; readonly tracker: AuthTracker } | null;
+
+  constructor(host: ServiceHost, hosted: HostedKv | null) {
+    this.#host = host;
+    this.#kv = hosted && { node: hosted.node, tracker: new AuthTracker(hosted) };
+    this.authenticator = new Authenticator(hosted?.machine ?? null, host, this.#kv?.tracker);
+  }
+
+  /** Returns handlers that check each call on arrival, and again as its method's `Recheck` says. */
+  wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
+    const entries = service.methods.map((method): [string, AnyHandler] => {
+      const [requirementOf, recheck] = [authRequirementOf(method), findRecheck(method)];
+      const unchecked = handlerOf(handlers, method);
+      const handle = recheck === "leader" ? this.#withLeaderCheck(method, unchecked) : unchecked;
+      const checked: AnyHandler = (call, done) => {
+        const requirement = requirementOf(call.request);
+        const refusal = this.#authorize(requirement, call);
+        if (refusal !== null) throw refusal;
+        if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
+        handle(call, done);
+      };
+      return [method.localName, checked];
+    });
+    return Object.fromEntries(entries) as unknown as ServiceHandlers<S>;
+  }
+
+  /** Returns null if a read may take its data now, and otherwise `NOT_CAUGHT_UP` or the refusal. */
+  checkRead({ method, permission, serializable }: GuardedRead, call: Call): RpcError | null {
+    if (serializable && this.#kv?.tracker.isReady === false && findRecheck(method) !== "never") {
+      this.#kv.tracker.refresh();
+      // A node without a log has nothing to reveal.
+      if (this.mustWait(call) && this.#kv.node.status().lastIndex > 0) return NOT_CAUGHT_UP;
+    }
+    if (permission === null) return this.#authorizeAgain(method, call);
+    return this.authenticator.authorize(call, permission);
+  }
+
+  /** Returns true while the call must get no data from the store. `onChange` reports the end. */
+  mustWait(call: Call): boolean {
+    return this.#kv?.tracker.isReady === false && !this.authenticator.isOperator(call);
+  }
+
+  /**
+   * Returns the check for a write whose log entry, if any, is not authorized when it is applied. A
+   * leader's log has every acknowledged change, although its commit index may be stale. Returns
+   * null if the method is not checked on arrival, so that its handler has to authorize it.
+   */
+  createLeaderCheck(method: DescMethod, call: Call): LeaderCheck | null {
+    if (this.#kv === null || findRecheck(method) === null) return null;
+    const { node, tracker } = this.#kv;
+    // The index is fixed for each term, so that a series of changes cannot starve the call.
+    let awaited = { term: -1, index: 0 };
+    return () => {
+      const { term } = node.basicStatus();
+      if (term !== awaited.term) awaited = { term, index: tracker.findLastChange(Infinity) };
+      const isEarly = tracker.appliedIndex < awaited.index && !this.authenticator.isOperator(call);
+      return isEarly ? NOT_CAUGHT_UP : this.#authorizeAgain(method, call);
+    };
+  }
+
+  /**
+   * Calls `listener` when the rules or `mustWait` have changed, before the node's other listeners
+   * see the applied entries. Returns a function that unsubscribes.
+   */
+  onChange(listener: () => void): () => void {
+    const listeners = this.#kv?.tracker.listeners.add(listener);
+    return () => void listeners?.delete(listener);
+  }
+
+  close(): void {
+    this.#kv?.tracker.close();
+  }
+
+  #authorize(kind: AuthRequirement, call: Call): RpcError | null {
+    if (kind === "none" || kind === "per-key") return null;
+    return this.authenticator.authorize(call, { kind });
+  }
+
+  #authorizeAgain(method: DescMethod, call: Call): RpcError | null {
+    this.authenticator.forgetToken(call);
+    return this.#authorize(authRequirementOf(method)(call.request), call);
+  }
+
+  /** Delays a unary handler until the leader check passes. Other nodes leave the answer to it. */
+  #withLeaderCheck(method: DescMethod, handle: AnyHandler): AnyHandler {
+    return (call, done) => {
+      const check = this.createLeaderCheck(method, call);
+      const refusalNow = (): RpcError | null =>
+        check !== null && this.#kv!.node.basicStatus().role === "leader" ? check() : null;
+      const { loop, retryMs: intervalMs, requestTimeoutMs } = this.#host;
+      const limits = { intervalMs, deadlineMs: loop.nowMs() + requestTimeoutMs() };
+      const isOver = (): boolean => call.cancelled || refusalNow() !== NOT_CAUGHT_UP;
+      pollUntil(loop, limits, isOver, () => {
+        const refusal = call.cancelled ? NOT_CAUGHT_UP : refusalNow();
+        if (refusal !== null) return done(refusal);
+        try {
+          handle(call, done);
+        } catch (error) {
+          done(toRpcError(error));
+        }
+      });
+    };
+  }
+
+  #endWhenExcluded(kind: AuthRequirement, call: ServerStreamCall): void {
+    if (kind !== "user" && kind !== "root") return;
+    const { authenticator } = this;
+    const check = (): void => {
+      const principal = authenticator.principalOfOpenStream(call);
+      const refusal =
+        principal === null
+          ? authenticator.authorize(call, { kind })
+          : authenticator.authorizePrincipal(principal, { kind });
+      // Later entries of a replay may allow the call again.
+      if (refusal !== null) call.end(this.mustWait(call) ? NOT_CAUGHT_UP : refusal);
+    };
+    call.onClose(this.onChange(check));
+  }
+}
