@@ -11,6 +11,7 @@ test.each([
   ["known", [], MUTANTS.length],
   ["blind", ["--blind"], 29],
   ["blind node", ["--ordinary", "--bugs", join(import.meta.dirname, "blind-node.json")], 30],
+  ["permission", ["--ordinary", "--bugs", join(import.meta.dirname, "permissions.json")], 10],
 ])("the patches of the %s mutants still match the source", (_, args, count) => {
   const { chosen } = readOptions(args);
   expect(chosen).toHaveLength(count);

@@ -13,7 +13,7 @@ const CALM = {
   syncJitterUs: 1000,
   snapshotReadUsMax: 0,
 };
-const SEEDS_MAX = 60;
+const SEEDS_MAX = 150;
 
 function run(seed: number, options: Partial<SimulationOptions>) {
   return simulate({
@@ -38,6 +38,7 @@ test("every script completes in a cluster without faults", () => {
     "RangeStream at",
     "is not provided",
     "not confirmed",
+    ...["heal", "elect", "restart", "join"].map((situation) => `excludes a client: ${situation}`),
     "lock after the partition",
     "lock after the outage",
     "lock after the pause",

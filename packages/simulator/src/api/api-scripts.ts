@@ -11,6 +11,7 @@ import { onceAt } from "../clients/virtual-client.ts";
 import { Abandoned, AS_OPERATOR, ApiClient } from "./api-client.ts";
 import { authScript } from "./auth-script.ts";
 import { embeddedScript, libraryScript, shutdownScript } from "./client-scripts.ts";
+import { exclusionScript } from "./exclusion-script.ts";
 import { electionScript, leaseScript, lockScript, oldReleaseScript } from "./lease-scripts.ts";
 import { membershipScript } from "./membership-script.ts";
 import {
@@ -40,7 +41,16 @@ const INDEPENDENT_SCRIPTS = [
   sessionScript,
 ];
 /** These scripts affect the whole cluster. */
-const FINAL_SCRIPTS = [authScript, authScript, partitionScript, quotaScript, membershipScript];
+const FINAL_SCRIPTS = [
+  authScript,
+  authScript,
+  exclusionScript,
+  exclusionScript,
+  exclusionScript,
+  partitionScript,
+  quotaScript,
+  membershipScript,
+];
 /** These scripts stop nodes themselves, and another fault could restart one too early. */
 const FAULT_SCRIPTS = [shutdownScript, waiterScript, waiterScript];
 /** The faults that leave the membership and the free space to the scripts. */
