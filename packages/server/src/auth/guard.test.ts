@@ -30,6 +30,7 @@ const change = (request: Omit<AuthRequest, "kind">) =>
   asCluster(encodeCommand({ kind: "users", ...request }));
 const put = (value: string) => asCluster(encodePut(key, bytesOf(value)));
 const ENABLE = change({ action: "enable", secret: "first" });
+const REPLACE_KEY = [change({ action: "disable" }), change({ action: "enable", secret: "second" })];
 const SETUP = [
   put("old"),
   ...["root", "ann"].flatMap((user) => [
@@ -181,6 +182,14 @@ test("a follower checks a backup against the rules of the state that it would se
   expect(await Promise.all(backups)).toEqual([NO_USER, ""]);
 });
 
+test("a follower refuses a backup to a token whose key is replaced while it catches up", async () => {
+  await using node = await start([...SETUP, ENABLE], REPLACE_KEY, { leaderId: 2 });
+  const backup = errorOf(node, Maintenance.method.snapshot, {}, logIn("root"));
+  await received(node);
+  node.catchUp();
+  expect(await backup).toBe(INVALID_TOKEN);
+});
+
 test("a replay holds local reads and watch events until it has applied its auth changes", async () => {
   await using node = await start(SETUP, [ENABLE, put("new")], REPLAYING);
   const root = logIn("root");
@@ -244,13 +253,12 @@ test("a watch with an old password does not survive its change in a replay", asy
 });
 
 test("a replay accepts no token of a key that its later entries replace", async () => {
-  const log = [change({ action: "disable" }), change({ action: "enable", secret: "second" })];
-  await using node = await start([...SETUP, ENABLE], log, { knowsCommit: true });
+  await using node = await start([...SETUP, ENABLE], REPLACE_KEY, { knowsCommit: true });
   const write = errorOf(node, KV.method.put, { key }, logIn("root"));
   await received(node);
   node.catchUp();
   expect(await write).toBe(INVALID_TOKEN);
-  const root = logIn("root", [...SETUP, ENABLE, ...log]);
+  const root = logIn("root", [...SETUP, ENABLE, ...REPLACE_KEY]);
   expect(await errorOf(node, Auth.method.userList, {}, root)).toBe("");
 });
 
