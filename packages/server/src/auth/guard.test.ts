@@ -47,9 +47,9 @@ function withHeader(name: string, value: string) {
 
 /** Returns the credentials that a user gets from a node with this log. */
 function logIn(name: string, log: readonly Uint8Array[] = [...SETUP, ENABLE]) {
-  const { machine, unapplied, catchUp } = createScriptedNode(1);
-  unapplied.push(...log);
-  catchUp();
+  const node = createScriptedNode(1);
+  for (const command of log) node.applyNext(command);
+  const { machine } = node;
   const issuer = new Authenticator(machine, { crypto: createCryptography(), loop: NODE_LOOP });
   return withHeader(TOKEN_HEADER, issuer.issueToken(machine.users().get(name)!));
 }
@@ -149,7 +149,7 @@ test("a new leader serves root once it has applied `auth enable`, and gives it a
 test("a call that times out at a leader with unapplied changes fails definitely", async () => {
   await using node = await start(SETUP, [ENABLE], {}, { requestTimeoutMs: () => 50 });
   for (const method of [Cluster.method.memberRemove, Maintenance.method.moveLeader]) {
-    const call = callUnary(node.client, method as never, { ID: 3n, targetID: 2n } as never);
+    const call = callUnary(node.client, method as never, { ID: 3n, targetID: 2n });
     expect(await rejectionOf(call)).toMatch(/^UNAVAILABLE, failed: .* has not caught up/);
   }
 });
@@ -277,7 +277,7 @@ async function startObserved(...args: Parameters<typeof start>) {
     ends.push(vi.spyOn(call, "end"));
     call.write({});
   };
-  node.services.serve(ObserverService, { observe, getProcess() {} } as never);
+  node.services.serve(ObserverService, { observe, getProcess() {} });
   return Object.assign(node, { ends });
 }
 
