@@ -10,7 +10,7 @@ import { BYTES_PER_WORK_UNIT, WORK_UNITS_PER_READ, WorkBudget, type Steps } from
 import { containsKey, eventsOfKey, sizeOfEvent, visitEvents, type KvEvent } from "./events.ts";
 import { FifoSet } from "./fifo-set.ts";
 import { SharedCompactionHold } from "./shared-hold.ts";
-import type { Watcher } from "./watcher.ts";
+import type { Watcher, WatchListener } from "./watcher.ts";
 
 /** Target size of a batch of events. A batch exceeds it to finish its last revision. */
 export const CATCH_UP_BATCH_BYTES = knob("watch.catchUpBatchBytes", 256 * 1024, [40, 300]);
@@ -34,6 +34,8 @@ interface Backlog {
   /** The number of watches, including one whose batch is being built. */
   size: number;
   readonly holds: Set<SharedCompactionHold>;
+  /** A listener that had `keepsHistory` when it fell behind, or null. */
+  keeper: WatchListener | null;
 }
 
 export class WatchCatchUp {
@@ -60,12 +62,13 @@ export class WatchCatchUp {
     const { owner } = watch;
     let backlog = this.#backlogs.get(owner);
     if (backlog === undefined) {
-      backlog = { owner, queue: new FifoSet(), size: 0, holds: new Set() };
+      backlog = { owner, queue: new FifoSet(), size: 0, holds: new Set(), keeper: null };
       this.#backlogs.set(owner, backlog);
     }
     backlog.queue.add(watch);
     backlog.size += 1;
-    if (isSlow(watch)) return;
+    if (isSlow(watch.listener)) return;
+    if (watch.listener.keepsHistory === true) backlog.keeper = watch.listener;
     watch.hold = hold;
     if (hold !== null && !backlog.holds.has(hold)) backlog.holds.add(hold.share());
     this.resume(owner);
@@ -91,13 +94,19 @@ export class WatchCatchUp {
     this.#ports.run(this.#serveBacklogs());
   }
 
+  /** Releases the history of owners that no longer keep it, and that get no turn because they are full. */
+  releaseKeptHistory(): void {
+    for (const backlog of this.#backlogs.values())
+      if (backlog.keeper !== null && isSlow(backlog.keeper)) releaseHolds(backlog);
+  }
+
   *#serveBacklogs(): Steps<void> {
     const budget = new WorkBudget();
     for (let backlog = this.#ready.shift(); backlog !== undefined; backlog = this.#ready.shift()) {
       const watch = backlog.queue.shift()!;
       if (watch.listener.isFull) {
         // History is not retained for a slow client, so a compaction may cancel its watches.
-        if (isSlow(watch)) releaseHolds(backlog);
+        if (isSlow(watch.listener)) releaseHolds(backlog);
         backlog.queue.add(watch);
       } else {
         yield* this.#takeTurn(watch, backlog, budget);
@@ -174,8 +183,8 @@ export class WatchCatchUp {
   }
 }
 
-function isSlow({ listener }: Watcher): boolean {
-  return listener.isFull && listener.isPaused !== true;
+function isSlow({ isFull, keepsHistory }: WatchListener): boolean {
+  return isFull && keepsHistory !== true;
 }
 
 function releaseHolds({ holds }: Backlog): void {

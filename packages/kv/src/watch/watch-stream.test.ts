@@ -10,18 +10,23 @@ import { Watches } from "./watches.ts";
 const key = bytesOf("watched");
 
 /** Opens a stream on a store at revision 1. `write` advances the store by one revision. */
-function openStream() {
+function openStream(eventBytes = 0) {
   const machine = createKv();
   const watches = new Watches(machine.store, (steps) => runToCompletion(steps));
   const notices: WatchNotice[] = [];
   const order: string[] = [];
+  /** Each function reports that the client has read one response with events. */
+  const unread: (() => void)[] = [];
   const stream = new WatchStream(watches, {
-    begin: () => ({ length: 0, add: () => undefined }),
+    begin: () => ({ length: eventBytes, add: () => undefined }),
     send: (notice) => {
       notices.push(notice);
       order.push(notice.created === true ? "created" : "progress");
     },
-    sendEvents: () => void order.push("events"),
+    sendEvents(_watchId, _events, _isFragment, onConsumed) {
+      order.push("events");
+      unread.push(onConsumed);
+    },
   });
   const write = (): void => {
     apply(machine, put("other", "1"));
@@ -31,7 +36,7 @@ function openStream() {
     notices
       .filter(({ created, canceled }) => !created && !canceled)
       .map(({ revision }) => revision);
-  return { machine, stream, notices, order, write, progress };
+  return { machine, stream, notices, order, unread, write, progress };
 }
 
 test("a progress request is answered once the store reaches the start revision of every watch", () => {
@@ -155,4 +160,46 @@ test.each([
   stream.setPaused(false);
   expect(notices).toHaveLength(1);
   expect(stream.sent.count).toBe(startRevision === 0 ? 2 : 3);
+});
+
+/** Resumes a stream whose withheld events are compacted, and need several responses that each fill it. */
+function resumeWithBacklog() {
+  const opened = openStream(2 ** 20);
+  const { machine, stream, write } = opened;
+  stream.setPaused(true);
+  stream.create({ key });
+  for (let count = 0; count < 10; count += 1) {
+    apply(machine, put("watched", "v".repeat(100_000)));
+    write();
+  }
+  const compact = (): void => {
+    apply(machine, { kind: "compact", revision: machine.stats().revision });
+    write();
+  };
+  compact();
+  stream.sent = { count: 0, last: null };
+  stream.setPaused(false);
+  return { ...opened, compact };
+}
+
+test("a resumed watch receives its whole backlog, although the burst fills its client", () => {
+  const { stream, notices, unread } = resumeWithBacklog();
+  expect(stream.sent!.count).toBeLessThan(10);
+  while (unread.length > 0) unread.shift()!();
+  expect([stream.sent!.count, notices.length]).toEqual([10, 1]);
+});
+
+test("a resumed watch whose client does not read loses its backlog at the next compaction", () => {
+  const { notices, unread, compact } = resumeWithBacklog();
+  compact();
+  unread.shift()!();
+  expect(notices.at(-1)).toMatchObject({ canceled: true, compactRevision: 22n });
+});
+
+test("a paused stream sends progress notifications for a watch without withheld events", () => {
+  const { stream, progress } = openStream();
+  stream.setPaused(true);
+  stream.create({ key, progressNotify: true });
+  stream.notifyProgress();
+  expect(progress()).toEqual([1]);
 });

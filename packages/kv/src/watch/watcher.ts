@@ -23,10 +23,10 @@ export interface WatchListener {
   /** True while the owner applies backpressure. Call `Watches.resume` when it becomes false. */
   readonly isFull: boolean;
   /**
-   * True while the node withholds the events. `isFull` is then true too, but the client is not slow,
-   * so the events are kept from being pruned.
+   * True if undelivered events are kept from being pruned although the owner is full, because the
+   * node has withheld them.
    */
-  readonly isPaused?: boolean;
+  readonly keepsHistory?: boolean;
   /** Adds an event. The events of one revision are consecutive and never separated by `flush`. */
   add(event: KvEvent): void;
   /**
