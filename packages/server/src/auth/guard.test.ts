@@ -182,12 +182,14 @@ test("a follower checks a backup against the rules of the state that it would se
   expect(await Promise.all(backups)).toEqual([NO_USER, ""]);
 });
 
-test("a follower refuses a backup to a token whose key is replaced while it catches up", async () => {
+test("a follower refuses a token whose key is replaced while it catches up", async () => {
   await using node = await start([...SETUP, ENABLE], REPLACE_KEY, { leaderId: 2 });
-  const backup = errorOf(node, Maintenance.method.snapshot, {}, logIn("root"));
+  const errors = [Maintenance.method.snapshot, Auth.method.userList].map((method) =>
+    errorOf(node, method, {}, logIn("root")),
+  );
   await received(node);
   node.catchUp();
-  expect(await backup).toBe(INVALID_TOKEN);
+  expect(await Promise.all(errors)).toEqual([INVALID_TOKEN, INVALID_TOKEN]);
 });
 
 test("a replay holds local reads and watch events until it has applied its auth changes", async () => {

@@ -29,7 +29,7 @@ export const NOT_CAUGHT_UP = failed(
 
 export interface GuardedRead {
   readonly method: DescMethod;
-  /** The permission that the caller needs, or null for the method's entry in permissions.ts. */
+  /** The permission that the caller needs beyond the method's entry in permissions.ts, or null. */
   readonly permission: GuardedRequest | null;
   /** True if the read is served from local state, without a read index. */
   readonly serializable: boolean;
@@ -70,13 +70,16 @@ export class AccessGuard {
 
   /** Returns null if a read may take its data now, and otherwise `NOT_CAUGHT_UP` or the refusal. */
   checkRead({ method, permission, serializable }: GuardedRead, call: Call): RpcError | null {
-    if (serializable && this.#kv?.tracker.isReady === false && findRecheck(method) !== "never") {
-      this.#kv.tracker.refresh();
+    if (this.#kv === null) return null;
+    const { node, tracker } = this.#kv;
+    const recheck = findRecheck(method);
+    if (serializable && !tracker.isReady && recheck !== "never") {
+      tracker.refresh();
       // A node without a log has nothing to reveal.
-      if (this.mustWait(call) && this.#kv.node.status().lastIndex > 0) return NOT_CAUGHT_UP;
+      if (this.mustWait(call) && node.status().lastIndex > 0) return NOT_CAUGHT_UP;
     }
-    if (permission === null) return this.#authorizeAgain(method, call);
-    return this.authenticator.authorize(call, permission);
+    const refusal = recheck === null ? null : this.#authorizeAgain(method, call);
+    return refusal ?? (permission && this.authenticator.authorize(call, permission));
   }
 
   /** Returns true while the call must get no data from the store. `onChange` reports the end. */
