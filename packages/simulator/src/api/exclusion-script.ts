@@ -22,8 +22,10 @@ type Exclude = (options?: StepOptions) => Coroutine<ExcludedClient>;
 export function* exclusionScript(api: ApiClient): Coroutine {
   const { rng, fleet, log } = api.run;
   const change = rng.pick(["enable", "revoke", "delete", "password", "key"] as const);
-  const scenarios = fleet.all.length < 3 ? { restart, join } : { heal, elect, restart, join };
-  const [situation, scenario] = rng.pick(Object.entries(scenarios));
+  const scenarios = { restart, join, heal, elect };
+  // A new leader is behind only for a moment, so it gets more seeds.
+  const withMajority = fleet.all.length < 3 ? [] : (["heal", "elect", "elect"] as const);
+  const situation = rng.pick(["restart", "join", ...withMajority] as const);
   log?.(`script excludes a client: ${situation}, ${change}`);
   yield* write(api);
   for (const user of ["root", name]) {
@@ -51,7 +53,7 @@ export function* exclusionScript(api: ApiClient): Coroutine {
     }));
   }
   try {
-    yield* scenario(api, exclude);
+    yield* scenarios[situation](api, exclude);
     yield* write(api);
     // A call whose outcome is unknown may have taken effect too.
     const { members } = yield* api.call(Cluster.method.memberList, { linearizable: true });
