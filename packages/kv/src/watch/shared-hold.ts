@@ -6,14 +6,13 @@ import type { Store } from "../mvcc/store.ts";
 
 export class SharedCompactionHold {
   readonly from: number;
-  readonly #store: Store;
-  readonly #release: () => void;
+  /** Null after the last release, so that a waiting watch does not retain a replaced store. */
+  #held: { readonly store: Store; readonly release: () => void } | null;
   #referenceCount = 1;
 
   constructor(store: Store) {
-    this.#store = store;
     this.from = store.compactedRevision;
-    this.#release = store.hold();
+    this.#held = { store, release: store.hold() };
   }
 
   /**
@@ -21,7 +20,7 @@ export class SharedCompactionHold {
    * holds then return false.
    */
   isOf(store: Store): boolean {
-    return store === this.#store;
+    return store === this.#held?.store;
   }
 
   share(): this {
@@ -31,6 +30,8 @@ export class SharedCompactionHold {
 
   release(): void {
     this.#referenceCount -= 1;
-    if (this.#referenceCount === 0) this.#release();
+    if (this.#referenceCount > 0) return;
+    this.#held?.release();
+    this.#held = null;
   }
 }
