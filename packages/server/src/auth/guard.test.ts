@@ -6,7 +6,7 @@ import { bytesOf, encodeCommand, encodePut, textOf, type AuthRequest } from "@ra
 import { encodeOpenSession, withSessionOwner } from "@raftarium/node";
 import { Auth, Cluster, KV, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import type { WatchResponse } from "@raftarium/protocol/etcd";
-import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
+import { FORWARDED_HEADER, OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, TokenService } from "@raftarium/protocol/machine";
 import { ObserverService } from "@raftarium/protocol/observer";
 import type { ServerStreamCall } from "@raftarium/protocol/rpc";
@@ -190,6 +190,24 @@ test("a follower refuses a token whose key is replaced while it catches up", asy
   await received(node);
   node.catchUp();
   expect(await Promise.all(errors)).toEqual([INVALID_TOKEN, INVALID_TOKEN]);
+});
+
+test("a write that waits for a leader loses a login whose key is replaced meanwhile", async () => {
+  await using node = await start([...SETUP, ENABLE], [], { leaderId: null });
+  const write = errorOf(node, KV.method.put, { key }, logIn("root"));
+  await received(node);
+  for (const command of REPLACE_KEY) node.applyNext(command);
+  await expect.poll(() => node.proposalCount).toBeGreaterThan(2);
+  node.leaderId = 1;
+  expect(await write).toBe(NO_USER);
+});
+
+test("a replay asks a peer to retry the forwarded calls that its outdated rules refuse", async () => {
+  await using node = await start([...SETUP, ENABLE], REPLACE_KEY, REPLAYING);
+  const options = logIn("root", [...SETUP, ENABLE, ...REPLACE_KEY]);
+  options.metadata.set(FORWARDED_HEADER, "2");
+  for (const method of [KV.method.put, Auth.method.authEnable])
+    expect(await errorOf(node, method, { key }, options)).toContain("has not caught up");
 });
 
 test("a replay holds local reads and watch events until it has applied its auth changes", async () => {

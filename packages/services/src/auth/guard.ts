@@ -10,6 +10,7 @@
  */
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import type { GuardedRequest } from "@raftarium/kv";
+import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
 import { Status, handlerOf, toRpcError } from "@raftarium/protocol/rpc";
 import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
 import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
@@ -59,13 +60,19 @@ export class AccessGuard {
       const checked: AnyHandler = (call, done) => {
         const requirement = requirementOf(call.request);
         const refusal = this.#authorize(requirement, call);
-        if (refusal !== null) throw refusal;
+        if (refusal !== null) throw this.toArrivalError(refusal, call);
         if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
         handle(call, done);
       };
       return [method.localName, checked];
     });
     return Object.fromEntries(entries) as unknown as ServiceHandlers<S>;
+  }
+
+  /** Lets a peer retry a forwarded call that the outdated rules of a replay have refused. */
+  toArrivalError(refusal: RpcError, call: Call): RpcError {
+    const isForwarded = call.caller.header(FORWARDED_HEADER) !== undefined;
+    return isForwarded && this.mustWait(call) ? NOT_CAUGHT_UP : refusal;
   }
 
   /** Returns null if a read may take its data now, and otherwise `NOT_CAUGHT_UP` or the refusal. */

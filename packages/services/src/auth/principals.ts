@@ -62,6 +62,10 @@ export class Authenticator {
     );
   }
 
+  get signingKey(): string {
+    return this.#machine?.users().secret ?? "";
+  }
+
   authenticate(call: CallWithCredentials): Principal | RpcError {
     if (this.#machine?.users().isEnabled !== true) return "nobody";
     const cached = this.#principals.get(call.caller);
@@ -134,8 +138,10 @@ export class Authenticator {
   /**
    * Returns the token to send with a forwarded call, or undefined if the call has no credentials.
    */
-  forwardingToken(call: CallWithCredentials): string | undefined {
-    const principal = this.authenticate(call);
+  forwardingToken(
+    call: CallWithCredentials,
+    principal: Principal | RpcError = this.authenticate(call),
+  ): string | undefined {
     // Forward the client's original token, because this node may not yet know that auth is enabled.
     if (principal instanceof RpcError || principal === "nobody") return tokenIn(call);
     return this.tokens.signForForwarding(principal);

@@ -144,6 +144,8 @@ export class Rpc extends OpenRequest<RpcError> {
   readonly call: Call;
   readonly #done: Respond<never>;
   #isBackpressured = false;
+  /** The token signing key at the first use of `principal`. */
+  #signingKey: string | undefined;
 
   constructor(requests: RpcTracker, method: DescMethodUnary, call: Call, done: Respond<never>) {
     super(requests, metadataOf(call, requests.host.loop));
@@ -167,15 +169,21 @@ export class Rpc extends OpenRequest<RpcError> {
     return client.agent === PLAYGROUND_AGENT ? undefined : client;
   }
 
-  /** The caller's principal, or an error if its credentials are invalid. */
+  /**
+   * The caller's principal, or an error if its credentials are invalid. A token is verified again if
+   * the signing key is replaced while this request waits, as it may at a lagging node.
+   */
   get principal(): Principal | RpcError {
-    return this.requests.authenticator.authenticate(this.call);
+    const { authenticator } = this.requests;
+    const { signingKey } = authenticator;
+    if (signingKey !== (this.#signingKey ??= signingKey)) authenticator.forgetToken(this.call);
+    return authenticator.authenticate(this.call);
   }
 
   /** Returns the headers to send with the request when it is forwarded. */
   forwardingHeaders(): Header[] {
     const headers: Header[] = [];
-    const token = this.requests.authenticator.forwardingToken(this.call);
+    const token = this.requests.authenticator.forwardingToken(this.call, this.principal);
     if (token !== undefined) headers.push({ name: TOKEN_HEADER, value: token });
     if (this.observedId !== null) headers.push({ name: REQUEST_ID_HEADER, value: this.observedId });
     for (const name of [MEMBER_ID_HEADER, ...SESSION_HEADERS]) {

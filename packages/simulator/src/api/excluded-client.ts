@@ -22,7 +22,7 @@ export interface Exclusion {
   readonly header: ResponseHeader;
   /** True if the client has lost only its role, so that it may still open sessions and list alarms. */
   readonly isStillUser: boolean;
-  /** True if only its login is revoked, which a call that a lagging node has accepted survives. */
+  /** True if only its login is revoked, which a watch that a lagging node has accepted survives. */
   readonly revokesLogin: boolean;
 }
 
@@ -45,7 +45,7 @@ function listProbes(nodeId: number): Probe[] {
     { method: maintenance.hashKV, message: {}, isLocal: true },
     { method: maintenance.snapshot, message: {}, isLocal: true },
     { method: KV.method.range, message: PROTECTED },
-    { method: KV.method.put, message: { key: PROTECTED.key }, keepsLogin: true },
+    { method: KV.method.put, message: { key: PROTECTED.key } },
     { method: Cluster.method.memberAdd, message: { peerURLs: [FORBIDDEN_URL], isLearner: true } },
     { method: maintenance.moveLeader, message: { targetID: BigInt(nodeId) } },
     { method: maintenance.alarm, message: {}, allowsAnyUser: true },
