@@ -111,6 +111,8 @@ export class ApiClient {
       const text = reply.outcome === "ok" ? "ok" : reply.message;
       this.run.log?.(`script calls ${method.name} at node ${nodeId}: ${text}`);
       if (hasRestarted()) throw new Abandoned(`node ${nodeId} restarted`);
+      // The liveness phase also starts the nodes that the script expects to be down.
+      if (this.isStopped) throw new Abandoned("the faults have ended");
       if (reply.outcome === "ok" || expected?.test(text) === true) return reply;
       if (reply.outcome === "unknown" || text === REJECTION_MESSAGES.timedOut)
         throw new Abandoned(`${method.name} ended with "${text}"`);
