@@ -82,9 +82,12 @@ test("the web UI works behind a proxy at an allowed origin when opened from a cr
   const timeline = page.getByRole("slider", { name: "Moment shown" });
   await timeline.press("Home");
   const shown = await timeline.getAttribute("aria-valuetext");
-  const reloadResponse = page.waitForResponse(/recording\.jsonl\.gz/);
+  // A download that the proxy cuts off has a response too, but never finishes.
+  const reloaded = page.waitForEvent("requestfinished", (each) =>
+    each.url().includes("/recording"),
+  );
   proxy.closeAllConnections();
-  await (await reloadResponse).finished();
+  await reloaded;
   await page.getByRole("button", { name: "Put" }).waitFor();
   expect(await timeline.getAttribute("aria-valuetext")).toBe(shown);
 });

@@ -180,6 +180,8 @@ test("a lesson runs from the first step to the conclusion, which links to the ne
   await lesson().getByRole("heading", { level: 2 }).getByText("Why consensus").waitFor();
   await lesson().getByText("Lesson 1 of").waitFor();
   await lesson().getByRole("list", { name: "Checklist" }).waitFor();
+  // The lesson's cluster is frozen while it starts, and has the buttons of a frozen cluster.
+  await button("Unfreeze").waitFor({ state: "hidden" });
   const controls = page.locator("button, a[href], input, textarea, select, summary");
   expect(await controls.filter({ visible: true }).count()).toBeLessThanOrEqual(14);
   await button("Do it for me").waitFor();
