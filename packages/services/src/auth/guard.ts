@@ -11,7 +11,7 @@
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import type { GuardedRequest } from "@raftarium/kv";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
-import { Status, handlerOf, toRpcError } from "@raftarium/protocol/rpc";
+import { Status, handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
 import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
 import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
 import { failed } from "../base/errors.ts";
@@ -53,20 +53,21 @@ export class AccessGuard {
 
   /** Returns handlers that check each call on arrival, and again as its method's `Recheck` says. */
   wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
-    const entries = service.methods.map((method): [string, AnyHandler] => {
+    const delayed = service.methods
+      .filter((method) => findRecheck(method) === "leader")
+      .map((method): [string, AnyHandler] => [
+        method.localName,
+        this.#withLeaderCheck(method, handlerOf(handlers, method)),
+      ]);
+    return withPrecheck(service, { ...handlers, ...Object.fromEntries(delayed) }, (method) => {
       const [requirementOf, recheck] = [authRequirementOf(method), findRecheck(method)];
-      const unchecked = handlerOf(handlers, method);
-      const handle = recheck === "leader" ? this.#withLeaderCheck(method, unchecked) : unchecked;
-      const checked: AnyHandler = (call, done) => {
+      return (call) => {
         const requirement = requirementOf(call.request);
         const refusal = this.#authorize(requirement, call);
         if (refusal !== null) throw this.toArrivalError(refusal, call);
         if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
-        handle(call, done);
       };
-      return [method.localName, checked];
     });
-    return Object.fromEntries(entries) as unknown as ServiceHandlers<S>;
   }
 
   /** Lets a peer retry a forwarded call that the outdated rules of a replay have refused. */

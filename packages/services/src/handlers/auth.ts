@@ -64,8 +64,6 @@ const ADDING_METHODS: ReadonlySet<WriteMethod> = new Set([
   "roleGrantPermission",
 ] as const);
 
-const ROOT: GuardedRequest = { kind: "root" };
-
 const describeRead = (): string => "look up users and roles";
 
 type Implementation = ServiceHandlers<typeof Auth>;
@@ -92,8 +90,8 @@ export class AuthService {
         return { enabled, authRevision: BigInt(revision) };
       }),
       authenticate: this.#authenticate(),
-      userList: this.#read(method.userList, ROOT, () => ({ users: this.#users.names() })),
-      roleList: this.#read(method.roleList, ROOT, () => ({ roles: this.#users.roles() })),
+      userList: this.#read(method.userList, null, () => ({ users: this.#users.names() })),
+      roleList: this.#read(method.roleList, null, () => ({ roles: this.#users.roles() })),
       userGet: this.#read(
         method.userGet,
         ({ name }) => ({ kind: "user-roles", name }),
@@ -149,7 +147,7 @@ export class AuthService {
 
   #read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
-    permission: GuardedRequest | ((request: MessageShape<I>) => GuardedRequest),
+    permission: GuardedRequest | ((request: MessageShape<I>) => GuardedRequest) | null,
     query: (request: MessageShape<I>) => object,
   ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
     const { reads } = this.#parts;

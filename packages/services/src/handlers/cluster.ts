@@ -51,7 +51,7 @@ export function clusterService(
       reads.read(
         {
           method: Cluster.method.memberList,
-          permission: { kind: "user" },
+          permission: null,
           serializable,
           describe: () => PREPARATORY_REQUESTS.listMembers,
           execute: serializable ? list : listCommitted,

@@ -155,7 +155,7 @@ function hashRead(parts: MaintenanceParts, method: DescMethodUnary, revision: nu
   const describe = (): string => `hash all keys${revision > 0 ? ` at revision ${revision}` : ""}`;
   return {
     method,
-    permission: { kind: "root" } as const,
+    permission: null,
     serializable: true,
     describe,
     execute: () => hashInSteps(parts, revision),

@@ -99,7 +99,7 @@ export function stateMachineService(
       reads.read(
         {
           method: StateMachineService.method.query,
-          permission: { kind: "root" },
+          permission: null,
           serializable,
           describe,
           execute,
