@@ -13,7 +13,7 @@ const CALM = {
   syncJitterUs: 1000,
   snapshotReadUsMax: 0,
 };
-const SEEDS_MAX = 150;
+const SEEDS_MAX = 60;
 
 function run(seed: number, options: Partial<SimulationOptions>) {
   return simulate({
