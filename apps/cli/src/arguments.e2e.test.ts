@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { startFakeNodeCli, utf8Bytes } from "./testing/serve.ts";
 
 /** Runs a command against a node that accepts every request, and also returns those requests. */
-async function run(line: string, input = "") {
+async function run(line: string, input = "", inputTerminal = false) {
   const requests: unknown[] = [];
   const accept = (call: { request: unknown }, done: (error: null, response: object) => void) => {
     requests.push(call.request);
@@ -15,7 +15,7 @@ async function run(line: string, input = "") {
     deleteRange: accept,
     txn: accept,
   });
-  return { ...(await client(line.split(" "), { input })), requests };
+  return { ...(await client(line.split(" "), { input, inputTerminal })), requests };
 }
 
 test.each([
@@ -55,8 +55,20 @@ test("put stores --value instead of standard input", async () => {
   });
 });
 
+test("put prompts at a terminal only if it reads the value there", async () => {
+  expect(await run("put a", "typed", true)).toMatchObject({
+    stderr: expect.stringMatching(/^Type the value, .*Ctrl-D/),
+    requests: [{ value: utf8Bytes("typed") }],
+  });
+  for (const line of ["put a 1", "put a --ignore-value"])
+    expect(await run(line, "", true)).toMatchObject({ exitCode: 0, stderr: "" });
+});
+
 test.each([
   ["put a", "standard input is empty"],
+  ["put a \uFFFD", "the value contains U+FFFD"],
+  ["--action add --key a --value \uFFFD", "the value contains U+FFFD"],
+  ["put \uFFFD 1", "the key contains U+FFFD"],
   ["del my key", "deleting all keys from 'my' up to 'key'"],
   ["get a --rev 1 --rev 2", "--rev is repeated"],
   ["get a --count-only --keys-only", "--keys-only is ignored"],
