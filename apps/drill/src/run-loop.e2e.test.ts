@@ -7,6 +7,8 @@ import { createProgressDisplay } from "./report/progress.ts";
 import { runScenarios, type DrillResults } from "./run-loop.ts";
 import type { UsageProfile, ScenarioResult } from "./scenarios/index.ts";
 
+const PROBE_NOTE = "The drill created config.";
+
 /** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
 async function runLoop(
   startCount: number,
@@ -42,6 +44,7 @@ async function runLoop(
             needsRestart: name === "breaks",
           } as unknown as ScenarioResult;
         },
+        describeProbeKeys: () => (calls.includes("breaks") ? PROBE_NOTE : undefined),
         close() {},
       },
       program: {
@@ -99,6 +102,12 @@ test("the remaining scenarios are inconclusive if a restart fails", async () => 
   expect(problems).toMatchObject([{ message: expect.stringContaining("After a restart") }]);
 });
 
+test("the probe keys are noted only if a restart fails", async () => {
+  expect((await runLoop(1)).notes).toEqual([PROBE_NOTE]);
+  expect((await runLoop(0)).notes).toEqual([]);
+  expect((await runLoop(Infinity)).notes).toEqual([]);
+});
+
 test("a note that several scenarios return is reported once", async () => {
   expect((await runLoop(Infinity, 1, { note: "A note." })).notes).toEqual(["A note."]);
 });
@@ -136,7 +145,7 @@ test("further nodes are visited after the last scenario, and each visit amends i
 test("a failed restart after a visit is a note, and leaves the drill conclusive", async () => {
   const { rows, problems, notes } = await runLoop(3, 1, { visitFurtherNodes });
   expect(rows.map(({ status }) => status)).toEqual(["warn", "ok", "ok", "ok"]);
-  expect([problems, notes]).toEqual([[], [expect.stringContaining("did not restart")]]);
+  expect([problems, notes]).toEqual([[], [PROBE_NOTE, expect.stringContaining("did not restart")]]);
 });
 
 test("an error during a visit is a note, unless the drill was interrupted", async () => {

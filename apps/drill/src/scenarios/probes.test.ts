@@ -1,6 +1,8 @@
-/** Tests which key a probe write chooses. */
+/** Tests which key a probe write chooses, and the note about created keys. */
+import { createRouterTransport } from "@connectrpc/connect";
+import { KV } from "@raftarium/protocol/etcd";
 import { expect, test } from "vitest";
-import { chooseProbeKey, type ExistingKey } from "./probes.ts";
+import { chooseProbeKey, ProbeWriter, type ExistingKey } from "./probes.ts";
 
 const RANGE = { key: "app/", rangeEnd: "app0" };
 const NONE = { locks: [], reserved: [] };
@@ -29,4 +31,17 @@ test("a probe write neither rewrites a lock key nor creates a key in a range whe
   const avoided = { locks: [lock], reserved: [lock] };
   expect(chooseProbeKey(RANGE, [existing("app/leader", 1, true)], avoided)).toBeNull();
   expect(chooseProbeKey(RANGE, [], avoided)).toBeNull();
+});
+
+test("the note for a failed restart names each created key, and the options that avoid it", async () => {
+  const transport = createRouterTransport(({ service }) => {
+    service(KV, { range: () => ({}), txn: () => ({ succeeded: true, header: {} }) });
+  });
+  const prober = new ProbeWriter(() => transport, { writesProbes: true });
+  expect(prober.describeCreatedKeys()).toBeUndefined();
+  for (const range of [RANGE, { key: "flag", rangeEnd: "" }])
+    await prober.probe({ range, noPut: false, noDelete: false }, NONE, []);
+  expect(prober.describeCreatedKeys()).toMatch(
+    /created app\/raftarium-drill-probe, flag to probe .* --setup, .* --probe-value/,
+  );
 });
