@@ -12,6 +12,7 @@ import {
 } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
+import { Election } from "@raftarium/protocol/election";
 import { Auth, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
@@ -34,6 +35,7 @@ async function connect(options: ConnectOptions = {}, isPlayground = false) {
     routes({ service }) {
       service(KV, { range: wait, put: wait });
       service(Lock, { lock: wait });
+      service(Election, { campaign: wait });
       service(Auth, { authenticate: () => (received.push("Authenticate"), { token: "token" }) });
       service(Watch, {
         async *watch(requests, context) {
@@ -120,6 +122,25 @@ test("a read, a stream and an aborted write that start just before close() send 
   ]);
   expect(request).not.toHaveBeenCalled();
 });
+
+test.each([
+  ["a node", false, "failed"],
+  // This client has already passed the request to its transport.
+  ["a playground", true, "unknown"],
+])(
+  "close() ends a Lock and a Campaign call that have just started at %s",
+  async (_, isPlayground, outcome) => {
+    const { client, close } = await connect({ timeoutMs: 10_000 }, isPlayground);
+    await revoke(client);
+    const pending = [
+      client.call(Lock.method.lock, {}, "write"),
+      client.call(Election.method.campaign, {}, "write"),
+    ];
+    close();
+    const canceled = { outcome, code: "canceled" };
+    expect(await Promise.all(pending)).toMatchObject([canceled, canceled]);
+  },
+);
 
 test.each([
   ["a node", {}, false],

@@ -8,6 +8,7 @@ export { onAbort, type Controller, type Signal } from "../base/signal.ts";
 export type { CallKind, FailureCause } from "./call-state.ts";
 export * from "./calls.ts";
 export * from "./channel.ts";
+export { waitsInQueue } from "./leader-search.ts";
 export * from "./lease.ts";
 export * from "./lock.ts";
 export * from "./outcome.ts";

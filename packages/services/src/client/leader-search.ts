@@ -30,12 +30,17 @@ const REPLICATED_SERVICES = new Set<DescService>([
   StateMachineService,
 ]);
 
+/** Returns true for a call that waits for as long as another client holds a lock or leadership. */
+export function waitsInQueue(method: DescMethod): boolean {
+  return method === Lock.method.lock || method === Election.method.campaign;
+}
+
 /**
  * Returns false for a call that a node can serve alone, although it is sent as a write, and for a wait
  * in a queue, which `hasleader` would end during a long outage.
  */
 export function needsLeader(method: DescMethod, message: object): boolean {
-  if (method === Lock.method.lock || method === Election.method.campaign) return false;
+  if (waitsInQueue(method)) return false;
   if (method !== KV.method.txn) return REPLICATED_SERVICES.has(method.parent);
   const { success = [], failure = [] } = message as MessageInitShape<typeof TxnRequestSchema>;
   return ![...success, ...failure].every(
