@@ -371,4 +371,12 @@ describe("files on disk", () => {
     expect(text).toMatch(/Set in the file:\n {2}timing\.heartbeatMs: 40\n\nDefaults:\n/);
     expect(text).toContain("  timing.tickMs: 10\n");
   });
+
+  test.each([
+    ["", "127.0.0.1:7101"],
+    ["metrics: { listen: 127.0.0.1:9101 }", "127.0.0.1:9101 and 127.0.0.1:7101"],
+  ])("--check with '%s' says that metrics are served at %s", (setting, addresses) => {
+    const text = describeConfig("node.yaml", load(good + setting));
+    expect(/^ +metrics +(.*)/m.exec(text)?.[1]).toBe(addresses);
+  });
 });
