@@ -122,9 +122,10 @@ export async function measureEmbedded(directory: string, options: EmbeddedOption
     await start(`${name}, follower`, command, "follower");
     pairs.push(["raftarium", `${name}, leader`], ["raftariumFollower", `${name}, follower`]);
   }
-  for (const subject of subjects) await runRound(subject, 64, options.warmUpSeconds);
   const rows = [];
   for (const inFlight of options.clients) {
+    // Each concurrency has its own batch sizes and hot code, so each row has its own warm-up.
+    for (const subject of subjects) await runRound(subject, inFlight, options.warmUpSeconds);
     const rounds = new Map(subjects.map(({ name }) => [name, [] as Round[]]));
     for (let round = 0; round < options.rounds; round += 1) {
       for (const subject of round % 2 === 0 ? subjects : subjects.toReversed()) {
