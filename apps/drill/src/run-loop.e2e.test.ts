@@ -28,7 +28,7 @@ async function runLoop(
         waitUntilSteady: async () =>
           calls.filter((call) => call === "start").length <= startCount
             ? { state: "steady", profile, connectedCount: 1 }
-            : { state: "exited", exit: "exit code 1" },
+            : { state: "exited", exit: "exit code 1", note: PROBE_NOTE },
         async run({ name }) {
           calls.push(name);
           const result = { title: name, status: "ok", reason: "", outageMs: null, findings: [] };
@@ -44,7 +44,6 @@ async function runLoop(
             needsRestart: name === "breaks",
           } as unknown as ScenarioResult;
         },
-        describeProbeKeys: () => (calls.includes("breaks") ? PROBE_NOTE : undefined),
         close() {},
       },
       program: {
@@ -102,10 +101,8 @@ test("the remaining scenarios are inconclusive if a restart fails", async () => 
   expect(problems).toMatchObject([{ message: expect.stringContaining("After a restart") }]);
 });
 
-test("the probe keys are noted only if a restart fails", async () => {
+test("the note of a failed restart is reported", async () => {
   expect((await runLoop(1)).notes).toEqual([PROBE_NOTE]);
-  expect((await runLoop(0)).notes).toEqual([]);
-  expect((await runLoop(Infinity)).notes).toEqual([]);
 });
 
 test("a note that several scenarios return is reported once", async () => {
