@@ -48,28 +48,37 @@ export async function openLockedDirectory(
       ? null
       : new FaultyDisk(opened.disk, (delayMs, task) => void setTimeout(task, delayMs / speed()));
   const disk = faulty ?? opened.disk;
-  const storage = (await promisify(openStorage)({
-    disk,
-    cluster: config.cluster,
-    nodeId: config.id,
-    wasUsed: hasFounders(config.dataDir),
-    segmentBytes: config.limits.segmentBytes,
-    // A custom state machine either restores its snapshot, which verifies it, or has its state on disk.
-    verifiedSnapshotBytesMax: config.stateMachine === "kv" ? undefined : 16 * 1024 * 1024,
-    onFatal: (error) => onFatal(new Error(error.message, { cause: error })),
-  }).catch((error: unknown) => {
+  let storage: OpenedStorage | undefined;
+  let stopMonitor: (() => void) | undefined;
+  const close = async (): Promise<void> => {
+    stopMonitor?.();
+    await new Promise<void>((resolve) => (storage ? storage.close(resolve) : resolve()));
     opened.unlock();
+  };
+  try {
+    storage = (await promisify(openStorage)({
+      disk,
+      cluster: config.cluster,
+      nodeId: config.id,
+      wasUsed: hasFounders(config.dataDir),
+      segmentBytes: config.limits.segmentBytes,
+      // A custom state machine either restores its snapshot, which verifies it, or has its state on disk.
+      verifiedSnapshotBytesMax: config.stateMachine === "kv" ? undefined : 16 * 1024 * 1024,
+      onFatal: (error) => onFatal(new Error(error.message, { cause: error })),
+    }))!;
+    stopMonitor = monitorLock(config.dataDir, onFatal, () => storage!.activeSegment());
+  } catch (error) {
+    await close();
     // Storage reports plain objects, but a program that embeds a node expects an Error.
     throw error instanceof Error
       ? error
       : Object.assign(new Error((error as StorageError).message), error);
-  }))!;
+  }
   if (storage.torn !== null)
     log.warn(
       { torn: storage.torn },
       "truncated a torn write that a crash left at the end of the WAL",
     );
-  const stopMonitor = monitorLock(config.dataDir, onFatal, () => storage.activeSegment());
   const diskFreeBytes = lastKnownFreeBytes(disk);
   return {
     freeBytes() {
@@ -78,11 +87,7 @@ export async function openLockedDirectory(
     },
     faulty,
     storage,
-    async close() {
-      stopMonitor();
-      await new Promise<void>((resolve) => storage.close(resolve));
-      opened.unlock();
-    },
+    close,
   };
 }
 

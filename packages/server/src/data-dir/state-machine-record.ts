@@ -1,9 +1,9 @@
 /** Records which state machine a data directory belongs to, and refuses to run another one on it. */
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { canShareState, type MachineIdentity } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
-import { damagedFileError, writeDurably } from "../base/durable-file.ts";
+import { damagedFileError, exists, writeDurably } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
 import { hasMachineData, inferMachineKind } from "./state-machine-format.ts";
 import type { MachineFormatCheck, StoredData } from "./state-machine-format.ts";
@@ -93,7 +93,7 @@ function adviceFor(owner: MachineIdentity): string {
 
 /** Returns the recorded state machine, or null if the file is missing. */
 function readRecord(file: string): MachineIdentity | null {
-  if (!existsSync(file)) return null;
+  if (!exists(file)) return null;
   const text = readFileSync(file, "utf8").trim();
   if (RECORD.test(text)) return text.replace(SWITCHED, "").replace(/^custom:$/, "custom");
   throw damagedFileError(file, text, "kv, custom or custom:NAME", "write the correct line into it");
