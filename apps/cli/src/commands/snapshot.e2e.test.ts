@@ -1,17 +1,27 @@
-/** Tests which endpoint `snapshot save` uses, and when it warns or fails. */
+/** Tests which endpoint `snapshot save` uses, when it warns or fails, and that its file is durable. */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtempSync, readdirSync, statSync } from "node:fs";
+import { mkdtempSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Server, status as Status } from "@grpc/grpc-js";
+import {
+  RecordedDirectory,
+  checkIoErrors,
+  checkPowerLosses,
+  checkShortTransfers,
+} from "@raftarium/disk/testing";
+import type { DiskScenario, FileCall } from "@raftarium/disk/testing";
 import { addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { Maintenance } from "@raftarium/protocol/etcd";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/run.ts";
 import { statusError, unimplementedHandlers } from "../testing/serve.ts";
+
+const STATE = Buffer.alloc(2000, "state");
+const BACKUP = Buffer.concat([STATE, createHash("sha256").update(STATE).digest()]);
 
 function startNode(
   state: "healthy" | "leaderless" | "removed",
@@ -24,8 +34,7 @@ function startNode(
     snapshot(call) {
       if (state === "removed" && call.metadata.get("raftarium-allow-excluded")[0] !== "true")
         throw statusError(Status.UNAVAILABLE, "removed", "failed");
-      const data = Buffer.alloc(2000);
-      call.write({ blob: Buffer.concat([data, createHash("sha256").update(data).digest()]) });
+      call.write({ blob: BACKUP });
       void beforeEnd().then(() => call.end());
     },
   });
@@ -67,6 +76,52 @@ test("snapshot save is unaffected by a second save to its file that fails meanwh
   const healthy = await startNode("healthy", async () => void (await save(removed)));
   expect((await save(healthy)).exitCode).toBe(0);
   expect([readdirSync(directory), statSync(file).size]).toEqual([["backup.db"], 2032]);
+});
+
+/** Saves over an earlier backup. A second node is available, and must not hide a local error. */
+async function createSaveScenario(): Promise<DiskScenario> {
+  const endpoints = [await startNode("healthy"), await startNode("healthy")].join();
+  return {
+    prepare: (root) => writeFileSync(join(root, "backup.db"), "earlier"),
+    async run(root, acknowledge) {
+      const file = join(root, "backup.db");
+      const saved = await runCli(["--endpoints", endpoints, "snapshot", "save", file]);
+      if (saved.exitCode !== 0) throw new Error(saved.stderr);
+      acknowledge(true);
+    },
+    verify(root, acknowledged) {
+      const allowed = acknowledged.length > 0 ? [BACKUP] : [BACKUP, Buffer.from("earlier")];
+      expect(allowed).toContainEqual(readFileSync(join(root, "backup.db")));
+    },
+    // The command only inspects the old file, or starts over with a new temporary file.
+    tolerates: ({ name }) => ["stat", "appendFile"].includes(name),
+  };
+}
+
+test("a backup that snapshot save has reported survives a power loss", async () => {
+  expect(await checkPowerLosses(await createSaveScenario())).toBeGreaterThan(2);
+});
+
+test("snapshot save continues after a short write, and fails after an EIO in a sync", async () => {
+  const scenario = await createSaveScenario();
+  await checkShortTransfers(scenario);
+  expect(await checkIoErrors(scenario)).toContainEqual({ name: "fsync", path: "." });
+});
+
+test.each([
+  ["cannot be read", "open", "EACCES"],
+  ["cannot be synced", "fsync", "EINVAL"],
+])("snapshot save succeeds in a directory that %s", async (_, failedName, code) => {
+  const root = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+  const onCall = vi.fn(({ name, path }: FileCall) =>
+    name === failedName && path === "." ? code : undefined,
+  );
+  const scenario = await createSaveScenario();
+  using directory = new RecordedDirectory(root);
+  directory.faults = { onCall };
+  await scenario.run(root, () => undefined);
+  expect(onCall).toHaveReturnedWith(code);
+  expect(readFileSync(join(root, "backup.db"))).toEqual(BACKUP);
 });
 
 test("snapshot save does not replace a named pipe", async () => {
