@@ -4,29 +4,16 @@
  */
 import { crc32c } from "@raftarium/bytes";
 import { describe, expect, test } from "vitest";
-import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./wal/frame.ts";
+import { FRAME_HEADER_BYTES, getFrameHeader, putFrameHeader } from "./wal/frame.ts";
 import { DURABLE_FILE, segmentName, snapshotName } from "./file-names.ts";
 import { StorageFixture, bytesOf, entries, entry, hardStateOf } from "./testing/rig.ts";
 import {
   FIRST_SEGMENT,
+  frameOffsets,
   withThreeEntries,
   withCompactedLog,
   segmentNames,
 } from "./testing/directories.ts";
-
-/**
- * Returns the offset of each frame in a WAL segment. The last one is the marker frame, which
- * records that the earlier frames are durable.
- */
-function frameOffsets(bytes: Uint8Array): number[] {
-  const offsets: number[] = [];
-  for (let at = 0; ;) {
-    const header = getFrameHeader(bytes, at);
-    if (header === null) return offsets;
-    offsets.push(at);
-    at += frameSize(header.bodyLength);
-  }
-}
 
 /**
  * Returns the data directory of `withThreeEntries` without the `durable` file, which the first

@@ -1,5 +1,6 @@
 /** Prepared data directories for tests. */
 import { segmentName } from "../file-names.ts";
+import { frameSize, getFrameHeader } from "../wal/frame.ts";
 import { StorageFixture, entry, hardStateOf } from "./rig.ts";
 
 export const FIRST_SEGMENT = segmentName(1);
@@ -34,4 +35,18 @@ export function segmentNames(rig: StorageFixture): string[] {
     .files()
     .map((file) => file.path)
     .filter((path) => path.startsWith("log-"));
+}
+
+/**
+ * Returns the offset of each frame in a WAL segment. The last one may be the marker frame, which
+ * records that the earlier frames are durable.
+ */
+export function frameOffsets(bytes: Uint8Array): number[] {
+  const offsets: number[] = [];
+  for (let at = 0; ;) {
+    const header = getFrameHeader(bytes, at);
+    if (header === null) return offsets;
+    offsets.push(at);
+    at += frameSize(header.bodyLength);
+  }
 }
