@@ -39,6 +39,22 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    bug: "a write is acknowledged before the durable file records its WAL segment",
+    packageName: "storage",
+    // A check must fall between the acknowledgment and that record, and delete the segment.
+    overrides: { recoveryCheckRate: 1, segmentBytes: 4096 },
+    patches: [
+      {
+        file: "wal/wal-writer.ts",
+        from: `          this.syncDurableFile(() => {
+            this.preallocate();
+            done();
+          })`,
+        to: `          void [this.syncDurableFile(() => this.preallocate()), done()]`,
+      },
+    ],
+  },
+  {
     bug: "after a full disk, a WAL segment is created before the start of the previous one is durable",
     packageName: "storage",
     // The check for free space must fall within the first fsync of a segment.
