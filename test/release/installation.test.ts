@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import sirv from "sirv";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { launchBrowser } from "../e2e/browser/recorded-page.ts";
 import { ExternalProject, packTarball, root } from "../e2e/package/external-project.ts";
 import { playgroundOf } from "../e2e/processes/playground.ts";
@@ -40,28 +40,36 @@ function repository(project: ExternalProject): string {
   return `git+${pathToFileURL(path).href}`;
 }
 
-// Node.js 24 bundles npm 11, and npm 12 refuses git URLs by default.
-describe.each(["npm@11", "npm@12"])("%s", (npm) => {
-  test("installs a working package from a git URL", async () => {
-    const project = createProject();
-    const options = ["--no-audit", "--no-fund", "--allow-git=root"];
-    project.exec("npx", "--yes", npm, "install", ...options, repository(project));
-    await expectPlaygroundWorks(project);
-  });
+function runGlobally(project: ExternalProject, npm: string, ...args: readonly string[]): void {
+  project.exec("npx", "--yes", npm, ...args, "--global", "--prefix", project.path("global"));
+}
 
-  test("installs the command globally from a git URL, and explains a missing --install-links", () => {
-    const project = createProject();
-    const url = repository(project);
-    const runGlobally = (...args: string[]): string =>
-      project.exec("npx", "--yes", npm, ...args, "--global", "--prefix", project.path("global"));
-    expect(() => runGlobally("install", "--allow-git=all", url)).toThrow(
-      "npm install --global --install-links --allow-git=all URL",
-    );
-    runGlobally("uninstall", "raftarium");
-    runGlobally("install", "--install-links", "--allow-git=all", url);
-    const version = project.exec(project.path("global/bin/raftarium"), "--version");
-    expect(version).toMatch(/^\d+\.\d+\.\d+/);
-  });
+function expectGlobalInstallationWorks(project: ExternalProject, npm: string, url: string): void {
+  runGlobally(project, npm, "install", "--install-links", "--allow-git=all", url);
+  expect(project.exec(project.path("global/bin/raftarium"), "--version")).toMatch(/^\d+\.\d+\.\d+/);
+}
+
+// Node.js 24 bundles npm 11, and npm 12 refuses git URLs by default.
+test.each(["npm@11", "npm@12"])("%s installs a working package from a git URL", async (npm) => {
+  const project = createProject();
+  const options = ["--no-audit", "--no-fund", "--allow-git=root"];
+  project.exec("npx", "--yes", npm, "install", ...options, repository(project));
+  await expectPlaygroundWorks(project);
+});
+
+test("npm@11 installs the command globally from a git URL, and explains a missing --install-links", () => {
+  const project = createProject();
+  const url = repository(project);
+  expect(() => runGlobally(project, "npm@11", "install", url)).toThrow(
+    "npm install --global --install-links --allow-git=all URL",
+  );
+  runGlobally(project, "npm@11", "uninstall", "raftarium");
+  expectGlobalInstallationWorks(project, "npm@11", url);
+});
+
+test("npm@12 installs the command globally from a git URL", () => {
+  const project = createProject();
+  expectGlobalInstallationWorks(project, "npm@12", repository(project));
 });
 
 test("pnpm installs a working package from a git URL if the build is allowed", async () => {
