@@ -4,15 +4,27 @@
  */
 import { create, fromBinary, type DescMethod } from "@bufbuild/protobuf";
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
-import { bytesOf, encodePut } from "@raftarium/kv";
+import {
+  ALARM_TYPES,
+  DEFAULT_LIMITS,
+  ERRORS,
+  bytesOf,
+  encodeCommand,
+  encodePut,
+} from "@raftarium/kv";
+import type { AlarmType, KvLimits } from "@raftarium/kv";
 import { encodeOpenSession, loggedCommand } from "@raftarium/node";
 import { Permission_Type } from "@raftarium/protocol/auth";
-import { Auth, KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
+import { Election } from "@raftarium/protocol/election";
+import { Auth, KV, Lease, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
+import { AlarmRequest_AlarmAction as Action } from "@raftarium/protocol/etcd";
+import { Lock } from "@raftarium/protocol/lock";
 import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { failed, authRequirementOf } from "@raftarium/services";
+import type { ServerHost } from "../services/host.ts";
 import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
@@ -29,7 +41,7 @@ const FORBIDDEN: Readonly<Record<string, object>> = {
   "KV.RangeStream": { key: secret },
   "KV.Put": { key: secret },
   "KV.DeleteRange": { key: secret },
-  "KV.Txn": { compare: [{ key: secret }] },
+  "KV.Txn": { success: [{ request: { case: "requestPut", value: { key: secret } } }] },
   "Watch.Watch": { requestUnion: { case: "createRequest", value: { key: secret } } },
   "Lease.LeaseRevoke": { ID: lease },
   "Lease.LeaseKeepAlive": { ID: lease },
@@ -48,7 +60,7 @@ const FORBIDDEN: Readonly<Record<string, object>> = {
 };
 
 let node: ServedNode;
-const tokens = new Map<string, string>();
+const tokens = new Map([["forger", "forged.token"]]);
 
 async function change(method: string, request: object): Promise<void> {
   const found = Auth.methods.find(({ name }) => name === method)!;
@@ -83,8 +95,12 @@ beforeAll(async () => {
 afterAll(() => node[Symbol.asyncDispose]());
 
 /** Calls a method as `user`. Returns the error message or cancel reason, or "" on success. */
-function errorOf(method: DescMethod, request: object, user: string): Promise<string> {
-  const { client } = node;
+function errorOf(
+  { client }: ServedNode,
+  method: DescMethod,
+  request: object,
+  user: string,
+): Promise<string> {
   const settings = callOptionsFor(user);
   if (method.methodKind === "unary") {
     return callUnary(client, method as never, request as never, settings).then(
@@ -107,32 +123,116 @@ function errorOf(method: DescMethod, request: object, user: string): Promise<str
   });
 }
 
-test("every method rejects callers that lack its required permission", async () => {
-  const denied = "etcdserver: permission denied";
-  const noUser = "etcdserver: user name is empty";
-  const methods = [...node.services.descriptors, RenewalService, TokenService].flatMap(
-    ({ methods }) => methods,
-  );
-  expect(methods.length).toBeGreaterThan(40);
-  for (const method of methods) {
-    const name = `${method.parent.name}.${method.name}`;
-    const request = FORBIDDEN[name] ?? {};
-    const requirement = authRequirementOf(method)(create(method.input, request as never));
-    // A method that checks key permissions needs an entry in `FORBIDDEN`, or the test would prove
-    // nothing about it.
-    if (requirement === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
-    const asAnonymous = await errorOf(method, request, "");
-    const asAnn = await errorOf(method, request, "ann");
-    expect({ name, requirement, asAnonymous, asAnn }).toEqual({
-      name,
-      requirement,
-      asAnonymous: requirement === "none" ? asAnonymous : noUser,
-      asAnn: requirement === "per-key" || requirement === "root" ? denied : asAnn,
-    });
-    if (requirement === "user") expect([denied, noUser]).not.toContain(asAnn);
+interface Condition {
+  readonly alarms?: readonly AlarmType[];
+  readonly host?: Partial<ServerHost>;
+  readonly limits?: Partial<KvLimits>;
+}
+
+/** The conditions under which a node rejects some requests for another reason than permissions. */
+const CONDITIONS: Readonly<Record<string, Condition>> = {
+  "a healthy node": {},
+  ...Object.fromEntries(ALARM_TYPES.map((type) => [`the ${type} alarm`, { alarms: [type] }])),
+  "all alarms": { alarms: ALARM_TYPES },
+  "a full disk": { host: { diskFull: () => true } },
+  "an exceeded quota": { limits: { quotaBytes: 1 } },
+};
+
+/** Serves a copy of the store of `node`, so the same tokens are valid. */
+async function serveCopy({ alarms = [], host, limits }: Condition): Promise<ServedNode> {
+  const copy = await serveScriptedNode(1, host, {}, { ...DEFAULT_LIMITS, ...limits });
+  const restoring = copy.machine.restore();
+  for (const chunk of node.machine.snapshot()) restoring.write(chunk);
+  restoring.end();
+  for (const type of alarms) {
+    const command = encodeCommand({ kind: "alarm", action: "activate", type, memberId: 1n });
+    copy.applyNext(copy.machine.withPrincipal("cluster", command));
   }
-  expect(await errorOf(Watch.method.watch, FORBIDDEN["Watch.Watch"]!, "root")).toBe("");
+  return copy;
+}
+
+test.each(Object.entries(CONDITIONS))(
+  "with %s, every method rejects callers that lack its required permission",
+  async (_, condition) => {
+    await using copy = await serveCopy(condition);
+    const denied = "etcdserver: permission denied";
+    const noUser = "etcdserver: user name is empty";
+    const methods = [...copy.services.descriptors, RenewalService, TokenService].flatMap(
+      ({ methods }) => methods,
+    );
+    expect(methods.length).toBeGreaterThan(40);
+    for (const method of methods) {
+      const name = `${method.parent.name}.${method.name}`;
+      const request = FORBIDDEN[name] ?? {};
+      const requirement = authRequirementOf(method)(create(method.input, request as never));
+      // A method that checks key permissions needs an entry in `FORBIDDEN`, or the test would prove
+      // nothing about it.
+      if (requirement === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
+      const asAnonymous = await errorOf(copy, method, request, "");
+      const asForger = await errorOf(copy, method, request, "forger");
+      const asAnn = await errorOf(copy, method, request, "ann");
+      expect({ name, requirement, asAnonymous, asForger, asAnn }).toEqual({
+        name,
+        requirement,
+        asAnonymous: requirement === "none" ? asAnonymous : noUser,
+        asForger: requirement === "none" ? asForger : "etcdserver: invalid auth token",
+        asAnn: requirement === "per-key" || requirement === "root" ? denied : asAnn,
+      });
+      if (requirement === "user") expect([denied, noUser]).not.toContain(asAnn);
+    }
+    for (const request of [
+      { compare: [{ key: secret }] },
+      {
+        success: [
+          { request: { case: "requestRange", value: { key: secret, serializable: true } } },
+        ],
+      },
+    ])
+      expect(await errorOf(copy, KV.method.txn, request, "ann")).toBe(denied);
+    const localRead = { key: secret, serializable: true };
+    expect(await errorOf(copy, KV.method.range, localRead, "ann")).toBe(denied);
+    for (const action of [Action.ACTIVATE, Action.DEACTIVATE]) {
+      for (const alarm of ALARM_TYPES.keys()) {
+        const request = { action, alarm: alarm + 1, memberID: 1n };
+        expect(await errorOf(copy, Maintenance.method.alarm, request, "ann")).toBe(denied);
+      }
+    }
+    expect(copy.machine.stats().revision).toBe(node.machine.stats().revision);
+    expect(await errorOf(copy, Watch.method.watch, FORBIDDEN["Watch.Watch"]!, "root")).toBe("");
+  },
+);
+
+test("a write that would exceed the quota raises the alarm only if its caller has permission", async () => {
+  await using copy = await serveCopy({ limits: { quotaBytes: 1 } });
+  const raised: boolean[] = [];
+  for (const user of ["", "forger", "ann", "root"]) {
+    await errorOf(copy, KV.method.put, { key: secret }, user);
+    raised.push(copy.machine.alarms().has("no-space"));
+  }
+  expect(raised).toEqual([false, false, false, true]);
 });
+
+test.each(ALARM_TYPES)(
+  "the %s alarm rejects the writes of callers who have permission",
+  async (type) => {
+    await using copy = await serveCopy({ alarms: [type] });
+    const key = bytesOf("a");
+    const { message } = type === "corrupt" ? ERRORS.corrupt : ERRORS.noSpace;
+    const ID = 8n;
+    copy.machine.leases().grant(ID, 100);
+    const writes: [DescMethod, object][] = [
+      [KV.method.put, { key }],
+      [KV.method.txn, { success: [{ request: { case: "requestPut", value: { key } } }] }],
+      [Lease.method.leaseGrant, { TTL: 100n }],
+      [Lock.method.lock, { name: key, lease: ID }],
+      [Election.method.campaign, { name: key, lease: ID }],
+    ];
+    for (const user of ["ann", "root"]) {
+      for (const [method, request] of writes)
+        expect(await errorOf(copy, method, request, user), method.name).toBe(message);
+    }
+  },
+);
 
 test("a follower forwards the caller's identity, even if the token header is sent twice", async () => {
   await using follower = await serveScriptedNode(2);
