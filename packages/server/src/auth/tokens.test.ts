@@ -1,4 +1,5 @@
 /** Tests the signing and expiry of the built-in auth tokens. */
+import { createHmac } from "node:crypto";
 import { expect, test } from "vitest";
 import { createKv, encodeCommand, type AuthRequest } from "@raftarium/kv";
 import { Authenticator, BuiltInTokenProvider } from "@raftarium/services";
@@ -78,6 +79,9 @@ test("a forged token is rejected, and a password change invalidates existing tok
     `${others}.${signature}`,
     `${facts}.${signature}.`,
     `${facts}.x`,
+    `${facts}.`,
+    `${facts}.${signature!.slice(0, -1)}`,
+    `${facts}.${signature}A`,
   ]) {
     expect({ forged, principal: other.read(forged) }).toEqual({ forged, principal: null });
   }
@@ -90,6 +94,41 @@ test("a forged token is rejected, and a password change invalidates existing tok
   // Enabling auth replaces the signing secret.
   change("enable", { secret: "signs" });
   expect(other.read(after)).toBe(null);
+});
+
+test("a correctly signed token is rejected if a claim is missing, mistyped or wrong", () => {
+  const { kv, change, clock, nodes } = createFixture();
+  change("enable", { secret: "signs" });
+  clock.nowMs = 10 * MINUTE_MS;
+  const read = (text: string, secret = "signs"): unknown => {
+    const payload = Buffer.from(text).toString("base64url");
+    const signature = createHmac("sha256", secret).update(payload).digest("base64url");
+    return nodes[0].read(`${payload}.${signature}`);
+  };
+  const { since } = kv.users().get("root")!;
+  const valid: unknown[] = ["root", since, clock.nowMs];
+  expect(read(JSON.stringify(valid))).toEqual({ name: "root", since });
+  const mistyped = valid.flatMap((claim, at) =>
+    [null, true, {}, [], [claim], at === 0 ? 0 : String(claim)].map((value) =>
+      valid.with(at, value),
+    ),
+  );
+  const invalid = [
+    ...mistyped,
+    ...valid.map((_, length) => valid.slice(0, length)),
+    ["nobody", since, clock.nowMs],
+    ["nobody", null, clock.nowMs],
+    ["root", since - 1, clock.nowMs],
+    ["root", since + 1, clock.nowMs],
+    ["root", since, 5 * MINUTE_MS],
+    ["", 0, 5 * MINUTE_MS],
+    [""],
+    null,
+    {},
+  ];
+  for (const text of [...invalid.map((claims) => JSON.stringify(claims)), "", "["])
+    expect(read(text), text).toBe(null);
+  for (const secret of ["", "another"]) expect(read(JSON.stringify(valid), secret)).toBe(null);
 });
 
 test("a node stops sharing the use of a token once it has expired", () => {
