@@ -1,6 +1,7 @@
 /** Tests defined state machines: atomic commands, the encoding, snapshots and the table. */
 /* oxlint-disable unicorn/no-array-sort -- The tests change the state in place on purpose. */
 import { types } from "node:util";
+import { withKnobs } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { EntryContext } from "../apply-context.ts";
@@ -215,15 +216,26 @@ describe("commands", () => {
     );
   });
 
-  test("a snapshot holds the state from when it was started, while commands continue to change the state", async () => {
-    await fc.assert(
-      fc.property(fc.array(step), (steps) => {
-        const replica = replicaOf(initial);
+  test("each snapshot holds the state from when it was started, while commands continue to change the state", async () => {
+    const check = (steps: (readonly [number, number])[]): void => {
+      const replica = replicaOf(initial);
+      const snapshots: { before: Buffer; rest: Iterable<Uint8Array>; read: Uint8Array[] }[] = [];
+      for (const [at, n] of steps) {
         const before = snapshotOf(replica.machine);
-        const chunks = replica.machine.snapshot();
-        for (const [at, n] of steps) replica.apply((state) => operations[at]!(state, n));
-        expect(Buffer.concat([...chunks]).toString()).toBe(before.toString());
-      }),
+        snapshots.push({ before, rest: replica.machine.snapshot(), read: [] });
+        replica.apply((state) => operations[at]!(state, n));
+        for (const { rest, read } of snapshots) {
+          for (let count = 0; count < n; count += 1)
+            read.push(rest[Symbol.iterator]().next().value ?? Uint8Array.of());
+        }
+      }
+      for (const { before, rest, read } of snapshots)
+        expect(Buffer.concat([...read, ...rest]).toString()).toBe(before.toString());
+    };
+    await fc.assert(
+      fc.property(fc.array(step), (steps) =>
+        withKnobs({ "machineSnapshot.chunkBytes": 30 }, () => check(steps)),
+      ),
     );
   });
 

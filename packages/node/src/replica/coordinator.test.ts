@@ -12,7 +12,7 @@ import {
 } from "./entries.ts";
 import { INTERVAL_MS } from "./polls.ts";
 import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
-import type { CoordinatorPorts, ReplicaNode, ReplicaPeer, Report } from "./ports.ts";
+import type { CoordinatorPorts, ReplicaNode, ReplicaPeer, Report, StateChunk } from "./ports.ts";
 import { Replica } from "./replica.ts";
 
 const COMMAND = Uint8Array.of(1);
@@ -46,6 +46,7 @@ class Rig {
   readonly override = vi.fn<ReplicaPeer["override"]>();
   /** The fields in which each peer's report differs from that of node 1, or null if it hangs. */
   reports: Record<number, Partial<Report> | null> = {};
+  atRest = (task: () => void): void => task();
   hasQuorum = true;
   nowMs = 1000;
   readonly #tasks: (() => void)[] = [];
@@ -105,7 +106,7 @@ class Rig {
       status: () => this.status as never,
       configuration: () => ({ voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} }),
       follow: () => () => {},
-      atRest: (task) => task(),
+      atRest: (task) => this.atRest(task),
       requestSnapshot: () => 0,
       transferLeadership() {},
       read: (done) =>
@@ -392,4 +393,49 @@ test("a tie is reported once, and only if it still holds when the node has caugh
   applyTie(0, true);
   applyTie(4, true);
   expect(onTied.mock.calls).toEqual([[4, [1, 2, 3]]]);
+});
+
+describe("copies of the state", () => {
+  test("a node sends the state and the index that it has once it is at rest", () => {
+    const rig = new Rig();
+    const stateOf = (): Buffer => Buffer.concat([...rig.replica.replicated.snapshot()]);
+    const tasks: (() => void)[] = [];
+    rig.atRest = (task) => void tasks.push(task);
+    const chunks: StateChunk[] = [];
+    const read = (): void => {
+      const request = { nodeId: 2, transferId: 1, appliedIndex: 1, sequence: chunks.length };
+      rig.coordinator.readState(request, (chunk) => void chunks.push(chunk as StateChunk));
+      rig.apply(timestampedEntry(rig.status.appliedIndex, COMMAND));
+      tasks.shift()!();
+    };
+    read();
+    const [index, state] = [rig.status.appliedIndex, stateOf()];
+    while (!chunks.at(-1)!.isLast) {
+      rig.apply(timestampedEntry(rig.status.appliedIndex, COMMAND));
+      read();
+    }
+    expect(Buffer.concat(chunks.map(({ data }) => data))).toEqual(state);
+    expect(chunks.map((chunk) => chunk.index)).toEqual(chunks.map(() => index));
+  });
+
+  test("a repair neither saves nor replaces a state that has half of a command", () => {
+    const rig = new Rig(LATEST_CLUSTER_VERSION, {
+      ...MACHINE,
+      *applyInSteps(command, index) {
+        yield;
+        return MACHINE.apply(command, index);
+      },
+    }).becomeFollower();
+    const index = rig.status.appliedIndex + 1;
+    const steps = rig.replica.replicated.applyInSteps!(timestampedEntry(5, COMMAND), index)!;
+    steps.next();
+    rig.replica.verifier.markDiverged(index - 1, index - 1);
+    rig.coordinator.repair(null, rig.reply);
+    rig.run();
+    expect(rig.readState).not.toHaveBeenCalled();
+    expect(steps.next().done).toBe(true);
+    rig.run();
+    expect(rig.readState).toHaveBeenCalledOnce();
+    expect(rig.replica.holds(() => {})).toBe(true);
+  });
 });

@@ -289,33 +289,52 @@ describe("session snapshots", () => {
     expect(harness.add(session, 1, 5)).toBe(5);
   });
 
-  test("a replica restored in the middle of the log agrees with one that applied the whole log", async () => {
-    const step = fc.oneof(
-      fc.constant(encodeOpenSession()),
-      fc.integer({ min: 1, max: 12 }).map(encodeCloseSession),
-      fc
-        .record({
-          session: fc.integer({ min: 1, max: 12 }),
-          sequence: fc.integer({ min: 1, max: 6 }),
-          answeredThrough: fc.integer({ min: 0, max: 6 }),
-          value: fc.integer({ min: 0, max: 3 }),
-        })
-        .map(({ value, ...position }) => loggedCommand(Uint8Array.of(value), position)),
-    );
-    const limits = { sessionsMax: 3, bytesMax: 200, answersPerSessionMax: 3 };
-    await fc.assert(
-      fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), fc.nat(), (log, cut) => {
-        const [whole, late] = [new Harness(limits), new Harness(limits)];
-        const at = cut % log.length;
-        log.slice(0, at).forEach((command, index) => whole.machine.apply(command, index + 1));
-        late.restore(whole.snapshot(), 7);
-        log.slice(at).forEach((command, index) => {
-          const expected = whole.machine.apply(command, at + index + 1).result;
-          expect(late.machine.apply(command, at + index + 1).result).toEqual(expected);
-        });
-        expect(late.snapshot()).toEqual(whole.snapshot());
-      }),
-    );
+  test.each<[string, Partial<SessionLimits>]>([
+    ["the default limits", {}],
+    ["few sessions", { sessionsMax: 2 }],
+    ["few responses", { answersPerSessionMax: 2, bytesMax: 110 }],
+    ["small sessions", { bytesPerSessionMax: 70 }],
+    ["oversized responses", { bytesPerSessionMax: 32 }],
+  ])("with %s, a replica restored at any index answers like its original", async (_, limits) => {
+    const step = fc.record({
+      kind: fc.constantFrom("open", "close", "add", "add", "add", "add"),
+      owner: fc.constantFrom("", "ann", "bob"),
+      isOwner: fc.constantFrom(true, true, true, false),
+      age: fc.nat(2),
+      sequence: fc.integer({ min: 1, max: 5 }),
+      answeredThrough: fc.constantFrom(0, 0, 1, 3),
+    });
+    const property = fc.property(fc.array(fc.noBias(step), { minLength: 25 }), (steps) => {
+      const opened: { session: number; owner: string }[] = [];
+      const log = steps.map(({ kind, owner, isOwner, age, ...position }, at) => {
+        const target = opened.at(-1 - age) ?? opened[0];
+        if (kind === "open" || target === undefined) {
+          opened.push({ session: at + 1, owner });
+          return withSessionOwner(owner, encodeOpenSession());
+        }
+        const { session } = target;
+        const add = loggedCommand(Uint8Array.of(1), { session, ...position });
+        const command = kind === "close" ? encodeCloseSession(session) : add;
+        return withSessionOwner(isOwner ? target.owner : owner, command);
+      });
+      const original = new Harness(limits);
+      const snapshots: Uint8Array[] = [];
+      const results = log.map((command) => {
+        snapshots.push(original.snapshot());
+        return original.apply(command);
+      });
+      // The replica keeps its state between rounds, so each restore has sessions to replace.
+      const replica = new Harness(limits);
+      for (const [cut, snapshot] of snapshots.entries()) {
+        replica.restore(snapshot, 7);
+        expect(replica.snapshot().join()).toBe(snapshot.join());
+        const later = log
+          .slice(cut)
+          .map((command, at) => replica.machine.apply(command, cut + at + 1).result);
+        expect(JSON.stringify(later)).toBe(JSON.stringify(results.slice(cut)));
+      }
+    });
+    await fc.assert(property, { numRuns: 25 });
   });
 });
 

@@ -1,11 +1,16 @@
 /** Tests the Maintenance service on a scripted node. */
+import { hash } from "node:crypto";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, encodePut } from "@raftarium/kv";
 import { AlarmRequest_AlarmAction, AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
 import type { SnapshotResponse } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test, vi } from "vitest";
-import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { openBackup } from "../data-dir/backup-file.ts";
+import { rejectionOf, serveScriptedNode, type ScriptedNode } from "../testing/scripted-node.ts";
 import { SNAPSHOT_STREAMS_MAX } from "@raftarium/services";
 
 test("Status reports the version, leader, Raft position and database size", async () => {
@@ -96,6 +101,45 @@ test("canceling a snapshot stream releases the history that it pinned", async ()
   expect(machine.snapshotBytes()).toBeGreaterThan(20 * value.length);
   stream.on("error", () => {}).cancel();
   await expect.poll(() => machine.snapshotBytes()).toBeLessThan(value.length);
+});
+
+test.each<[string, Partial<ScriptedNode>]>([
+  ["a leader", {}],
+  ["a follower", { leaderId: 2 }],
+  ["a follower whose leader is lost", { leaderId: null }],
+])("each backup of %s has the state, index and revision of a moment at rest", async (_, fields) => {
+  await using node = Object.assign(await serveScriptedNode(1), fields);
+  const { machine, api } = node;
+  const write = (): void => node.applyNext(encodePut(bytesOf("k"), new Uint8Array(30_000)));
+  for (let count = 0; count < 5; count += 1) write();
+  const moments: object[] = [];
+  // The state changes just before and after each moment, so that an early or a late copy differs.
+  api.atRest = (task) =>
+    void setImmediate(() => {
+      write();
+      const { revision } = machine.stats();
+      const state = hash("sha1", Buffer.concat([...machine.snapshot()]));
+      const index = api.basicStatus().appliedIndex;
+      moments.push({ index, revision, headers: new Set([revision]), state });
+      task();
+      write();
+    });
+  const takeBackup = async () => {
+    const stream = callServerStream(node.client, Maintenance.method.snapshot, {});
+    const responses = (await stream.toArray()) as SnapshotResponse[];
+    const file = join(mkdtempSync(join(tmpdir(), "raftarium-backup-")), "backup");
+    writeFileSync(file, Buffer.concat(responses.map(({ blob }) => blob)));
+    const backup = await openBackup(file);
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of backup.chunks) chunks.push(chunk.slice());
+    await backup.close();
+    const { index, revision } = backup.metadata;
+    const headers = new Set(responses.map(({ header }) => Number(header!.revision)));
+    return { index, revision, headers, state: hash("sha1", Buffer.concat(chunks)) };
+  };
+  // The last backup waits for a free stream.
+  const backups = Array.from({ length: SNAPSHOT_STREAMS_MAX.value + 1 }, takeBackup);
+  expect(await Promise.all(backups)).toEqual(moments);
 });
 
 test("MoveLeader refuses a target whose disk is full", async () => {
