@@ -11,7 +11,7 @@ import { protectStoredState } from "./replaced-state.ts";
 const hosted = {
   kind: "custom",
   machine: { snapshot: () => [Uint8Array.of(1)].values() },
-  replica: { startIndex: 100, verifier: { storedIndex: 100 }, state: { timeMs: 0 } },
+  replica: { startIndex: 100, verifier: { storedIndex: 100 }, state: { timeMs: 5 } },
 };
 
 const INDEXES = [
@@ -21,10 +21,10 @@ const INDEXES = [
 
 const temporaryPath = () => join(mkdtempSync(join(tmpdir(), "raftarium-backup-")), "data");
 
-async function indexOf(file: string) {
+async function metadataOf(file: string) {
   const backup = await openBackup(file);
   await backup.close();
-  return backup.metadata.index;
+  return backup.metadata;
 }
 
 test.each(INDEXES)(
@@ -34,7 +34,7 @@ test.each(INDEXES)(
     const host = serviceHostOf({ clusterName: "demo" } as never, { ...hosted, node } as never);
     const file = temporaryPath();
     writeFileSync(file, Buffer.concat([...host.backup()].map(({ bytes }) => bytes)));
-    expect(await indexOf(file)).toBe(expected);
+    expect(await metadataOf(file)).toMatchObject({ index: expected, term: 1, timeMs: 5 });
   },
 );
 
@@ -48,6 +48,6 @@ test.each(INDEXES)(
       { index, term: 1, timeMs: 0 },
       { confirm: null, warn: () => undefined },
     );
-    expect(await indexOf(`${dataDir}.replaced-100.backup`)).toBe(expected);
+    expect((await metadataOf(`${dataDir}.replaced-100.backup`)).index).toBe(expected);
   },
 );
