@@ -4,6 +4,7 @@ import { Permission_Type as Access } from "@raftarium/protocol/auth";
 import { Election } from "@raftarium/protocol/election";
 import {
   AlarmRequest_AlarmAction as Action,
+  AlarmType,
   Auth,
   Cluster,
   KV,
@@ -80,6 +81,7 @@ export function* authScript(api: ApiClient): Coroutine {
   for (const method of rng.shuffled(ROOT_METHODS).slice(0, 6))
     yield* api.rejects(DENIED, method, {}, user);
   for (const step of rng.shuffled(rejectedSteps(api, user)).slice(0, 10)) yield* step;
+  yield* checkUnderAlarm(api, user);
   yield* checkSessionOwner(api, user);
   yield* checkRevocation(api, user);
   api.expect(
@@ -241,6 +243,19 @@ function rejectedSteps(api: ApiClient, user: { headers: HeaderMap }): Coroutine[
       api.rejects(/not found/, method as DescMethodUnary, {}),
     ),
   ];
+}
+
+/** Checks that an alarm does not replace the permissions, and that no permission lifts an alarm. */
+function* checkUnderAlarm(api: ApiClient, user: StepOptions): Coroutine {
+  const { rng } = api.run;
+  const alarm = { alarm: rng.pick([AlarmType.NOSPACE, AlarmType.CORRUPT]), memberID: 1n };
+  const key = encodeAscii("secret");
+  yield* api.call(Maintenance.method.alarm, { ...alarm, action: Action.ACTIVATE });
+  yield* api.rejects(DENIED, KV.method.deleteRange, { key }, user);
+  yield* api.rejects(DENIED, KV.method.range, { key }, user);
+  yield* api.rejects(DENIED, rng.pick(ROOT_METHODS), {}, user);
+  yield* api.rejects(/space exceeded|corrupt/, Lease.method.leaseGrant, { TTL: 5n }, user);
+  yield* api.call(Maintenance.method.alarm, { ...alarm, action: Action.DEACTIVATE });
 }
 
 /** Checks that a node offers its peers the use of a token that is ten seconds old. */

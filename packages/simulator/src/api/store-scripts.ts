@@ -262,6 +262,8 @@ export function* backupScript(api: ApiClient): Coroutine {
   const restore = restored.restore();
   for (const { blob } of yield* api.responsesOf(backup)) restore.write(blob);
   restore.end();
+  const named = backup.responses[0]!.header!.revision;
+  api.expect("the revision of a backup", BigInt(restored.stats().revision), named);
   const found = restored.range({ kind: "range", key });
   api.expect("a value in a backup", found.ok && found.response.kvs[0]?.value, value);
   for (const { header } of [
