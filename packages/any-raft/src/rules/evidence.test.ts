@@ -94,6 +94,48 @@ describe("correct runs", () => {
   });
 });
 
+describe("late votes", () => {
+  /** Node 0 wins term 1 with the vote of node 1, and then replicates an entry to both peers. */
+  function withLateVoter(): PrintedCluster {
+    const cluster = new PrintedCluster();
+    cluster.elect(0, 1, [1]);
+    cluster.state(2, { term: 1 });
+    cluster.replicate(0, [A], [1, 2]);
+    return cluster;
+  }
+
+  test.each([
+    ["the winner's longer log is no violation", ballot(1, 1, 1), "no violation"],
+    ["the log at the candidacy is still compared", ballot(1), "violation"],
+  ])("a vote for a late request with %s", (_, request, verdict) => {
+    const cluster = withLateVoter();
+    cluster.send(0, 2, request);
+    cluster.state(2, { vote: 0 });
+    cluster.send(2, 0, { term: 1, voteGranted: true });
+    expect(verdictOf(cluster.runs)).toBe(verdict);
+  });
+
+  test("a candidate that has lost may describe the log that it received from the winner", () => {
+    const cluster = new PrintedCluster(5);
+    cluster.state(3, { role: "Candidate", term: 1, vote: 3 });
+    cluster.elect(0, 1, [1, 2]);
+    for (const node of [3, 4]) cluster.state(node, { role: "Follower", term: 1 });
+    cluster.replicate(0, [A], [3, 4]);
+    cluster.send(3, 4, ballot(1, 1, 1));
+    cluster.state(4, { vote: 3 });
+    cluster.send(4, 3, { term: 1, voteGranted: true });
+    expect(verdictOf(cluster.runs)).toBe("no violation");
+  });
+});
+
+test("the finding for a cleared vote does not claim a second vote", () => {
+  const cluster = led();
+  cluster.state(1, { vote: -1 });
+  expect(sentences(cluster)).toEqual([
+    "Node 1 voted for node 0 in term 1, then cleared that vote in the same term.",
+  ]);
+});
+
 describe("requests", () => {
   test("a deposed leader may send a delayed request of its own term, but none of the new term", () => {
     const cluster = led();
