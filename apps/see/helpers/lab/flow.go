@@ -22,8 +22,12 @@ type flow struct {
 	boundaries objectSet
 }
 
+func emptyFlow(l *lab) *flow {
+	return &flow{l, map[types.Object][]types.Object{}, objectSet{}, objectSet{}, objectSet{}}
+}
+
 func newFlow(l *lab) *flow {
-	f := &flow{l, map[types.Object][]types.Object{}, objectSet{}, objectSet{}, objectSet{}}
+	f := emptyFlow(l)
 	l.inspect(f.record)
 	for _, decl := range l.funcs {
 		results := l.signature(decl).Results()

@@ -249,6 +249,51 @@ describe("doubts", () => {
   });
 });
 
+describe("a log that may end before its slice", () => {
+  /** Returns a cluster like `led([A])`, whose first node has doubted the end of its log. */
+  function doubted(): PrintedCluster {
+    const cluster = new PrintedCluster();
+    cluster.print("doubt", 0, { about: "logEnd", reason: "the log may end earlier" });
+    cluster.elect(0, 1, [1, 2]);
+    cluster.replicate(0, [A], [1, 2]);
+    return cluster;
+  }
+
+  type Mistake = readonly [title: string, make: (cluster: PrintedCluster) => void];
+
+  test("a run without a violation passes", () => {
+    expect(verdictOf(doubted().runs)).toBe("no violation");
+  });
+
+  test.each<Mistake>([
+    ["a different entry", (cluster) => cluster.state(1, { log: [B] })],
+    ["a truncation", (cluster) => cluster.state(1, { log: [] })],
+    ["a lost entry", (cluster) => cluster.start(1, 3, { term: 1, vote: 0 })],
+  ])("%s is inconclusive, and the advice names the binding", (_, make) => {
+    const [trusted, cluster] = [led([A]), doubted()];
+    for (const each of [trusted, cluster]) make(each);
+    expect(verdictOf(trusted.runs)).toBe("violation");
+    expect(cluster.runs).toMatchObject([
+      { findings: [], skipped: [{ advice: expect.stringContaining("--bind 'log=") }] },
+    ]);
+  });
+
+  test.each<Mistake>([
+    ["election safety", (cluster) => cluster.state(2, { role: "Leader" })],
+    ["election safety", (cluster) => cluster.state(2, { vote: 1 })],
+    ["request from a non-leader", (cluster) => cluster.send(2, 1, append(1, 1, 1), false)],
+    ["persist before promise", (cluster) => cluster.start(2, 3, { log: [A] })],
+  ])("%s is still reported after many withheld violations (%#)", (name, make) => {
+    const cluster = doubted();
+    for (let count = 0; count < 60; count += 1)
+      for (const log of [[], [A]]) cluster.state(1, { log });
+    make(cluster);
+    expect(cluster.runs).toMatchObject([
+      { findings: [{ kind: "promise", name }], skipped: [{ reason: "the log may end earlier" }] },
+    ]);
+  });
+});
+
 test("a vote is not attributed to a concurrent request of an earlier term", () => {
   const cluster = new PrintedCluster();
   cluster.state(1, { role: "Candidate", term: 3, vote: 1 });

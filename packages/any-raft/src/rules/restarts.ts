@@ -195,6 +195,7 @@ export class RestartRules implements RuleCheck {
     const sentence = richText`${name} acknowledged index ${index}, but restarts with ${found}.`;
     return {
       ...lostState(nodeId, sentence, entries, words),
+      dependsOnLog: true,
       source: sourceLinesOfState(previous, "log"),
     };
   }

@@ -23,6 +23,8 @@ export interface BrokenRule extends Omit<Finding, "atUs" | "line" | "kind" | "so
   readonly sinceUs?: number;
   /** True if the evidence suggests a mistake without proving it. */
   readonly isSuspicion?: boolean;
+  /** True if the proof reads a printed log. The default follows from the rule's name. */
+  readonly dependsOnLog?: boolean;
   /** Returns true if output that was read later has disproved the finding. */
   readonly isRefuted?: () => boolean;
 }
