@@ -5,7 +5,8 @@ import { useServices } from "../../state/hooks.ts";
 import type { UiRecording } from "../../state/recording.ts";
 import type { Timeline } from "../../state/timeline.ts";
 
-function followSteps(timeline: Timeline): () => void {
+/** Announces the steps until the returned function is called. */
+export function followSteps(timeline: Timeline): () => void {
   /** The last announced moment of the frozen cluster, or null while there is none to follow. */
   let told: { readonly recording: UiRecording; version: number; next?: string } | null = null;
   let seen = { recording: timeline.recording(), version: 0, live: true };
@@ -27,6 +28,9 @@ function followSteps(timeline: Timeline): () => void {
         announce(() => {
           const view = recording.view();
           if (known !== told || !view.frozen || known.version === view.version) return "";
+          // The recording is ahead of the page until the next frame, which announces again. Speaking
+          // now would put the events before the headline that summarizes them.
+          if (view.version !== seen.version) return "";
           const events = describeEventsSince(recording, known.version);
           const next = describeNextEvent(view);
           known.version = view.version;
