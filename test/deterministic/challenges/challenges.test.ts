@@ -1,5 +1,6 @@
 /** Plays every challenge on its variant of Raft and on correct Raft. */
 import { describe, expect, test } from "vitest";
+import { CUT } from "@raftarium/faults";
 import { createFeed, spansToText } from "@raftarium/narration";
 import { alignWithLeader, createFold, type Observation } from "@raftarium/observer";
 import { createRng } from "@raftarium/simulator";
@@ -292,6 +293,30 @@ test("undo reverts one wait, reconnect or action at a time, but never the challe
     "Time out node 3",
     "start",
   ]);
+});
+
+test.each([
+  ["1>3 3>1 2>3 3>2", "", "Cut the links 1–3 and 2–3"],
+  ["1>3 3>1 2>3 3>2 4>3 3>4 5>3 3>5", "", "Isolate node 3"],
+  ["3>1 3>2 3>4 3>5", "", "Cut the links from 3 to 1, from 3 to 2, from 3 to 4 and from 3 to 5"],
+  ["1>3 3>1 4>5 5>4", "", "Cut the links 1–3 and 4–5"],
+  ["1>3 3>1 2>3 3>2", "2>3", "Cut the links 1–3 and from 3 to 2; heal the link from 2 to 3"],
+  ["", "1>3 3>1", "Heal the link 1–3"],
+])("cutting '%s' and healing '%s' is listed as '%s'", (cuts, heals, text) => {
+  const start = referee.start("two-majorities");
+  const end = play(start, (script) => {
+    for (const [names, cut] of [
+      [cuts, true],
+      [heals, false],
+    ] as const) {
+      for (const [, source, target] of names.matchAll(/(\d)>(\d)/g))
+        script.act({
+          kind: "link",
+          link: { ...CUT, cut, source: Number(source), target: Number(target) },
+        });
+    }
+  });
+  expect(referee.describeMoves(start, end).map((move) => move.text)).toEqual([text]);
 });
 
 test("the replay on correct Raft skips earlier uses of the rule that do not affect the goal", () => {
