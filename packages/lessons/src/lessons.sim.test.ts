@@ -9,7 +9,7 @@ import { consensusLesson } from "./lessons/consensus.ts";
 import { locksLesson } from "./lessons/expired-lock.ts";
 import { LESSONS } from "./lessons/index.ts";
 import { logReplicationLesson } from "./lessons/log-replication.ts";
-import { needsFastForward, previousStep, stepsOf } from "./progress.ts";
+import { hasRunOn, needsFastForward, nextStep, previousStep, stepsOf } from "./progress.ts";
 import { crash } from "./tasks/faults.ts";
 import { put } from "./tasks/requests.ts";
 import { playLesson, Student } from "./testing/index.ts";
@@ -38,6 +38,40 @@ describe("lessons", () => {
         student.doItForMe();
       }
       expect(student.restarts).toBe(0);
+    },
+  );
+
+  describe.each(LESSONS.filter(({ steps }) => steps.some(({ freezes }) => freezes)))(
+    "lesson $name",
+    (lesson) => {
+      /** Returns each step's text, whether it began as complete, and its result. */
+      function follow(afterFreeze: (student: Student) => void): readonly unknown[] {
+        const student = new Student(lesson);
+        return stepsOf(lesson).map(({ freezes }, at) => {
+          if (at > 0) student.next();
+          const { text, isDone } = student;
+          student.doItForMe();
+          const { result } = student;
+          if (freezes) afterFreeze(student);
+          return { text, isDone, result, restarts: student.restarts };
+        });
+      }
+
+      test("Next returns to the frozen moment of a completed step only if time has run on", () => {
+        const expected = follow((student) => {
+          student.wait(1);
+          expect(hasRunOn(nextStep(student.progress), student.view)).toBe(false);
+        });
+        const afterUnfreeze = follow((student) => {
+          student.perform({ kind: "thaw" });
+          student.wait(10);
+        });
+        expect(afterUnfreeze).toEqual(expected);
+        const afterSteps = follow((student) => {
+          for (let count = 0; count < 60; count += 1) student.perform({ kind: "time" });
+        });
+        expect(afterSteps).toEqual(expected);
+      });
     },
   );
 

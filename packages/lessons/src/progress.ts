@@ -58,6 +58,8 @@ export interface StepAttempt {
   /** The control that the next task needs. */
   readonly control: UiControl | null;
   readonly waiting: Waiting | null;
+  /** The `trafficOf` the moment at which the previous step froze time. Omitted once this one is shown. */
+  readonly frozenTraffic?: number;
 }
 
 export interface LessonProgress {
@@ -180,6 +182,23 @@ function messageCountOf(view: ClusterView): number {
   return view.receivedCount + view.droppedCount;
 }
 
+/** Returns a number that grows whenever a message is sent, received or dropped. */
+function trafficOf(view: ClusterView): number {
+  const inFlight = [...view.messages.values()].filter(({ end }) => end === null);
+  return 2 * messageCountOf(view) + inFlight.length;
+}
+
+/**
+ * Records the moment at which the last completed step has frozen time. Timestamps cannot identify it,
+ * because they advance in frozen time too.
+ */
+function noteFreeze(progress: LessonProgress, view: ClusterView): LessonProgress {
+  const { at, results, attempt } = progress;
+  const isNew = at === results.length - 1 && attempt === NEW_STEP_ATTEMPT;
+  if (!isNew || !view.frozen || currentStepOf(progress).freezes !== true) return progress;
+  return { ...progress, attempt: { ...attempt, frozenTraffic: trafficOf(view) } };
+}
+
 function isOverdue({ speed, timeUs, messageCount }: Waiting, view: ClusterView): boolean {
   if (speed === 0) return messageCountOf(view) - messageCount > WAIT_MESSAGES_MAX;
   const waitedUs = view.timeUs - timeUs;
@@ -187,7 +206,7 @@ function isOverdue({ speed, timeUs, messageCount }: Waiting, view: ClusterView):
 }
 
 export function updateProgress(progress: LessonProgress, view: ClusterView): LessonProgress {
-  if (isStepComplete(progress)) return progress;
+  if (isStepComplete(progress)) return noteFreeze(progress, view);
   const step = currentStepOf(progress);
   const { done, context } = checkTasks(progress, step, view);
   const transientNames = { ...step.meanwhile?.(context), ...progress.attempt.transientNames };
@@ -203,7 +222,7 @@ export function updateProgress(progress: LessonProgress, view: ClusterView): Les
   const found = isReady ? (step.until === undefined ? {} : step.until(context)) : null;
   if (found !== null) {
     const names = { ...context.names, ...transientNames, ...found };
-    return completeStep(progress, { ...context, names });
+    return noteFreeze(completeStep(progress, { ...context, names }), view);
   }
   const [next] = open;
   const isWaiting = next?.moves === undefined;
@@ -285,6 +304,13 @@ export function needsRewind(progress: LessonProgress): boolean {
   const { at, lesson } = progress;
   const isQuestion = at === lesson.steps.length && !isStepComplete(progress);
   return isQuestion && lesson.question.from !== undefined;
+}
+
+/** Returns true if the current step is about to begin at a frozen moment, which time has left since. */
+export function hasRunOn(progress: LessonProgress, view: ClusterView): boolean {
+  const { frozenTraffic } = progress.attempt;
+  if (frozenTraffic === undefined || isStepComplete(progress)) return false;
+  return !view.frozen || trafficOf(view) !== frozenTraffic;
 }
 
 /** Returns the number of steps that lead to the cluster state in which the current step starts. */

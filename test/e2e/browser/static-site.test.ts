@@ -173,6 +173,24 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
 });
 
 // The tests in packages/lessons play every lesson, and the nightly tests do so in WebKit.
+test("Next returns to the frozen moment after time has run on, also by way of a reload", async () => {
+  await visit("?lesson=a-crashed-leader");
+  await button("Do it for me").click();
+  await lesson().getByText("✓ Done").waitFor();
+  await button("Unfreeze").click();
+  await advanceUntil(leader());
+  await page.keyboard.press("f");
+  await expect
+    .poll(() => page.evaluate(() => sessionStorage.getItem("raftarium.simulated")))
+    .toContain('"frozen":true');
+  await page.reload();
+  await button("Next").click();
+  await lesson().getByRole("img", { name: "Step 2 of" }).waitFor();
+  await leader().waitFor({ state: "detached" });
+  await button("Unfreeze").waitFor();
+  expect(await lesson().getByText("✓ Done").count()).toBe(0);
+});
+
 test("a lesson runs from the first step to the conclusion, which links to the next lesson", async () => {
   await visit(frozenUrl(3));
   await button("Lessons").click();

@@ -12,12 +12,14 @@ import {
   needsRewind,
   checklistOf,
   deliverInSketch,
+  hasRunOn,
   isStepComplete,
   nextStep,
   obstacleOf,
   restartStep,
   currentStepOf,
   stepTextOf,
+  stepsBefore,
   updateProgress,
   type LessonProgress,
 } from "../progress.ts";
@@ -34,6 +36,10 @@ export class Student {
   /** The progress through the lesson, or null during setup. */
   #progress: LessonProgress | null = null;
   #lastId = 0;
+  /** The latest branch of the simulation, which is the displayed one. */
+  #branchId = 1;
+  /** The branch on which the lesson began, and on which each step then completed. */
+  readonly #branchIds = [1];
   /** The number of times that a step was restarted, not counting the rewind to a question. */
   restarts = 0;
 
@@ -85,10 +91,12 @@ export class Student {
   }
 
   #update(): void {
-    if (this.#progress === null || this.isDone) return;
+    if (this.#progress === null) return;
+    const wasDone = this.isDone;
     this.#progress = updateProgress(this.#progress, this.view);
-    if (this.isDone && currentStepOf(this.#progress).freezes === true)
-      this.#setSpeed({ frozen: true });
+    if (wasDone || !this.isDone) return;
+    this.#branchIds[this.#progress.results.length] = this.#branchId;
+    if (currentStepOf(this.#progress).freezes === true) this.#setSpeed({ frozen: true });
   }
 
   #setSpeed(change: { readonly speed?: number; readonly frozen?: boolean }): void {
@@ -138,7 +146,12 @@ export class Student {
   #rewind(): void {
     const restarted = restartStep(this.progress);
     const { timeUs: shownUs, frozen } = restarted.start;
-    this.#driver.send({ kind: "part", shownUs, speed: { speed: this.view.speed, frozen } });
+    const { speed } = this.view;
+    // A displayed time is exact only on the branch that displayed it.
+    const futureId = this.#branchIds[stepsBefore(restarted)]!;
+    if (futureId !== this.#branchId) this.#driver.send({ kind: "go", futureId });
+    this.#driver.send({ kind: "part", shownUs, speed: { speed, frozen } });
+    this.#branchId += 1;
     while (this.#driver.session.advance());
     this.#progress = restarted;
     this.#update();
@@ -147,7 +160,7 @@ export class Student {
   /** Moves on from a completed step. */
   next(): void {
     this.#progress = nextStep(this.progress);
-    if (needsRewind(this.#progress)) this.#rewind();
+    if (needsRewind(this.#progress) || hasRunOn(this.#progress, this.view)) this.#rewind();
     else this.#update();
   }
 
