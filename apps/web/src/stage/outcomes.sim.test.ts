@@ -68,3 +68,19 @@ test("a node that catches up is news, although the write is old", () => {
   sim.run(0.25);
   expect(draw().weights).toBe("450 450 600");
 });
+
+test("with seven nodes on a short laptop, the tally of a pending write names its value", () => {
+  const sim = new ObservedCluster(1, 7).run(1);
+  sim.act({ kind: "transfer-leadership", nodeId: 2 });
+  sim.run(1).act({
+    kind: "partition",
+    groups: [
+      [2, 3, 4],
+      [1, 5, 6, 7],
+    ],
+  });
+  sim.cluster.ask({ ...PUT_REQUEST, value: "plum", requestId: "page-1", nodeId: 2 }, () => {});
+  const { view } = sim.run(0.05);
+  const { caption } = sceneOf(view, view.timeUs, SIZE, MOTION).stage.nodes[1]!;
+  expect(caption?.find(({ tally }) => tally?.has === 3)?.text).toBe("plum: needs 4");
+});
