@@ -1,5 +1,5 @@
 /** Turns moments of the timeline into slides, as the playground, a lesson or a challenge shows them. */
-import { spansToText, type RunHistory } from "@raftarium/narration";
+import { spansToText } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import * as scene from "@raftarium/scene";
 import { drawClientMotion, drawClients } from "@raftarium/scene/clients";
@@ -10,6 +10,7 @@ import { pageHeadlineOf } from "../state/headline.ts";
 import { withCustomNodeNames } from "../state/node-names.ts";
 import { withoutCanceled } from "../state/page-requests.ts";
 import { createPlayer } from "../state/player.ts";
+import type { UiRecording } from "../state/recording.ts";
 import { viewAt } from "../state/seek.ts";
 import type { Timeline, TimelineFrame } from "../state/timeline.ts";
 import { stageSizeOf, type Slide } from "./slide.ts";
@@ -28,7 +29,7 @@ function headlineAt(view: ClusterView, direction: Direction): Pick<Slide, "headl
 
 export function slideOf(
   frame: TimelineFrame,
-  history: RunHistory,
+  recording: UiRecording,
   direction: Direction = directionStore.get(),
 ): Slide {
   const { timeUs, flightUs, playbackRate } = frame;
@@ -38,7 +39,7 @@ export function slideOf(
   const voters = declared.some(({ kind }) => kind === "group") ? [] : scene.voterGroupsOf(view);
   const marks = [...declared, ...voters.map((group) => ({ ...group, kind: "group" as const }))];
   const options = { expectedFlightUs: flightUs, marksMax: DRAWN_MESSAGES_MAX, playbackRate };
-  const outcomes = directed === null ? outcomesOf(view, history) : [];
+  const outcomes = directed === null ? outcomesOf(view, recording) : [];
   const moment = scene.sceneOf(view, timeUs, stageSizeOf(view), options, outcomes);
   return {
     ...headlineAt(frame.view, direction),

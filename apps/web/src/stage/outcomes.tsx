@@ -4,27 +4,29 @@ import {
   electionMarkOf,
   muteOldMarks,
   nodeOutcomesOf,
+  type FollowedRead,
   type NodeOutcome,
-  type RunHistory,
 } from "@raftarium/narration";
 import { hasProcess, type ClusterView } from "@raftarium/observer";
 import { directionStore } from "../state/direction.ts";
 import { isJsonEqual, useServices, useThrottledTimeline } from "../state/hooks.ts";
 import { isThirdPartyCluster, nodeName } from "../state/node-names.ts";
 import { pageKeyIn } from "../state/page-requests.ts";
+import type { UiRecording } from "../state/recording.ts";
+import { findFollowedRead } from "./followed-read.ts";
 
-function listOutcomes(view: ClusterView): readonly NodeOutcome[] {
-  if (!isThirdPartyCluster()) return nodeOutcomesOf(view, pageKeyIn(view));
+function listOutcomes(view: ClusterView, read: FollowedRead | null): readonly NodeOutcome[] {
+  if (!isThirdPartyCluster()) return nodeOutcomesOf(view, pageKeyIn(view), read);
   // The output of another Raft says nothing about disks or stores, and may omit its logs.
   return view.nodes
     .filter(hasProcess)
     .map((node) => ({ nodeId: node.nodeId, mark: electionMarkOf(view, node, nodeName) }));
 }
 
-/** Returns the outcomes of a view. A lesson or a challenge keeps the emphasis of old marks. */
-export function outcomesOf(view: ClusterView, history: RunHistory): readonly NodeOutcome[] {
-  const outcomes = listOutcomes(view);
-  return directionStore.get().view === null ? muteOldMarks(outcomes, view, history) : outcomes;
+/** Returns the outcomes of a view. A lesson or a challenge marks no read, and mutes no mark. */
+export function outcomesOf(view: ClusterView, recording: UiRecording): readonly NodeOutcome[] {
+  if (directionStore.get().view !== null) return listOutcomes(view, null);
+  return muteOldMarks(listOutcomes(view, findFollowedRead(view, recording)), view, recording);
 }
 
 /** Returns the outcomes of the displayed moment. Under load, only a new status appears at once. */

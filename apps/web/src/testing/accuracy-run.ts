@@ -12,6 +12,7 @@ import {
   type RequestLine,
   type StoryLine,
   type FeedLine,
+  type FollowedRead,
 } from "@raftarium/narration";
 import {
   WEB_UI_REQUESTS_KEPT,
@@ -19,6 +20,7 @@ import {
   createFold,
   isDueForResend,
   type ClusterView,
+  type Observation,
 } from "@raftarium/observer";
 import {
   SessionDriver,
@@ -49,6 +51,7 @@ export class Run {
   readonly #driver = new SessionDriver();
   readonly #feed = createFeed();
   readonly #story = new Story();
+  readonly #observations: Observation[] = [];
   /** Provides the view before each observation, which the driver's fold has already passed. */
   readonly #fold = createFold();
   /** The text of each line of the story when it was last checked. */
@@ -198,6 +201,7 @@ export class Run {
         this.#feed.take(observation);
         this.#story.take(observation, () => this.#fold.glance());
         this.#fold.apply(observation);
+        this.#observations.push(observation);
       }
       const sent = message.kind === "answer" ? this.#requests[message.id - 1] : undefined;
       if (sent === undefined || message.kind !== "answer") continue;
@@ -226,7 +230,8 @@ export class Run {
       for (const id of nodeIds.length === 0 ? [0] : nodeIds)
         check(EVENT_CLAIMS, text, id, "events");
     }
-    for (const problem of checkStage(view, world, "k")) this.#note(problem === null, `${problem}`);
+    for (const problem of checkStage(view, world, "k", this.#latestRead(view)))
+      this.#note(problem === null, `${problem}`);
     this.#checkStory(view, world);
     // Half of the writes without a session are canceled as by the page, and the others are resent.
     const writes = this.#requests.filter(({ request }) => request.operation === "put");
@@ -236,6 +241,14 @@ export class Run {
       sent.isCanceled = true;
       this.act({ kind: "cancel-request", requestId });
     }
+  }
+
+  /** Returns the latest request if it is a get that waits or has succeeded. */
+  #latestRead(view: ClusterView): FollowedRead | null {
+    const { request: sent, response } = this.#requests.at(-1) ?? {};
+    const request = sent?.operation === "get" ? view.requests.get(sent.requestId) : undefined;
+    if (request?.outcome === null) return { request, observations: this.#observations };
+    return request && response?.outcome === "ok" ? { request, value: response.value } : null;
   }
 
   #note(isTrue: boolean, problem: string): void {

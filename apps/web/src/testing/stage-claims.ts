@@ -1,5 +1,5 @@
 /** Checks each node's value, lag and mark on the stage against the truth. */
-import { nodeOutcomesOf } from "@raftarium/narration";
+import { nodeOutcomesOf, type FollowedRead } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import type { RaftStatus } from "@raftarium/simulator/testing";
 import {
@@ -73,7 +73,46 @@ function hasMissed(world: TrueClusterState, nodeId: number, entry: Entry): boole
   );
 }
 
+/** Counts the leader and the voters that have written to it since the latest request began. */
+function countResponders(
+  world: TrueClusterState,
+  leaderId: number,
+  voters: readonly number[],
+): number {
+  const { sentCount } = world.requests.at(-1)!;
+  const hasSent = (id: number, type: string): boolean =>
+    (world.truth.lastSent.get(`${id} ${leaderId} ${type}`) ?? 0) > sentCount;
+  return voters.filter(
+    (id) => id === leaderId || hasSent(id, "append-entries-response") || hasSent(id, "read-index"),
+  ).length;
+}
+
 export const MARK_CLAIMS: SentenceChecks = [
+  [
+    /^read confirmed by (\d+) (?:node|(old|new) voter)s?(?:, needs (\d+))?$/,
+    (world, id, [count, half, needed]) => {
+      const voters = votersOf(world, id, half);
+      return (
+        statusOf(world, id).role === "leader" &&
+        Number(count) <= countResponders(world, id, voters) &&
+        (needed === undefined
+          ? Number(count) >= majorityOf(voters)
+          : Number(needed) === majorityOf(voters))
+      );
+    },
+  ],
+  [
+    /^read waits( for a majority)?$/,
+    ({ requests }, _, [majority]) =>
+      majority === undefined || !requests.at(-1)!.request.serializable,
+  ],
+  [
+    /^(?:read v\d+v|found no key)(, asked nobody)?$/,
+    ({ requests }, id, [nobody]) => {
+      const { nodeId, request } = requests.at(-1)!;
+      return nodeId === id && request.serializable === (nobody !== undefined);
+    },
+  ],
   [
     /^(v\d+v) in log, not applied yet$/,
     (world, id, [value]) =>
@@ -262,8 +301,9 @@ export function checkStage(
   view: ClusterView,
   world: TrueClusterState,
   key: string,
+  read: FollowedRead | null,
 ): readonly (string | null)[] {
-  return nodeOutcomesOf(view, key).flatMap(
+  return nodeOutcomesOf(view, key, read).flatMap(
     ({ nodeId, mark, row, behindCount = 0, isEstimate = false }) => {
       const verdict = mark && checkSentence(MARK_CLAIMS, mark.wordings[0], world, nodeId);
       return [

@@ -1,4 +1,4 @@
-/** Mutes the marks of elections and writes that finished a while ago, so that bold text means news. */
+/** Mutes the marks of elections and requests that finished a while ago, so that bold text means news. */
 import {
   DEFAULT_TIMING,
   type AvailabilityHistory,
@@ -8,12 +8,12 @@ import {
 import type { NodeOutcome } from "./outcomes.ts";
 
 /** The facts that a view lacks: how cluster time has passed, and when each leader was elected. */
-export interface RunHistory {
+interface RunHistory {
   readonly availability: AvailabilityHistory;
   readonly tape: () => TapeModel;
 }
 
-/** Mutes each mark whose election or write finished more than an election timeout ago. */
+/** Mutes each mark whose election or request finished more than an election timeout ago. */
 export function muteOldMarks(
   outcomes: readonly NodeOutcome[],
   { timeUs, timing = DEFAULT_TIMING }: ClusterView,

@@ -2,7 +2,7 @@
 import { voterSetsOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 
-/** The progress of a write or an election toward a majority of one set of voters. */
+/** The progress of a request or an election toward a majority of one set of voters. */
 export interface Tally {
   readonly has: number;
   readonly of: number;
@@ -21,7 +21,7 @@ export interface Mark {
   readonly tally?: Tally;
   /** The term of the election that the mark reports. Omitted while the node campaigns. */
   readonly electionTerm?: Term;
-  /** The time at which the write that the mark reports was decided, or 0 if that is unknown. */
+  /** The time at which the request that the mark reports was decided, or 0 if that is unknown. */
   readonly decidedAtUs?: number;
 }
 
