@@ -183,6 +183,17 @@ describe("panels on a simulated cluster", () => {
     await expect.poll(shown).toBe("now, live");
   });
 
+  test("a get is marked on the stage while it waits, and afterward with its value", async () => {
+    const mark = (hasText: RegExp) => page.locator("text.outcome").filter({ hasText });
+    await open(frozenUrl(5));
+    await sendRequest("Put", "fruit", "pear");
+    await advanceToResult(/^✓ Committed/);
+    await chooseNode(await displayedLeaderId());
+    await sendRequest("Get", "fruit");
+    await mark(/^read.* 1 .*needs 3$/).waitFor();
+    await advanceUntil(mark(/^✓ read pear$/));
+  });
+
   test("the client panel reports an overwritten write, and axe finds no violations with the store and the inspector open", async () => {
     await open(frozenUrl(3));
     const leaderId = await displayedLeaderId();
@@ -196,7 +207,7 @@ describe("panels on a simulated cluster", () => {
     await sendRequest("Put", "lost", "again");
     await expectResult(/^○ Waiting lost = again Node \d appended/);
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
-    await advanceUntil(resultWith(/^\? Unknown .*this page canceled the request/), {
+    await advanceUntil(resultWith(/^\? Unknown .*it gave up instead of sending the write again/), {
       stepMs: 1000,
     });
     await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();

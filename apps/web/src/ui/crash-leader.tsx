@@ -1,7 +1,13 @@
-/** The 'Crash the leader' button. */
-import { leaderOf } from "@raftarium/observer";
-import { useCommands, useTimeline } from "../state/hooks.ts";
+/** The 'Crash the leader' button, and the condition for inviting a crash. */
+import { isAttached, leaderOf } from "@raftarium/observer";
+import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "./action-button.tsx";
+
+/** Returns false for a recording, and for attached nodes, which may have no agent to crash them. */
+export function useCanCrash(): boolean {
+  const hasAttachedNodes = useTimeline(({ view }) => view.nodes.some(isAttached));
+  return useServices().source.commands.unavailable === null && !hasAttachedNodes;
+}
 
 export function CrashLeaderButton({ label = "Crash the leader" }: { readonly label?: string }) {
   const commands = useCommands();

@@ -56,7 +56,7 @@ async function sendUntilCanceled(
       !isGuided() &&
       isDueForResend(timeline.recording().glance().requests.get(requestId))
     )
-      stop.abort("this page canceled the request, because Retry is off in Options");
+      stop.abort("it gave up instead of sending the write again");
   });
   const signal = AbortSignal.any([stop.signal, timeout.signal]);
   const response = await send(request, signal).finally(() => {

@@ -3,7 +3,7 @@ import { speedText } from "@raftarium/narration";
 import { customMachineOf } from "@raftarium/observer";
 import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
-import { CrashLeaderButton } from "../../ui/crash-leader.tsx";
+import { CrashLeaderButton, useCanCrash } from "../../ui/crash-leader.tsx";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { useDismiss } from "../../ui/escape.ts";
 import { reportResult } from "../../ui/notices.tsx";
@@ -59,15 +59,18 @@ function SlowMotionWarning() {
 }
 
 function RunInstructions({ file, run }: { readonly file: string; readonly run: string }) {
+  const canCrash = useCanCrash();
   return (
     <>
       <p>
         Save it as <code translate="no">{file}</code>, start it with{" "}
         <code translate="no">{run}</code>
       </p>
-      <p>
-        <CrashLeaderButton label="Now crash the leader here" /> and watch it recover.
-      </p>
+      {canCrash ? (
+        <p>
+          <CrashLeaderButton label="Now crash the leader here" /> and watch it recover.
+        </p>
+      ) : null}
       <SlowMotionWarning />
     </>
   );
