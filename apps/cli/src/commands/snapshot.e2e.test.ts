@@ -124,6 +124,16 @@ test.each([
   expect(readFileSync(join(root, "backup.db"))).toEqual(BACKUP);
 });
 
+test("snapshot save fails if the file system has become read-only when it syncs the directory", async () => {
+  const root = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+  const scenario = await createSaveScenario();
+  using directory = new RecordedDirectory(root);
+  directory.faults = {
+    onCall: ({ name, path }) => (name === "fsync" && path === "." ? "EROFS" : undefined),
+  };
+  await expect(scenario.run(root, () => undefined)).rejects.toThrow("may not survive a power loss");
+});
+
 test("snapshot save does not replace a named pipe", async () => {
   const pipe = join(mkdtempSync(join(tmpdir(), "raftarium-snapshot-")), "pipe");
   await promisify(execFile)("mkfifo", [pipe]);

@@ -1,11 +1,13 @@
 /** Tests a Disk on real files against the promises of the Disk port. */
-import { readFileSync, readdirSync } from "node:fs";
+import { mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
 import type { Disk, DiskCallback, DiskFile } from "@raftarium/storage";
 import { expect, test } from "vitest";
 
+import type { openDisk } from "../directory.ts";
+import { withoutInterception } from "./intercept.ts";
 import { checkIoErrors, checkPowerLosses, checkShortTransfers } from "./scenario.ts";
 import type { DiskScenario } from "./scenario.ts";
 
@@ -89,5 +91,29 @@ export function testDisk(name: string, createDisk: (root: string) => Disk): void
 
   test(`${name} reports an EIO of any call, and never retries it`, async () => {
     expect(await checkIoErrors(scenario)).toContainEqual({ name: "fdatasync", path: "first" });
+  });
+}
+
+export function testOpenDisk(open: typeof openDisk): void {
+  const opening: DiskScenario = {
+    async run(root, acknowledge) {
+      const opened = await promisify(open)(join(root, "a/b/data"));
+      acknowledge(true);
+      withoutInterception(() => opened!.unlock());
+    },
+    verify(root, acknowledged) {
+      if (acknowledged.length > 0)
+        expect(() => mkdirSync(join(root, "a/b/data"))).toThrow("EEXIST");
+    },
+    // The directory then counts as new, which only costs fsyncs.
+    tolerates: ({ name, path }) => name === "access" && path.endsWith("lock.db"),
+  };
+
+  test("a new data directory and its new ancestors survive a power loss", async () => {
+    expect(await checkPowerLosses(opening)).toBeGreaterThan(3);
+  });
+
+  test("openDisk fails after an EIO, and the next attempt makes the directory durable", async () => {
+    expect(await checkIoErrors(opening)).toContainEqual({ name: "fsync", path: "a" });
   });
 }

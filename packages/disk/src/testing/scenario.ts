@@ -28,7 +28,7 @@ interface CrashPoint<Ack> {
 }
 
 /**
- * Verifies what a power loss would leave at each acknowledgment, and before each call to the file
+ * Verifies the files that a power loss would leave at each acknowledgment, and before each call to the file
  * system. Returns the number of different states.
  */
 export async function checkPowerLosses<Ack>(scenario: DiskScenario<Ack>): Promise<number> {

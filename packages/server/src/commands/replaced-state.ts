@@ -4,7 +4,6 @@
  */
 import { join, resolve } from "node:path";
 import type { HostedCustom } from "@raftarium/services";
-import { isIoError } from "../base/durable-file.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { backupOf, saveBackup, type BackupMetadata } from "../data-dir/backup-file.ts";
 import type { RestoreStart } from "./restore-start.ts";
@@ -58,7 +57,7 @@ Replace that state?`;
   try {
     // A trial's directory is soon deleted, so the copy goes beside it, unless only a volume is writable.
     const file = await saveBackup(`${dataDir}.${stem}`, chunks()).catch((error: unknown) => {
-      if (isIoError(error)) throw error;
+      if ((error as NodeJS.ErrnoException).code === "EIO") throw error;
       return saveBackup(join(dataDir, stem), chunks());
     });
     warn(`${warning} To get that state back, restore its copy: ${file}`);

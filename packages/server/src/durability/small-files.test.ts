@@ -181,6 +181,13 @@ test("an incarnation that is raised in place on a full disk is durable", () => {
   expect(Object.fromEntries(files)).toEqual({ incarnation: "100\n", "incarnation.copy": "100\n" });
 });
 
+test.each(["EUCLEAN", "ESTALE"])("%s is not taken for a missing file", (code) => {
+  const { dataDir } = singleNodeOptions();
+  using directory = new RecordedDirectory(dataDir);
+  directory.faults = { onCall: () => code };
+  expect(() => hasStartedBefore(dataDir)).toThrow(code);
+});
+
 test("on a full disk, a file may be rewritten only with its present content", () => {
   const { dataDir } = singleNodeOptions();
   recordRestore(dataDir, 5);

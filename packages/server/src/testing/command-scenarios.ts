@@ -67,9 +67,10 @@ const restoring: DiskScenario = {
     acknowledge(true);
   },
   async verify(root, acknowledged) {
-    if (acknowledged.length === 0) return;
-    expect(hasStartedBefore(configIn(root).dataDir)).toBe(true);
-    expect(await readValueLength(root)).toBe(VALUE.length);
+    if (acknowledged.length > 0) expect(hasStartedBefore(configIn(root).dataDir)).toBe(true);
+    const found = await readValueLength(root).catch(String);
+    if (acknowledged.length > 0 || typeof found !== "string") expect(found).toBe(VALUE.length);
+    else expect(found).toContain("since bootstrap is false, found none");
   },
   tolerates: isAdvisory,
 };

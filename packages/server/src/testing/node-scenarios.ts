@@ -119,7 +119,7 @@ export function createSingleNodeScenario(): DiskScenario<SingleNodeAck> {
   };
 }
 
-/** What a message of node 2 promises about its disk. */
+/** The state that a message of node 2 reports as durable. */
 interface PeerAck {
   readonly term: number;
   readonly votedFor?: number;

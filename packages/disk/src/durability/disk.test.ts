@@ -1,53 +1,38 @@
 /** Tests the real file system's code under power losses, short transfers and errors. */
-import { mkdirSync, mkdtempSync } from "node:fs";
+import { mkdirSync, mkdtempSync, realpathSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
 import { expect, test, vi } from "vitest";
 
-import { FaultyDisk, NodeDisk, createDataDirectory, openDisk } from "./index.ts";
-import { testDisk } from "./testing/disk-tests.ts";
-import { RecordedDirectory, checkIoErrors, checkPowerLosses } from "./testing/index.ts";
-import type { DiskScenario, FileCall } from "./testing/index.ts";
+import { FaultyDisk, NodeDisk, createDataDirectory, openDisk } from "../index.ts";
+import { testDisk, testOpenDisk } from "../testing/disk-tests.ts";
+import { RecordedDirectory, type FileCall } from "../testing/index.ts";
 
 testDisk("NodeDisk", (root) => new NodeDisk(root));
 testDisk("FaultyDisk", (root) => new FaultyDisk(new NodeDisk(root), (_, task) => task()));
+testOpenDisk(openDisk);
 
 const DATA_DIR = "a/b/data";
-const temporaryRoot = () => mkdtempSync(join(tmpdir(), "raftarium-durability-"));
+const temporaryRoot = () => realpathSync(mkdtempSync(join(tmpdir(), "raftarium-durability-")));
 
-const opening: DiskScenario = {
-  async run(root, acknowledge) {
-    (await promisify(openDisk)(join(root, DATA_DIR)))!.unlock();
-    acknowledge(true);
+test.each([DATA_DIR, "link"])(
+  "a directory that the user has just created becomes durable as %s",
+  async (path) => {
+    const root = temporaryRoot();
+    using directory = new RecordedDirectory(root);
+    mkdirSync(join(root, DATA_DIR), { recursive: true });
+    symlinkSync(DATA_DIR, join(root, "link"));
+    await promisify(createDataDirectory)(join(root, path));
+    expect(directory.afterPowerLoss().has(DATA_DIR)).toBe(true);
   },
-  verify(root, acknowledged) {
-    if (acknowledged.length > 0) expect(() => mkdirSync(join(root, DATA_DIR))).toThrow("EEXIST");
-  },
-  // The directory then counts as new, which only costs its ancestors' fsyncs.
-  tolerates: ({ name, path }) => name === "access" && path.endsWith("lock.db"),
-};
-
-test("a new data directory and its new ancestors survive a power loss", async () => {
-  expect(await checkPowerLosses(opening)).toBeGreaterThan(3);
-});
-
-test("openDisk fails after an EIO, and the next attempt makes the directory durable", async () => {
-  expect(await checkIoErrors(opening)).toContainEqual({ name: "fsync", path: "a" });
-});
-
-test("a data directory that the user has just created becomes durable", async () => {
-  const root = temporaryRoot();
-  using directory = new RecordedDirectory(root);
-  mkdirSync(join(root, DATA_DIR), { recursive: true });
-  await promisify(createDataDirectory)(join(root, DATA_DIR));
-  expect(directory.afterPowerLoss().has(DATA_DIR)).toBe(true);
-});
+);
 
 test.each([
   ["cannot be read", "open", "EACCES"],
   ["cannot be synced", "fsync", "EINVAL"],
+  ["is read-only", "fsync", "EROFS"],
 ])("an ancestor that %s is skipped, and the others are synced", async (_, failedName, code) => {
   const root = temporaryRoot();
   using directory = new RecordedDirectory(root);
