@@ -68,6 +68,13 @@ describe("writes of a session", () => {
     expect(server.headers).toEqual(["7:1/0", "7:1/0", "7:1/0"]);
   });
 
+  test("the caller's headers do not replace the session's headers", async () => {
+    const server = node(["lost", "ok"]);
+    const session = await sessionOn(server);
+    await session.put({ key: KEY }, { headers: { "x-trace": "1", "raftarium-sequence": "9" } });
+    expect(server.headers).toEqual(["7:1/0", "7:1/0"]);
+  });
+
   test("each session write has a new sequence number and acknowledges earlier responses", async () => {
     const server = node([]);
     const session = await sessionOn(server);

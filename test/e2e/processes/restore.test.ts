@@ -1,5 +1,6 @@
 /** Tests what a restore keeps: indexes, terms, the time and state on disk. */
 import {
+  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -216,6 +217,19 @@ describe("a restore of a state machine on disk", () => {
     expect(await keysIn("trial")).toEqual(["before"]);
     rmSync(join(folder, "trial"), { recursive: true });
     await restore("undone", copy);
+    expect(await keysIn("undone")).toEqual(["before", "after"]);
+  });
+
+  test("saves the existing state also if the backup has a higher index", async () => {
+    const { folder, restore, runRestore, start, save, keysIn } = await openUsedDatabase();
+    const files = readdirSync(folder).filter((name) => name.startsWith("live.db"));
+    for (const name of files) copyFileSync(join(folder, name), join(folder, `old-${name}`));
+    const node = await start("live");
+    await node.propose(documentOf("later"));
+    await save();
+    await node.stop();
+    const output = await runRestore("new", { TRIAL_DATABASE: "old-live.db" });
+    await restore("undone", copyIn(output));
     expect(await keysIn("undone")).toEqual(["before", "after"]);
   });
 

@@ -32,7 +32,7 @@ interface CrashPoint<Ack> {
  * system. Returns the number of different states.
  */
 export async function checkPowerLosses<Ack>(scenario: DiskScenario<Ack>): Promise<number> {
-  // Of the crash points with equal files, the last one has the most acknowledgments.
+  // The map keeps the last crash point with the same files, which has the most acknowledgments.
   const points = new Map<string, CrashPoint<Ack>>();
   await inDirectory(await prepare(scenario), async (root) => {
     using directory = new RecordedDirectory(root);

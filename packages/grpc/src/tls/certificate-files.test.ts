@@ -1,5 +1,14 @@
 /** Tests loading, validating and reloading TLS certificate files. */
-import { chmodSync, copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  chmodSync,
+  copyFileSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -82,6 +91,20 @@ test("rotated TLS files apply from the next connection, and a half-finished rota
   rmSync(certFile);
   expect(files.context).toBeDefined();
 });
+
+test.for(["certFile", "trustedCaFile"])(
+  "a %s behind a symbolic link is read again, as in a Kubernetes Secret",
+  (key, { skip }) => {
+    skip(process.platform === "win32", "symbolic links need a privilege on Windows");
+    const [target, link] = [join(directory, `${key}.target`), join(directory, `${key}.link`)];
+    copyFileSync(first.certFile, target);
+    symlinkSync(target, link);
+    const files = new CertificateFiles({ ...first, [key]: link });
+    const before = files.context;
+    appendFileSync(target, readFileSync(authority.file));
+    expect(files.context).not.toBe(before);
+  },
+);
 
 test("a certificate that is about to expire is logged once a day", () => {
   const messages: string[] = [];

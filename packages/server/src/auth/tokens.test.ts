@@ -42,6 +42,16 @@ test("if nodes do not share token usage, a token expires at each node five minut
   expect(one.read(token)).toBe(null);
 });
 
+test("the rejection of an expired token does not count as its use at any node", () => {
+  const { kv, clock, nodes } = createFixture();
+  const token = nodes[0].sign(kv.users().get("root")!);
+  expect(nodes[0].read(token)).not.toBe(null);
+  for (const delayMs of [0, 0, 2000, MINUTE_MS]) {
+    clock.nowMs = 5 * MINUTE_MS + delayMs;
+    for (const node of nodes) expect([node.read(token), node.uses()]).toEqual([null, []]);
+  }
+});
+
 test("a use reported by a peer keeps a token valid for five minutes, however often nodes report it back and forth", () => {
   const { kv, clock, nodes } = createFixture();
   const [one, other] = nodes;

@@ -85,7 +85,8 @@ function createReplacement(file: NumberFile): DiskScenario {
 }
 
 const STATE = Buffer.alloc(300_000, "state of the machine");
-const METADATA = { cluster: "demo", stateMachine: "custom", takenAt: "today" } as const;
+// The name has more bytes than characters.
+const METADATA = { cluster: "münchen-東京", stateMachine: "custom", takenAt: "today" } as const;
 const createChunks = () => [...backupOf(METADATA, [STATE].values())].map(({ bytes }) => bytes);
 
 async function readState(file: string) {
