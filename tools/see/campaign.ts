@@ -25,11 +25,13 @@ function alarmIn(runs: readonly Run[]): string | null {
  */
 export function falseAlarms(seed: number, variations: readonly string[]): readonly string[] {
   const lines: string[] = [];
-  const { runs } = readBack({
+  const { runs, simulation } = readBack({
     seed,
     seconds: SECONDS_PER_SEED,
     onLine: (line) => lines.push(line),
   });
+  // A node that continues from an old copy of its directory has really lost data.
+  if (simulation.faults.some(([kind]) => kind === "copy replaced its original")) return [];
   const events = lines.map((line) => JSON.parse(line) as PrintedEvent);
   const varied = variations.flatMap((name) => {
     const reader = createReader();
