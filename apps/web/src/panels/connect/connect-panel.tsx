@@ -59,6 +59,7 @@ function SlowMotionWarning() {
 }
 
 function RunInstructions({ file, run }: { readonly file: string; readonly run: string }) {
+  // Attached nodes get no invitation, but the button works for those with an agent.
   const canCrash = useCanCrash();
   return (
     <>
@@ -70,7 +71,11 @@ function RunInstructions({ file, run }: { readonly file: string; readonly run: s
         <p>
           <CrashLeaderButton label="Now crash the leader here" /> and watch it recover.
         </p>
-      ) : null}
+      ) : (
+        <p>
+          <CrashLeaderButton />
+        </p>
+      )}
       <SlowMotionWarning />
     </>
   );
