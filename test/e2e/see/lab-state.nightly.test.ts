@@ -139,6 +139,20 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(check(lab, "BlindVote").out).toContain("vote for a less up-to-date log");
   });
 
+  test("a helper that only copies a range of the log does not put its end in doubt", () => {
+    const lab = editedLab(
+      [
+        ["record{rf.era, command})", "$&; rf.journal.between(0, 0)"],
+        [
+          "rf.journal.records[index-rf.journal.cut:]",
+          "rf.journal.between(index-rf.journal.cut, len(rf.journal.records))",
+        ],
+      ],
+      "func (j *journal) between(lo, hi int) []record { out := append([]record{}, j.records[lo:hi]...); return out }\n",
+    );
+    expect(check(lab, "BlindVote").code).toBe(1);
+  });
+
   test("without a stored vote, a reply with several flags needs a binding", () => {
     const flags: readonly Replacement[] = [
       ["Yes   bool", "Yes, Success bool"],
