@@ -102,7 +102,8 @@ export function namespaceOf(pid: number): Namespace {
           if (error === null) resolve();
           else reject(new Error(`${program} ${args.join(" ")}: ${stderr.trim()}`));
         });
-        child.stdin?.end(input);
+        // A command that reads no input may have exited already. Its exit code reports any failure.
+        child.stdin?.on("error", () => undefined).end(input);
       }),
     close: async () => {},
   };
