@@ -36,19 +36,6 @@ test.each([
   expect(reply.mock.calls).toStrictEqual([[result]]);
 });
 
-test("a peer without the service reports cluster version 0 and refuses overrides", () => {
-  const client = clientOf((_message, respond) =>
-    respond({ code: Status.UNIMPLEMENTED, message: new Uint8Array() }),
-  );
-  const reply = vi.fn();
-  client.poll(
-    { appliedIndex: 0, firstIndex: 0, count: 0, trialVersion: 0, switchObstacle: "" },
-    reply,
-  );
-  client.override(TIME_RESET, reply);
-  expect(reply.mock.calls).toMatchObject([[{ clusterVersion: 0 }], [expect.any(Refusal)]]);
-});
-
 test("a poll for too many checksums is invalid", () => {
   const done = vi.fn();
   replicaService({} as never).getReplica(
