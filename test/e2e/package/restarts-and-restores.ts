@@ -53,7 +53,7 @@ export function testRestartsAndRestores(project: ExternalProject): void {
     expect(readme("raftarium restore").map(run).at(-1)).toContain('{"text":"hi","revision":2}');
   });
 
-  test("the reference's guard starts a sole voter's job once, and a replay emits no applied events", () => {
+  test("a sole voter runs its leader task once, and a replay emits no applied events", () => {
     project.write(
       "sole-voter.mjs",
       `import { defineStateMachine, startNode } from "raftarium/server";
@@ -62,9 +62,8 @@ export function testRestartsAndRestores(project: ExternalProject): void {
         id: 1, listen: address, peers: [{ id: 1, address }], dataDir: "sole-voter",
         stateMachine: defineStateMachine({ name: "empty", initial: () => ({}), apply() {} }),
       });
-      const [startJob, stopJob] = [() => console.log("job"), () => {}];
       node.on("applied", () => console.log("applied"));
-      ${blockWith("docs/reference/embedded-nodes.md", "startJob").text}
+      await new Promise((resolve) => node.whileLeader(() => resolve(console.log("job"))));
       await node.propose(null, { timeoutMs: 60_000 });
       await node.stop();`,
     );

@@ -1,5 +1,6 @@
 /** Converts the options of `startNode` to a configuration, a state machine and a log. */
 import { resolve } from "node:path";
+import { inspect } from "node:util";
 import type { StateMachine } from "@raftarium/node";
 import {
   formatValue,
@@ -22,6 +23,8 @@ export interface ResolvedOptions {
   /** Null for the key-value store. */
   readonly custom: CustomMachine | null;
   readonly log: Log;
+  /** Reports an exception in the host program's code, with its stack. */
+  readonly reportError: (message: string, error: unknown) => void;
   /** The member through which this node joins by itself, or null. */
   readonly contact: string | null;
   readonly forceMove: boolean;
@@ -61,6 +64,12 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     },
     custom,
     log,
+    reportError(message, error) {
+      if (logger !== undefined) return log.error({ err: error }, message);
+      if (config.log.level === "silent") return;
+      const warning = { code: "RAFTARIUM_EXCEPTION", detail: inspect(error) };
+      process.emitWarning(`node ${config.id}: ${message}`, warning);
+    },
     contact,
     forceMove,
   };
