@@ -3,6 +3,7 @@ import { escapeControlCharacters, pluralize } from "@raftarium/bytes";
 import { COMMAND_COUNTER_NAMES, countsWithPrefix } from "@raftarium/simulator";
 import { addCounts } from "./counts.ts";
 import type { Inspection } from "./inspect.ts";
+import { RETURNED_PROMISE } from "./invariant.ts";
 import type { SimulateCommandOptions } from "./options.ts";
 import {
   failureUrl,
@@ -93,23 +94,34 @@ function formatWithoutViolation(
     );
   }
   if (isUpgradeUnchecked(options, summary)) return null;
-  const {
-    unfinished: { length },
-    skipped,
-    differences,
-  } = summary.sequences;
-  const unfinished = length === 0 ? "" : `, but ${pluralize(length, "sequence")} did not finish`;
-  const rest = skipped === 0 ? "" : `, and the timeouts caused ${skipped} more to be skipped`;
+  const { differences } = summary.sequences;
+  const gaps = findGaps(options, summary);
+  const caveat = gaps.length === 0 ? "" : `, but ${gaps.join(", and ")}`;
   return [
     ...formatRejections(summary),
     ...formatUnchecked(summary),
-    ...(differences.length === 0
-      ? []
-      : [
-          `A result differs from plain JavaScript in ${pluralize(differences.length, "sequence")}; see the warning.`,
-        ]),
-    `No invariant was violated in ${pluralize(summary.seeds, "seed")}${unfinished}${rest}.`,
+    differences.length === 0
+      ? `No invariant was violated in ${pluralize(summary.seeds, "seed")}${caveat}.`
+      : `A result differs from plain JavaScript in ${pluralize(differences.length, "sequence")}.`,
   ].join("\n");
+}
+
+/** Returns the reasons why a campaign without a violation does not pass. */
+export function findGaps(
+  { stateMachine }: SimulateCommandOptions,
+  { faults, sequences }: CampaignSummary,
+): string[] {
+  if (stateMachine === null) return [];
+  const { commands, rejected, unfinished, skipped, unchecked } = sequences;
+  const gaps: string[] = [];
+  if (faults[COMMAND_COUNTER_NAMES.accepted] === undefined && commands === rejected)
+    gaps.push("the state machine accepted no command");
+  if (Object.keys({ ...faults, ...unchecked }).some((name) => name.endsWith(RETURNED_PROMISE)))
+    gaps.push("the invariant gave no verdict");
+  if (unfinished.length > 0)
+    gaps.push(`${pluralize(unfinished.length, "sequence")} did not finish`);
+  if (skipped > 0) gaps.push(`the timeouts caused ${skipped} more to be skipped`);
+  return gaps;
 }
 
 /** Lists the most frequent errors of `apply`, because a failed assertion only rejects its command. */

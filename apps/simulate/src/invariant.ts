@@ -1,8 +1,10 @@
 /** Runs a user's invariant, and interprets what it returns or throws. */
-import { formatValue } from "@raftarium/node/machine";
+import { describeViolation, formatValue } from "@raftarium/node/machine";
 import { exhaustionOf } from "@raftarium/simulator/sequence";
 
 const MESSAGE_CHARACTERS_MAX = 1000;
+/** The reason why an asynchronous invariant gives no verdict. */
+export const RETURNED_PROMISE = "it returned a promise; make it synchronous";
 
 /**
  * Returns a description of the violation, or null if there is none.
@@ -21,13 +23,9 @@ export function runInvariant(
   }
   try {
     const verdict = invariant(getState());
-    if (verdict === false) return "the invariant returned false";
-    if (typeof verdict === "string") return verdict;
-    const ignored = nameOfIgnored(verdict);
-    if (ignored !== null)
-      onUnchecked(
-        `it returned ${ignored}, which counts as a pass; return false or a message for a violation`,
-      );
+    if (!(verdict instanceof Promise)) return describeViolation("the invariant", verdict);
+    verdict.catch(() => {});
+    onUnchecked(RETURNED_PROMISE);
     return null;
   } catch (error) {
     if (exhaustionOf(error) !== undefined) throw error;
@@ -36,11 +34,4 @@ export function runInvariant(
       ? message.slice(0, MESSAGE_CHARACTERS_MAX)
       : formatValue(error);
   }
-}
-
-/** Names a value that may be meant as a violation. A schema's `parse` returns other objects. */
-function nameOfIgnored(verdict: unknown): string | null {
-  if (verdict instanceof Promise) return "a promise";
-  if (verdict instanceof Error) return "an error";
-  return Array.isArray(verdict) && verdict.length > 0 ? "a list" : null;
 }

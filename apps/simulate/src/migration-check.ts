@@ -1,6 +1,6 @@
 /** Makes a simulated migration throw if it loses data. */
 import { isDeepStrictEqual } from "node:util";
-import { defineStateMachine, formatValue } from "@raftarium/node/machine";
+import { defineStateMachine, describeViolation, formatValue } from "@raftarium/node/machine";
 import type { ApplyContext, StateMachineDefinition } from "@raftarium/node/machine";
 
 type State = Record<string, unknown>;
@@ -30,10 +30,14 @@ export function withMigrationCheck(
             previous.initial() as State,
             definition.initial() as State,
           ]);
-    if (verdict === false) throw new Error("checkMigration returned false");
-    if (typeof verdict !== "string") return after;
-    if (onLoss === undefined || typeof checkMigration === "function") throw new Error(verdict);
-    onLoss(verdict);
+    if (verdict instanceof Promise) {
+      verdict.catch(() => {});
+      throw new Error("expected checkMigration to be synchronous, got a promise");
+    }
+    const violation = describeViolation("checkMigration", verdict);
+    if (violation === null) return after;
+    if (onLoss === undefined || typeof checkMigration === "function") throw new Error(violation);
+    onLoss(violation);
     return after;
   };
   // The trial needs the length to notice a second parameter with a default value.

@@ -203,7 +203,7 @@ export function formatCoverageWarning(
     return "incomplete: no run completed the upgrade, so it was not checked in a cluster; raise --seconds or --seeds";
   }
   if (faults[COMMAND_COUNTER_NAMES.accepted] === undefined) {
-    return "warning: the state machine accepted no command; check that generateCommand returns commands on which apply does not throw";
+    return "warning: the clusters accepted no command; check that generateCommand returns commands on which apply does not throw";
   }
   if (faults[COMMAND_COUNTER_NAMES.restored] !== undefined || sequences.snapshots > 0) return null;
   return "warning: no node restored a snapshot, so snapshots were not checked; run more seeds";

@@ -87,14 +87,14 @@ test("the watchdog stops a user's module that loops while it is loaded", () => {
   expect(status).toBe(64);
 });
 
-test("a sequence that the watchdog stops is unfinished, and its seed passes", () => {
+test("a sequence that the watchdog stops makes the campaign incomplete", () => {
   const { status, stderr } =
     runModule(`export const generateCommandFromState = ({ total }) => (total === 41 ? -100 : 1);
     export function invariant({ total }) { while (total < 0); }`);
   expect(stderr).toContain(
     "the sequence of seed 1 is unfinished: the run did not end within 10 s, and reached command 42, `-100`;",
   );
-  expect(status).toBe(0);
+  expect(status).toBe(66);
 });
 
 test("mutants --ordinary reports which bugs of a file are found", () => {

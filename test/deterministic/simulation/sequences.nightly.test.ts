@@ -73,7 +73,7 @@ test("a shard's failing sequence is reduced, and merging it ends with the same c
   expect([part.status, merged.status]).toEqual([1, 1]);
 });
 
-test("a difference from plain JavaScript is a warning that survives a merge, and explains a failure", () => {
+test("a difference from plain JavaScript fails a shard and its merge, and explains a failure", () => {
   const header = 'import { types } from "node:util";';
   const apply = "apply: (state) => (state.count = types.isProxy(state) ? 1 : 2),";
   const text =
@@ -83,8 +83,8 @@ test("a difference from plain JavaScript is a warning that survives a merge, and
   writeFileSync(join(directory, "part.json"), part.stdout);
   const merged = run("--merge part.json");
   expect(merged.stderr).toContain(text);
-  expect(merged.stdout).toMatch(/differs from plain JavaScript in 1 sequence.*\nNo invariant was/);
-  expect([part.status, merged.status]).toEqual([0, 0]);
+  expect(merged.stdout).toMatch(/differs from plain JavaScript in 1 sequence\.\n$/);
+  expect([part.status, merged.status]).toEqual([1, 1]);
   writeMachine(`${apply} invariant: ({ count }) => count !== 1,`, header);
   expect(run(`${SHORT_RUNS} --seed 1`).stdout).toContain(text);
 });
@@ -121,12 +121,12 @@ test("sequences share neither imports nor temporary files with the clusters, and
   expect(status).toBe(0);
 });
 
-test("a sequence that runs out of memory is unfinished, and its seed passes", () => {
+test("a sequence that runs out of memory makes the campaign incomplete", () => {
   writeMachine(`apply: (state) => (state.count += 1) === 900 && "x".repeat(2 ** 30),`);
   const { status, stdout, stderr } = run(`${SHORT_RUNS} --seed 1`);
   expect(stderr).toContain("the sequence of seed 1 is unfinished: it ran out of memory");
   expect(stdout).toMatch(/No invariant was violated in 1 seed, but 1 sequence did not finish\.\n$/);
-  expect(status).toBe(0);
+  expect(status).toBe(66);
 });
 
 test("a passing replay ends with the rejections of its sequence and the missing invariant", () => {

@@ -19,6 +19,7 @@ test.each([
   onTestFinished(() => thread.mockRestore());
   const options = parseSimulateOptions("--state-machine slow.mjs --seeds 10 --jobs 1".split(" "));
   const summary = emptySummary();
+  summary.sequences.commands = 1;
   await runSeeds(options, (result) => addToSummary(summary, result), new AbortController().signal);
   expect(formatConclusion(options, summary, undefined, { shrunk: null, story: null }, null)).toBe(
     `No invariant was violated in 10 seeds, but ${caveat}.`,

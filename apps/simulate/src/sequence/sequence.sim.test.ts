@@ -392,7 +392,7 @@ describe("the cause of a failure", () => {
 
 test.each([
   ["because the module has none", {}],
-  ["because it returned a list", failing(() => ["a problem"])],
+  ["because it returned a promise", failing(() => Promise.reject(new Error("late")))],
   [
     "queries that threw TypeError",
     { invariant: () => true, query: (_: List, query: List) => query.items },

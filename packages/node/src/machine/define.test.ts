@@ -348,7 +348,7 @@ test("the table shows every field, even next to a large one", () => {
   expect(machine.describe(encodeValue({ add: 2 }))).toBe("{add: 2}");
 });
 
-test("an invariant reports a violation by returning false or a message, or by throwing", () => {
+test("an invariant reports a violation by its result or by throwing", () => {
   const check = (invariant: () => boolean | string | undefined) =>
     defineStateMachine({ name: "a", initial: () => ({}), apply() {}, invariant })
       .create()
@@ -357,6 +357,14 @@ test("an invariant reports a violation by returning false or a message, or by th
   expect(check(() => false)).toContain("false");
   expect(check(() => "negative")).toBe("negative");
   expect(check(() => expect.fail("broken"))).toBe("broken");
+  const returning = (verdict: unknown) => check(() => verdict as boolean);
+  expect([null, [], { parsed: true }, 1].map(returning)).toEqual([null, null, null, null]);
+  expect([new Error("negative"), ["negative"], 0, Number.NaN].map(returning)).toEqual([
+    "negative",
+    'the invariant returned ["negative"]',
+    "the invariant returned 0",
+    "the invariant returned NaN",
+  ]);
 });
 
 test.each([

@@ -15,3 +15,4 @@ export { formatValue } from "./display.ts";
 export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./encoding.ts";
 export type { CommandOutcome, CommandRejection } from "./encoding.ts";
 export { withFakeDateAdvice } from "./values.ts";
+export { describeViolation } from "./violation.ts";
