@@ -20,7 +20,7 @@ test.each([
   [["--nodes", "2"], 'cannot read --nodes: expected a whole number from 3 to 9, got "2"'],
   [["--only", "kill,rain"], "cannot read --only: expected one or more of partition"],
   [["--fast"], "--fast"],
-  [["--actions", "nowhere.json"], "cannot read --actions: expected a file, got ENOENT"],
+  [["--actions", "nowhere.json"], "cannot read --actions nowhere.json: ENOENT"],
 ])("readOptions rejects %j with an explanation", (args, reason) => {
   expect(() => readOptions(args)).toThrow(reason);
 });

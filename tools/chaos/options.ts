@@ -102,7 +102,7 @@ function readFile(file: string): readonly TimedAction[] {
     text = textOfFile(readFileUpTo(file, TEXT_BYTES_MAX));
   } catch (error) {
     const found = (error as Error).message;
-    throw new Error(`cannot read --actions: expected a file, got ${found}`, { cause: error });
+    throw new Error(`cannot read --actions ${file}: ${found}`, { cause: error });
   }
   return readActionFile(text).actions;
 }

@@ -246,7 +246,7 @@ describe("invalid input", () => {
     const bytes = Buffer.concat([Buffer.from(good), Buffer.from([0xff, 0x0a])]);
     const { exitCode, stderr } = await check(bytes);
     expect(exitCode).toBe(64);
-    expect(stderr).toContain("error: line 3: expected UTF-8, got other bytes; save the file");
+    expect(stderr).toContain("error: line 3: expected UTF-8 text, got other bytes; save the file");
   });
 
   test.each([

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { Readable, pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
 import type { RaftLogReader } from "@raftarium/any-raft";
-import { encodingOf } from "@raftarium/protocol/file-text";
+import { createTextDecoder } from "@raftarium/protocol/file-text";
 
 /** Thrown when the input cannot be read as text. */
 export class UnreadableInputError extends Error {
@@ -31,7 +31,7 @@ function isBinary(text: string): boolean {
 }
 
 /**
- * Returns a streaming text decoder that detects the encoding from the first bytes. The decoder
+ * Returns a streaming text decoder, which tolerates invalid bytes inside text. The decoder
  * throws an UnreadableInputError for binary data.
  */
 export function createDecoder(name: string): (chunk: Uint8Array, isLast?: boolean) => string {
@@ -39,13 +39,15 @@ export function createDecoder(name: string): (chunk: Uint8Array, isLast?: boolea
   let binaryBytes = 0;
   return (chunk, isLast = false) => {
     const isFirst = decoder === null;
-    if (isFirst && chunk.length > 0) decoder = new TextDecoder(encodingOf(chunk));
+    if (isFirst && chunk.length > 0) decoder = createTextDecoder(chunk);
     const text = decoder?.decode(chunk, { stream: !isLast }) ?? "";
     binaryBytes = isBinary(text) ? binaryBytes + chunk.length : 0;
     const beginsAsBinary =
       isFirst && (binaryBytes > 0 || text.slice(0, SAMPLE_LENGTH).includes("\0"));
     if (beginsAsBinary || binaryBytes > BINARY_BYTES_MAX) {
-      throw new UnreadableInputError(`cannot read ${name}: expected a text file, got binary data`);
+      throw new UnreadableInputError(
+        `cannot read ${name}: expected a text file, got binary data; if it is text, save it as UTF-8`,
+      );
     }
     return text;
   };

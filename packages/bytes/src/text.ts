@@ -5,11 +5,11 @@ import { WHITESPACE_ESCAPES, hasControlCharacters } from "./sanitize.ts";
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 declare const TextDecoder: new (
   label: "utf-8",
-  options: { fatal: true; ignoreBOM: true },
+  options: { ignoreBOM: true },
 ) => { decode(bytes: Uint8Array): string };
 
-/** The runtime converts texts of at least this length, because a loop over a megabyte stalls a node. */
-const NATIVE_LENGTH_MIN = 4096;
+const encoder = /* @__PURE__ */ new TextEncoder();
+const decoder = /* @__PURE__ */ new TextDecoder("utf-8", { ignoreBOM: true });
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
@@ -69,60 +69,12 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /** Encodes text as UTF-8. A lone surrogate becomes U+FFFD. */
 export function bytesOf(text: string): Uint8Array {
-  if (text.length >= NATIVE_LENGTH_MIN) return new TextEncoder().encode(text);
-  // A UTF-16 code unit needs at most three bytes.
-  const bytes = new Uint8Array(3 * text.length);
-  let length = 0;
-  const add = (byte: number): void => {
-    bytes[length] = byte;
-    length += 1;
-  };
-  for (let at = 0; at < text.length; at += 1) {
-    const point = text.codePointAt(at) as number;
-    if (point > 0xffff) at += 1;
-    const safe = point >= 0xd800 && point <= 0xdfff ? 0xfffd : point;
-    if (safe < 0x80) add(safe);
-    else {
-      if (safe < 0x800) add(0xc0 | (safe >> 6));
-      else {
-        if (safe < 0x10000) add(0xe0 | (safe >> 12));
-        else {
-          add(0xf0 | (safe >> 18));
-          add(0x80 | ((safe >> 12) & 0x3f));
-        }
-        add(0x80 | ((safe >> 6) & 0x3f));
-      }
-      add(0x80 | (safe & 0x3f));
-    }
-  }
-  return bytes.slice(0, length);
+  return encoder.encode(text);
 }
 
-/** The number of UTF-16 code units that are converted to a string at a time. */
-const DECODED_CODES_MAX = 4096;
-
-/** Decodes UTF-8 without escaping or truncation. An invalid byte becomes U+FFFD. */
+/** Decodes UTF-8 without escaping or truncation. An invalid sequence becomes U+FFFD. */
 export function decodedText(bytes: Uint8Array): string {
-  if (bytes.length >= NATIVE_LENGTH_MIN) {
-    try {
-      return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-    } catch {
-      // TextDecoder would replace a truncated sequence as a whole, and not each of its bytes.
-    }
-  }
-  let text = "";
-  // Appending single characters would make V8 retain a 32-byte node for each of them.
-  for (let at = 0; at < bytes.length;) {
-    const codes: number[] = [];
-    while (at < bytes.length && codes.length < DECODED_CODES_MAX) {
-      const point = codePointAt(bytes, at);
-      if (point < 0x10000) codes.push(point < 0 ? 0xfffd : point);
-      else codes.push(0xd7c0 + (point >> 10), 0xdc00 + (point & 0x3ff));
-      at += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
-    }
-    text += String.fromCharCode.apply(null, codes);
-  }
-  return text;
+  return decoder.decode(bytes);
 }
 
 /** Default number of characters of a key or value to display. */
@@ -164,15 +116,8 @@ function hexOf(bytes: Uint8Array): string {
 export function codePointAt(bytes: Uint8Array, at: number): number {
   const lead = bytes[at] as number;
   if (lead < 0x80) return lead;
-  const length = lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : lead < 0xf5 ? 4 : 0;
-  if (length === 0 || at + length > bytes.length) return -1;
-  let point = lead & (0xff >> (length + 1));
-  for (let offset = 1; offset < length; offset += 1) {
-    const byte = bytes[at + offset] as number;
-    if ((byte & 0xc0) !== 0x80) return -1;
-    point = (point << 6) | (byte & 0x3f);
-  }
-  const smallest = length === 2 ? 0x80 : length === 3 ? 0x800 : 0x10000;
-  const surrogate = point >= 0xd800 && point <= 0xdfff;
-  return point < smallest || point > 0x10ffff || surrogate ? -1 : point;
+  const point = decodedText(bytes.subarray(at, at + 4)).codePointAt(0) as number;
+  if (point !== 0xfffd) return point;
+  // The decoder's replacement differs from a stored U+FFFD only in the bytes.
+  return nameOf(bytes.subarray(at, at + 3)) === "\xef\xbf\xbd" ? point : -1;
 }

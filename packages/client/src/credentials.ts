@@ -1,7 +1,7 @@
 /** User names and passwords as command-line tools take them: from flags, the environment or a prompt. */
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
-import { encodingOf } from "@raftarium/protocol/file-text";
+import { createTextDecoder } from "@raftarium/protocol/file-text";
 import type { ClientUser, LoginCredentials } from "./login.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -84,20 +84,27 @@ export async function readSecret(promptText: string): Promise<string | null> {
 
 const LINE_BYTES_MAX = 64 * 1024;
 
-/** Decodes UTF-8 or UTF-16, with or without a byte order mark. Returns null for an empty input. */
+/** Reads a password. Returns null for an empty input. */
 export async function firstLineOf(input: AsyncIterable<Uint8Array>): Promise<string | null> {
   let bytes = Buffer.alloc(0);
   let text = "";
   for await (const chunk of input) {
     bytes = Buffer.concat([bytes, chunk]);
-    text = new TextDecoder(encodingOf(bytes)).decode(bytes);
-    const end = text.search(/[\r\n]/);
-    if (end >= 0) return text.slice(0, end);
+    text = createTextDecoder(bytes).decode(bytes);
+    if (/[\r\n]/.test(text)) break;
     if (bytes.length > LINE_BYTES_MAX) {
       throw new CredentialsError(
         "expected a password on standard input, got a line of over 64 KiB",
       );
     }
   }
-  return text === "" ? null : text;
+  if (text === "") return null;
+  const [line = ""] = text.split(/[\r\n]/, 1);
+  // Only the first line must be text, so the decoder cannot be fatal.
+  if (line.includes("\ufffd") || line.includes("\0")) {
+    throw new CredentialsError(
+      "expected a password in UTF-8 on standard input, got other bytes; save it as UTF-8",
+    );
+  }
+  return line;
 }

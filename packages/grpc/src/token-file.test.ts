@@ -13,7 +13,6 @@ const file = join(directory, "token");
 const ENCODINGS = Object.entries<(text: string) => Buffer>({
   "UTF-8 with a BOM": (text) => Buffer.from(`\uFEFF${text}`),
   "UTF-16LE with a BOM": (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
-  "UTF-16LE without a BOM": (text) => Buffer.from(text, "utf16le"),
   "UTF-16BE with a BOM": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
 });
 
@@ -39,7 +38,6 @@ test.each(ENCODINGS)(
 test.each([
   ["secret\nsecret", "several lines"],
   ["secret\u20AC", "another character at position 7"],
-  [Buffer.from("secret\xFF", "latin1"), "another character at position 7"],
 ])("the error for the token %j names the cause and does not quote the token", (bytes, found) => {
   writeFileSync(file, bytes);
   for (const protocol of ["grpc", "http"] as const) {
@@ -48,3 +46,13 @@ test.each([
     );
   }
 });
+
+test.each([Buffer.from("secret\xFF", "latin1"), Buffer.from("secret", "utf16le")])(
+  "a token that is not UTF-8 text is refused and not quoted",
+  (bytes) => {
+    writeFileSync(file, bytes);
+    expect(() => readTokenFile(file, "grpc")).toThrow(
+      /^expected UTF-8 text, got other bytes; save the file as UTF-8$/,
+    );
+  },
+);

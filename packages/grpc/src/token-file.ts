@@ -1,6 +1,6 @@
 /** Reads tokens. No error message contains any part of a token. */
 import { readSmallFile } from "@raftarium/system/bounded-files";
-import { encodingOf } from "@raftarium/protocol/file-text";
+import { textOfFile } from "@raftarium/protocol/file-text";
 
 /** Matches a character that gRPC metadata cannot carry. */
 const NOT_IN_METADATA = /[^ -~]/;
@@ -8,13 +8,12 @@ const NOT_IN_METADATA = /[^ -~]/;
 const NOT_IN_HEADER = /[^\t -~\u0080-\u00FF]/;
 
 /**
- * Reads a token from a file in UTF-8 or UTF-16, with or without a byte order mark and surrounding whitespace.
+ * Reads a token from a file and trims it.
  *
  * @throws Error if the file is unreadable, or if the protocol cannot carry the token.
  */
 export function readTokenFile(file: string, protocol: "grpc" | "http"): string {
-  const bytes = readSmallFile(file);
-  return parseToken(new TextDecoder(encodingOf(bytes)).decode(bytes), file, protocol);
+  return parseToken(textOfFile(readSmallFile(file)), file, protocol);
 }
 
 /**

@@ -82,9 +82,10 @@ export function parseHistory(text: string): ParsedHistory {
   const notes: string[] = [];
   const doubts: string[] = [];
   let line = 0;
-  for (const content of linesOf(text.replace(/^\uFEFF/, ""))) {
+  for (const untrimmed of linesOf(text)) {
     line += 1;
-    if (content.trim() === "") continue;
+    const content = untrimmed.trim();
+    if (content === "") continue;
     const fields = new LineFields(content, line);
     const isAnnotation = !fields.has("op");
     if (isAnnotation && fields.has("fault")) bands.push(faultOf(fields));

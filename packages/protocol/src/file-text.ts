@@ -1,7 +1,5 @@
-/**
- * Decodes text files in UTF-8 or UTF-16, with or without a byte order mark, and with any line
- * endings.
- */
+/** Decodes text files in UTF-8, or in the encoding that their byte order mark names. */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 
 /**
  * The maximum size of a text file: enough for a history of a million operations, or hours of
@@ -28,52 +26,38 @@ export class EncodingError extends Error {
 }
 
 /**
+ * Returns a decoder for the text that begins with `head`. The decoder drops the byte order mark.
+ * Unless it is `fatal`, it replaces invalid bytes with U+FFFD.
+ */
+export function createTextDecoder(
+  head: Uint8Array,
+  { fatal = false } = {},
+): InstanceType<typeof TextDecoder> {
+  return new TextDecoder(getBOMEncoding(head) ?? "utf-8", { fatal });
+}
+
+/**
  * Decodes a text file, dropping the byte order mark and normalizing line endings to `\n`.
  *
- * @throws EncodingError if the file is too large or a line is not valid text. Other encodings are
- *   not guessed, because too many of them accept the same bytes.
+ * @throws EncodingError if the file is too large or is not valid text. The message does not quote
+ *   the file, which may contain a secret.
  */
 export function textOfFile(bytes: Uint8Array): string {
   if (bytes.length > TEXT_BYTES_MAX) throw new EncodingError(1, FILE_TOO_LARGE_MESSAGE);
-  const encoding = encodingOf(bytes);
+  let text: string;
   try {
-    // TextDecoder drops the byte order mark.
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replaceAll(/\r\n?/g, "\n");
+    text = createTextDecoder(bytes, { fatal: true }).decode(bytes);
   } catch {
-    if (encoding !== "utf-8")
-      throw new EncodingError(1, `expected ${encoding}, got invalid or truncated text`);
-    const { line, content } = firstBadLine(bytes);
-    const guess = new TextDecoder("windows-1252").decode(content).trim().slice(0, SHOWN_MAX);
-    // Do not quote the line in the error message if it may contain a configuration file's secret
-    // token.
-    const hint = /\btoken\b/.test(guess) ? "" : ` (in Windows-1252 it says ${guess})`;
-    throw new EncodingError(line, `expected UTF-8, got other bytes; save the file as UTF-8${hint}`);
+    const replaced = createTextDecoder(bytes).decode(bytes);
+    throw createNotTextError(replaced, replaced.indexOf("\ufffd"));
   }
+  // A zero byte is valid UTF-8, but no text has one.
+  if (text.includes("\0")) throw createNotTextError(text, text.indexOf("\0"));
+  return text.replaceAll(/\r\n?/g, "\n");
 }
 
-const SHOWN_MAX = 60;
-
-/**
- * Detects a file's encoding from its first two bytes. UTF-16 without a byte order mark is
- * recognized by a zero byte, assuming that the file starts with an ASCII character.
- */
-export function encodingOf([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
-  return "utf-8";
-}
-
-function firstBadLine(bytes: Uint8Array): { readonly line: number; readonly content: Uint8Array } {
-  const decoder = new TextDecoder("utf-8", { fatal: true });
-  for (let line = 1, start = 0; ; line += 1) {
-    const end = bytes.indexOf(10, start);
-    const content = bytes.subarray(start, end === -1 ? bytes.length : end);
-    if (end === -1) return { line, content };
-    try {
-      decoder.decode(content);
-    } catch {
-      return { line, content };
-    }
-    start = end + 1;
-  }
+function createNotTextError(text: string, offset: number): EncodingError {
+  let line = 1;
+  for (let at = 0; at < offset; at += 1) if (text[at] === "\n") line += 1;
+  return new EncodingError(line, "expected UTF-8 text, got other bytes; save the file as UTF-8");
 }

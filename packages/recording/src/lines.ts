@@ -32,7 +32,9 @@ function textOf(bytes: Uint8Array): string {
     if (error instanceof EncodingError) {
       if (error.message === FILE_TOO_LARGE_MESSAGE)
         throw new RecordingError(FILE_TOO_LARGE_MESSAGE);
-      throw new RecordingError(`${EXPECTED} something that is no text`);
+      throw new RecordingError(
+        `${EXPECTED} something that is no text in line ${error.line}; save the file as UTF-8`,
+      );
     }
     throw error;
   }

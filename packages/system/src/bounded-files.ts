@@ -3,7 +3,7 @@
  * an endless device by mistake.
  */
 import { closeSync, openSync, readSync } from "node:fs";
-import { encodingOf } from "@raftarium/protocol/file-text";
+import { textOfFile } from "@raftarium/protocol/file-text";
 
 const CHUNK_BYTES = 64 * 1024;
 /**
@@ -54,12 +54,11 @@ export function readSmallFile(file: string): Buffer {
 }
 
 /**
- * Reads certificates or a key in PEM format. Text in UTF-16 or with a byte order mark is converted
- * to the plain UTF-8 that OpenSSL requires. Throws the same errors as `readFileUpTo`.
+ * Reads certificates or a key in PEM format. Returns the plain UTF-8 that OpenSSL requires.
+ * Throws the same errors as `readFileUpTo` and `textOfFile`.
  */
 export function readCertificates(file: string): Buffer {
-  const bytes = readFileUpTo(file, CERTIFICATES_BYTES_MAX);
-  return Buffer.from(new TextDecoder(encodingOf(bytes)).decode(bytes));
+  return Buffer.from(textOfFile(readFileUpTo(file, CERTIFICATES_BYTES_MAX)));
 }
 
 /**

@@ -54,12 +54,12 @@ test("see says which commands it can run, instead of reading another program as 
 test("see rejects a binary file, even one of unbounded length", async () => {
   expect(await see("", "--check", "/dev/zero")).toMatchObject({
     code: 64,
-    err: "cannot read /dev/zero: expected a text file, got binary data\n",
+    err: "cannot read /dev/zero: expected a text file, got binary data; if it is text, save it as UTF-8\n",
   });
   const bytes = Uint8Array.from({ length: 1 << 20 }, (_, at) => 1 + (at % 255));
   expect(await see(bytes, "--check")).toMatchObject({
     code: 64,
-    err: "cannot read standard input: expected a text file, got binary data\n",
+    err: "cannot read standard input: expected a text file, got binary data; if it is text, save it as UTF-8\n",
   });
 });
 

@@ -115,7 +115,7 @@ function readToken(command: Command, file: string, protocol: "grpc" | "http"): s
   try {
     return readTokenFile(file, protocol);
   } catch (error) {
-    return command.error(`error: cannot read the token: ${(error as Error).message}`);
+    return command.error(`error: cannot read the token in ${file}: ${(error as Error).message}`);
   }
 }
 

@@ -113,7 +113,6 @@ function isHeader(cells: readonly string[], sample: readonly string[]): boolean 
  */
 export function readPastedRows(text: string, chosenHeader?: string): PastedRows {
   const lines = text
-    .replace(/^\uFEFF/, "")
     .replaceAll(QUOTED_CELL, (cell) =>
       queriesOf(cell).length > 1 ? cell : cell.replaceAll(/[\r\n]+/g, " "),
     )

@@ -3,7 +3,7 @@
  * repeatedly.
  */
 import type { NameMappings, RaftLogReader } from "@raftarium/any-raft";
-import { encodingOf } from "@raftarium/protocol/file-text";
+import { createTextDecoder } from "@raftarium/protocol/file-text";
 import { decompressedStream } from "@raftarium/recording/gzip";
 
 export interface ProgramOutput {
@@ -52,7 +52,7 @@ function createChunkReader(open: ProgramOutput["parts"][number], signal: AbortSi
     const { done, value } = await reading.read();
     signal.throwIfAborted();
     if (done) return null;
-    decoder ??= new TextDecoder(encodingOf(value));
+    decoder ??= createTextDecoder(value);
     return decoder.decode(value, { stream: true });
   };
 }

@@ -313,9 +313,7 @@ describe("files on disk", () => {
   test.each([
     ["UTF-8 with a BOM", Buffer.from(`\uFEFF${source}`)],
     ["UTF-16 with a BOM", Buffer.from(`\uFEFF${source}`, "utf16le")],
-    ["UTF-16 without a BOM", Buffer.from(source, "utf16le")],
     ["big-endian UTF-16 with a BOM", swapped(Buffer.from(`\uFEFF${source}`, "utf16le"))],
-    ["big-endian UTF-16 without a BOM", swapped(Buffer.from(source, "utf16le"))],
     ["CRLF line endings", Buffer.from(source.replaceAll("\n", "\r\n"))],
     ["CR line endings", Buffer.from(source.replaceAll("\n", "\r"))],
   ])("a configuration file in %s is read correctly", (_label, bytes) => {
@@ -328,10 +326,12 @@ describe("files on disk", () => {
     );
   });
 
-  test("the error for a file in a legacy encoding names the line", () => {
-    expect(() => load(Buffer.from(source, "latin1"))).toThrow(
-      "line 5: expected UTF-8, got other bytes; save the file as UTF-8 " +
-        "(in Windows-1252 it says dataDir: data/café)",
+  test.each([
+    ["Latin-1", Buffer.from(source, "latin1"), 5],
+    ["UTF-16 without a BOM", Buffer.from("id: 1\n", "utf16le"), 1],
+  ])("the error for a file in %s names the file and the line", (_label, bytes, line) => {
+    expect(() => load(bytes)).toThrow(
+      new RegExp(`node.yaml.*line ${line}: expected UTF-8 text, .*; save the file as UTF-8$`, "s"),
     );
   });
 

@@ -20,18 +20,15 @@ const KEY_WITHOUT_SPACE =
 
 /** Finds missing and non-ASCII spaces around keys. Such a file may be valid YAML with another meaning. */
 export function findSpacingErrors(source: string): string[] {
-  return source
-    .replace(/^\uFEFF/, "")
-    .split("\n")
-    .flatMap((line, at) => {
-      const code = line.replace(/#.*/, "");
-      const [match] = code.matchAll(KEY_WITHOUT_SPACE);
-      const cause =
-        match === undefined
-          ? oddSpaceIn(/^[^:]*:?\s*/.exec(code)![0])
-          : `expected a space after "${match[1] ?? match[2]}:", found none; add one`;
-      return cause === null ? [] : [`line ${at + 1}: ${cause}`];
-    });
+  return source.split("\n").flatMap((line, at) => {
+    const code = line.replace(/#.*/, "");
+    const [match] = code.matchAll(KEY_WITHOUT_SPACE);
+    const cause =
+      match === undefined
+        ? oddSpaceIn(/^[^:]*:?\s*/.exec(code)![0])
+        : `expected a space after "${match[1] ?? match[2]}:", found none; add one`;
+    return cause === null ? [] : [`line ${at + 1}: ${cause}`];
+  });
 }
 
 export function readYaml(source: string): ParsedYaml {

@@ -1,4 +1,5 @@
 /** Controls for the autopilot and for saving, simulating and replaying recorded actions. */
+import type { ActionFile } from "@raftarium/faults/action-file";
 import { useState } from "react";
 import { ActionButton } from "../../ui/action-button.tsx";
 import { TextButton } from "../../ui/button.tsx";
@@ -37,11 +38,16 @@ function Autopilot() {
   );
 }
 
-/** Lazily loads the code that reads and validates action files. */
-const loadFileCodecs = async () => ({
-  ...(await import("@raftarium/faults/action-file")),
-  ...(await import("@raftarium/protocol/file-text")),
-});
+/** Reads a file of actions, with code that is loaded on first use. */
+async function readActions(file: File): Promise<ActionFile> {
+  const { readActionFile } = await import("@raftarium/faults/action-file");
+  const { textOfFile } = await import("@raftarium/protocol/file-text");
+  try {
+    return readActionFile(textOfFile(new Uint8Array(await file.arrayBuffer())));
+  } catch (error) {
+    throw new Error(`Cannot read ${file.name}: ${(error as Error).message}`, { cause: error });
+  }
+}
 
 function RecordedActions() {
   const commands = useCommands();
@@ -57,7 +63,7 @@ function RecordedActions() {
         : (await simulation.moment(null)).run;
     if (actions.length === 0) showNotice("No actions have been recorded yet.");
     else {
-      const { actionFileText } = await loadFileCodecs();
+      const { actionFileText } = await import("@raftarium/faults/action-file");
       downloadFile(
         [actionFileText(actions, nodeCount)],
         "application/json",
@@ -74,8 +80,7 @@ function RecordedActions() {
     const stop = new AbortController();
     runningReplay.set(stop);
     try {
-      const { readActionFile, textOfFile } = await loadFileCodecs();
-      const list = readActionFile(textOfFile(new Uint8Array(await file.arrayBuffer())));
+      const list = await readActions(file);
       // In the past, each of `commands` would start a branch of its own.
       const { seekUs } = timeline.getState();
       if (seekUs !== null) await simulation?.rewind(seekUs, false);
