@@ -20,7 +20,8 @@ function optionsOf(cluster: string, offset: number) {
   // A restarted node often needs a snapshot that another release has written.
   const limits = { snapshotEntries: 60, trailingEntries: 20 };
   const logger = { info: log, warn: log, error: log };
-  return { cluster, id, listen: addressOf(id), peers, dataDir: `${cluster}-${id}`, limits, logger };
+  const dataDir = `${cluster}-${id}`;
+  return { cluster, id, listen: addressOf(id), peers, bootstrap: true, dataDir, limits, logger };
 }
 
 const stateMachine = library.defineStateMachine({

@@ -87,7 +87,7 @@ export class ChaosNode {
     this.address = addressOf(host);
     this.logFile = join(directory, `host-${host.id}.log`);
     this.#disk = join(directory, `disk-${host.id}`);
-    this.#config = { peers: founders };
+    this.#config = { peers: founders, bootstrap: true };
   }
 
   /** True if the node can participate in a quorum, disregarding network faults. */

@@ -10,6 +10,7 @@ import {
   rejectCopiedFile,
   type NodeConfig,
 } from "@raftarium/server/config/load";
+import { NotFoundedError } from "@raftarium/server/data-dir/founders";
 import { exitOnSignalsDuringStartup } from "@raftarium/server/runtime/shutdown";
 import { createLog, type Log } from "@raftarium/server/base/logger";
 import { startProcess } from "@raftarium/server/process";
@@ -18,8 +19,15 @@ import { parseNodeOptions, type NodeOptions } from "./options.ts";
 
 /** Returns the exit code, or null if the node has started and keeps running. */
 async function main(): Promise<number | null> {
+  let file = "";
   try {
     const args = parseNodeOptions(process.argv.slice(2));
+    file = args.config;
+    if (typeof args.bootstrap === "object") {
+      const { bootstrapFiles } = await import("./founding.ts");
+      printLine(process.stdout, await bootstrapFiles(args.bootstrap));
+      return 0;
+    }
     const { autoCompactionMode, autoCompactionRetention } = args;
     const flags = { autoCompactionMode, autoCompactionRetention };
     const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/reconcile") : null;
@@ -75,6 +83,11 @@ async function main(): Promise<number | null> {
     return null;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode;
+    if (error instanceof NotFoundedError) {
+      const { describeFounding } = await import("./founding.ts");
+      printLine(process.stderr, `${error.refusal}\n${describeFounding(file)}`);
+      return 1;
+    }
     // The playground shows the stack to a user whose edit prevents the start.
     if (process.argv.includes("--playground"))
       printLine(process.stderr, (error as Error).stack ?? "");

@@ -7,6 +7,8 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { isAddress } from "@raftarium/server/base/address";
+import { bootstrapAll } from "@raftarium/server/commands/bootstrap";
+import { loadConfig } from "@raftarium/server/config/load";
 import { printLine } from "@raftarium/system";
 import {
   EXIT_USAGE,
@@ -55,8 +57,7 @@ export function createInitCommand(): Command {
     )
     .option(
       "--manual-bootstrap",
-      "found the cluster only through 'raftarium node --bootstrap', so that nodes which have lost " +
-        "their data never found a second one (recommended)",
+      "leave the local data directories empty, for a restore or for 'raftarium node --bootstrap'",
     );
 }
 
@@ -64,27 +65,6 @@ interface Instructions {
   /** The name of the `raftarium` command. */
   readonly commandName: string;
   readonly manualBootstrap: boolean;
-}
-
-function bootstrapSetting({ manualBootstrap }: Instructions): string {
-  return manualBootstrap
-    ? "bootstrap: false # only --bootstrap lets an empty dataDir found a cluster\n"
-    : "";
-}
-
-/** Lists the commands that start the nodes, with those that must precede them. */
-function startSteps(
-  heading: string,
-  commands: readonly string[],
-  { manualBootstrap }: Instructions,
-): string {
-  const list = (flag: string): string => commands.map((line) => `  ${line}${flag}`).join("\n");
-  if (manualBootstrap)
-    return `Bootstrap each node once:\n${list(" --bootstrap")}\n\n${heading}\n${list("")}`;
-  return `${heading}\n${list("")}
-
-Nodes that lose their data could found a second, empty cluster. To prevent that, use
---manual-bootstrap, or add "bootstrap: false" to the files once the cluster runs.`;
 }
 
 /** Writes the files and returns their relative paths. Throws if any of them already exists. */
@@ -106,22 +86,29 @@ function write(
   return paths.map((path) => relative(process.cwd(), path));
 }
 
-function initLocal(directory: string, port: number, instructions: Instructions): string {
-  const { commandName } = instructions;
+async function initLocal(
+  directory: string,
+  port: number,
+  instructions: Instructions,
+): Promise<string> {
+  const { commandName, manualBootstrap } = instructions;
   const files = LOCAL_NODE_IDS.map(
-    (id) =>
-      [
-        `node${id}.yaml`,
-        localConfig(id, directory, port) + bootstrapSetting(instructions),
-      ] as const,
+    (id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const,
   );
   const paths = write(directory, new Map(files));
+  if (!manualBootstrap) await bootstrapAll(paths.map((path) => loadConfig(path).config));
+  const founding = manualBootstrap
+    ? `Found the cluster once:\n  ${commandName} node --bootstrap ${paths.map(shellQuote).join(" ")}`
+    : "Founded the cluster in the nodes' data directories.";
   // The client tries the default ports by itself, so only other ports need `--endpoints`.
   const endpointsFlag = port === DEFAULT_PORT ? "" : `--endpoints 127.0.0.1:${port} `;
   const commands = paths.map((path) => `${commandName} node --config ${shellQuote(path)}`);
   return `Wrote ${paths.join(", ")}.
 
-${startSteps("Start each node in a separate terminal:", commands, instructions)}
+${founding}
+
+Start each node in a separate terminal:
+  ${commands.join("\n  ")}
 
 Then, in another terminal:
   ${commandName} client ${endpointsFlag}put fruit pear
@@ -136,9 +123,7 @@ Then, in another terminal:
 function initHosts(directory: string, options: HostsOptions, instructions: Instructions): string {
   const { commandName } = instructions;
   const { hosts, port, tls, token } = options;
-  const files = hosts.map(
-    (host) => [`${host}.yaml`, hostConfig(host, options) + bootstrapSetting(instructions)] as const,
-  );
+  const files = hosts.map((host) => [`${host}.yaml`, hostConfig(host, options)] as const);
   // Only the owner may read the files, because all of them contain the token.
   const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), 0o600);
   const tlsFlags = tls ? " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key" : "";
@@ -150,7 +135,11 @@ function initHosts(directory: string, options: HostsOptions, instructions: Instr
 
 Copy each file to its host${tlsFilesText}.
 
-${startSteps("Start each node:", commands, instructions)}
+Found the cluster once, in the directory in which each node will run:
+  ${commands.map((line) => `${line} --bootstrap`).join("\n  ")}
+
+Start each node:
+  ${commands.join("\n  ")}
 
 Then, from any host:
   ${commandName} client --endpoints ${hosts[0]}:${port}${tlsFlags} status
@@ -170,7 +159,7 @@ function parseHosts(text: string, port: number): readonly string[] {
 
 /** @param commandName the name of the `raftarium` command in the printed instructions. */
 export function init(args: readonly string[], commandName: string): Promise<number> {
-  return runCommand(() => {
+  return runCommand(async () => {
     const command = createInitCommand();
     const {
       port,
@@ -184,14 +173,14 @@ export function init(args: readonly string[], commandName: string): Promise<numb
     }
     const directory = resolve(command.args[0] ?? ".");
     const instructions = { commandName, manualBootstrap };
-    const generate = (): string => {
+    const generate = async (): Promise<string> => {
       if (hosts === undefined) return initLocal(directory, port, instructions);
       const token = randomBytes(16).toString("hex");
       const options = { hosts: parseHosts(hosts, port), port, tls, control, token };
       return initHosts(directory, options, instructions);
     };
     try {
-      printLine(process.stdout, generate().trimEnd());
+      printLine(process.stdout, (await generate()).trimEnd());
       return 0;
     } catch (error) {
       printLine(process.stderr, (error as Error).message);

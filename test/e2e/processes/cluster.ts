@@ -111,7 +111,15 @@ export async function startCluster(
       typeof settings === "function" ? (settings as (id: number) => object)(id) : settings;
     writeFileSync(
       config,
-      stringify({ cluster: "test", id, listen: address, dataDir, peers, ...extraSettings }),
+      stringify({
+        cluster: "test",
+        id,
+        listen: address,
+        dataDir,
+        peers,
+        bootstrap: true,
+        ...extraSettings,
+      }),
     );
     const client = new Client(target, credentials.createInsecure(), FAST_RECONNECT_OPTIONS);
     return { id, address, config, client, process: null };

@@ -71,7 +71,13 @@ async function openStatefulSet() {
     const listen = `${hostOf(ordinal)}:${port}`;
     writeFileSync(
       config,
-      stringify({ cluster: "pods", listen, dataDir: join(directory, name), peers }),
+      stringify({
+        cluster: "pods",
+        listen,
+        dataDir: join(directory, name),
+        peers,
+        bootstrap: true,
+      }),
     );
     const node = [process.execPath, program, "--kubernetes", "--config", config];
     const args = ["--mount", "sh", "-ec", POD_SCRIPT, directory, ...node];

@@ -106,7 +106,7 @@ export class OperatedCluster implements WriterStore {
     const listed = Object.entries(peers).map(([peer, at]) => ({ id: Number(peer), address: at }));
     const dataDir = join(this.folder, name);
     const settings = { cluster: "test", id, listen: address, dataDir, join: joins, limits: LIMITS };
-    writeFileSync(path, stringify({ ...settings, peers: listed }));
+    writeFileSync(path, stringify({ ...settings, bootstrap: !joins, peers: listed }));
     return path;
   }
 

@@ -44,6 +44,7 @@ const node = await startNode({
   id: Number(id),
   listen,
   peers,
+  bootstrap: true,
   dataDir,
   stateMachine,
   peerTransport,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { foundingConfiguration } from "@raftarium/node";
 import { encodeConfiguration } from "@raftarium/node/testing";
 import { expect, test } from "vitest";
-import { loadFounders, writeFounders } from "./founders.ts";
+import { loadFounders, NotFoundedError, writeFounders } from "./founders.ts";
 
 const PEERS = [1, 2, 3].map((id) => ({ id, address: `host${id}:1` }));
 const ALONE = { peers: PEERS.slice(0, 1) };
@@ -29,16 +29,16 @@ test("a file can be corrected before the node's first term, and no edit changes 
 
 test("with bootstrap: false, only a bootstrapped or joining directory starts", () => {
   const { dataDir, load, votersAt } = createDirectory();
-  expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
-  // An earlier start with the default settings is no bootstrap.
+  expect(() => votersAt(0, { bootstrap: false })).toThrow(NotFoundedError);
+  // An earlier start with bootstrap: true is no bootstrap.
   votersAt(0);
-  expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
+  expect(() => votersAt(0, { bootstrap: false })).toThrow(NotFoundedError);
   writeFounders(dataDir, { ...load(0), isProvisional: false });
   expect(votersAt(0, { ...ALONE, bootstrap: false })).toBe("1,2,3");
   expect(createDirectory().votersAt(0, { join: true, bootstrap: false })).toBe("");
 });
 
-test("a bootstrapped directory keeps its founders if the file lacks bootstrap: false", () => {
+test("a bootstrapped directory keeps its founders if the file has bootstrap: true", () => {
   const { dataDir, load, votersAt } = createDirectory();
   writeFounders(dataDir, { ...load(0), isProvisional: false });
   expect([votersAt(0, ALONE), votersAt(0, { join: true })]).toEqual(["1,2,3", "1,2,3"]);

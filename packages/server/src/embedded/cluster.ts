@@ -151,6 +151,7 @@ export class LocalCluster implements TestCluster<HostedNode> {
       id,
       listen: this.endpoints[id - 1],
       peers: this.endpoints.map((address, at) => ({ id: at + 1, address })),
+      bootstrap: true,
       dataDir: join(this.#directory, `node-${id}`),
     };
     const node = await HostedNode.start(options, (source) => !this.#areConnected(source, id));

@@ -36,7 +36,7 @@ async function createPod() {
     { id: 1, address: await bindGrpcServer(server) },
     { id: 2, address: "db-1.db:7101" },
   ];
-  const file = { cluster: "db", id: 2, listen: "127.0.0.1:7101", dataDir, peers };
+  const file = { cluster: "db", id: 2, listen: "127.0.0.1:7101", dataDir, peers, bootstrap: true };
   const { config } = validateConfig(file, "node.yaml");
   const log = { debug() {}, info() {}, warn: vi.fn(), error() {}, fatal() {} };
   return {

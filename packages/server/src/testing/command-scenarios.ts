@@ -70,7 +70,7 @@ const restoring: DiskScenario = {
     if (acknowledged.length > 0) expect(hasStartedBefore(configIn(root).dataDir)).toBe(true);
     const found = await readValueLength(root).catch(String);
     if (acknowledged.length > 0 || typeof found !== "string") expect(found).toBe(VALUE.length);
-    else expect(found).toContain("since bootstrap is false, found none");
+    else expect(found).toContain("found none. Check dataDir");
   },
   tolerates: isAdvisory,
 };

@@ -153,6 +153,7 @@ export function createFollowerScenario(
     ...SETTINGS,
     id,
     peers,
+    bootstrap: true,
     listen: addresses[id - 1],
     dataDir: join(parent, `node-${id}`),
   });
