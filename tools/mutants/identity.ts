@@ -146,9 +146,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "no directory is registered while a founder has not started",
     packageName: "raft",
-    patches: [
-      { file: "identity.ts", from: "core.options.registersEarly !== true ||", to: "true ||" },
-    ],
+    patches: [{ file: "identity.ts", from: "return hasWaited &&", to: "return false &&" }],
   },
   {
     bug: "an edited file declares a move without a unanimous election",

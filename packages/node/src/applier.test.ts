@@ -34,12 +34,16 @@ function turnsOf(batches: readonly number[], commandUs = 0): number[][] {
     },
   } as unknown as Ports<null>;
   const applied: number[] = [];
-  const applier = new Applier(ports, {
-    startIndex: 0,
-    onEntry: () => undefined,
-    onRestored: () => undefined,
-    onApplied: (index) => applied.push(index),
-  });
+  const applier = new Applier(
+    ports,
+    {
+      startIndex: 0,
+      onEntry: () => undefined,
+      onRestored: () => undefined,
+      onApplied: (index) => applied.push(index),
+    },
+    4,
+  );
   let next = 1;
   for (const count of batches) {
     applier.apply(entriesFrom(next, count));
@@ -56,7 +60,7 @@ function turnsOf(batches: readonly number[], commandUs = 0): number[][] {
 
 const lengths = (turns: number[][]): number[] => turns.map((turn) => turn.length);
 
-test("the applier applies a small batch in one turn and spreads a large batch over four", () => {
+test("the applier applies a small batch in one turn and spreads a large batch over the given number", () => {
   expect(lengths(turnsOf([1]))).toEqual([1]);
   expect(lengths(turnsOf([16]))).toEqual([16]);
   expect(lengths(turnsOf([40]))).toEqual([16, 16, 8]);
@@ -95,12 +99,16 @@ test("the applier skips a replaced snapshot and the entries queued after it", ()
     },
   } as unknown as Ports<null>;
   const applied: number[] = [];
-  const applier = new Applier(ports, {
-    startIndex: 0,
-    onEntry: () => undefined,
-    onRestored: ({ index }) => applied.push(-index),
-    onApplied: (index) => applied.push(index),
-  });
+  const applier = new Applier(
+    ports,
+    {
+      startIndex: 0,
+      onEntry: () => undefined,
+      onRestored: ({ index }) => applied.push(-index),
+      onApplied: (index) => applied.push(index),
+    },
+    4,
+  );
   const install = (index: number): void => {
     storedIndex = index;
     applier.restore({ index } as SnapshotMetadata);

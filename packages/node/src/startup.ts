@@ -13,7 +13,7 @@ export interface MembershipSettings {
 export interface FoundingRecord {
   /** The voters that apply until the log has a configuration. A joining node has none. */
   readonly founders: Addresses;
-  /** True if the directory comes from a version without directory ids, which peers may still run. */
+  /** True if the directory comes from a version without directory ids. Only the record's checksum reads it. */
   readonly predatesIds: boolean;
   /** True if no command asked for these founders. They count only once the node is no longer blank. */
   readonly isProvisional: boolean;

@@ -481,11 +481,13 @@ describe("stale files and old data directories", () => {
 
   test("a data directory that was copied before the first configuration entry cannot become the leader", () => {
     const cluster = new AddressCluster();
-    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE, { registersEarly: false })) as [
+    // A leader without a directory id appends no configuration, as in a log of 0.1.0.
+    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE, { directoryId: 0 })) as [
       AddressClusterNode,
       AddressClusterNode,
     ];
     expect(cluster.commits(one, two)).toBe(true);
+    expect(two.raft.status().configurationIndex).toBe(0);
     const directory = cluster.copy(two);
     expect(cluster.commits(one, two)).toBe(true);
     const side = [

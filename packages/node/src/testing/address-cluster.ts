@@ -89,7 +89,6 @@ export class AddressCluster {
       directoryId: own.directoryId,
       incarnation: own.incarnation,
       configuredAddresses: peers,
-      registersEarly: true,
       initialConfiguration: foundingConfiguration(own.record.founders),
       recovered,
       random: createRandom(this.#startCount),

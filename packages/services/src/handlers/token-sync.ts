@@ -63,7 +63,7 @@ export class TokenSync {
     this.#nextPollMs.set(peerId, Infinity);
     const isSent = this.#host.sendToPeer?.(peerId, request, (response) => {
       this.#nextPollMs.set(peerId, this.#host.loop.nowMs() + POLL_INTERVAL_MS);
-      // Ignore errors, such as UNIMPLEMENTED from an older version.
+      // After an error, the next poll asks again.
       if (response?.code !== Status.OK) return;
       // Add the round-trip time to each idle time, so that nodes cannot extend a token's lifetime
       // by reporting the same use back and forth.
