@@ -54,6 +54,20 @@ test("a gateway with a certificate serves HTTPS and accepts only its https origi
   expect(await statusFor(own.replace("https", "http"))).toBe(403);
 });
 
+test.each([
+  ["an allowed origin", ["https://raft.example.com"], false],
+  ["credentials", [], true],
+])("a gateway on loopback with %s requires the token", async (_name, origins, holdsCredentials) => {
+  const gateway = await listenGateway(0, origins, null, null, holdsCredentials);
+  onTestFinished(() => gateway.close());
+  const url = `http://127.0.0.1:${gateway.port}/`;
+  expect((await fetch(url)).status).toBe(403);
+  expect(await upgrade(gateway.port, [])).toBe("403");
+  expect(
+    (await fetch(url, { headers: { authorization: `Bearer ${gateway.token?.text}` } })).status,
+  ).toBe(503);
+});
+
 test("a gateway on loopback requires no token", async () => {
   const gateway = await listenGateway(0);
   onTestFinished(() => gateway.close());

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fromBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
-import { createGrpcWebTransport } from "@connectrpc/connect-node";
+import { createConnectTransport, createGrpcWebTransport } from "@connectrpc/connect-node";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { createFold, type ClusterView, type Observation } from "@raftarium/observer";
 import {
@@ -18,6 +18,7 @@ import {
   type ObserveResponse,
   type Place,
 } from "@raftarium/protocol/observer";
+import { Health as HealthService } from "@raftarium/protocol/health";
 import { StepAction } from "@raftarium/protocol/control";
 import { listenGateway } from "./gateway.ts";
 import { startWithFakeNodes, type ConfigureCall } from "./testing/playground.ts";
@@ -258,11 +259,30 @@ test("the merged stream starts with the current state and continues with live ob
   ]);
 });
 
+test.each([
+  ["Connect", createConnectTransport],
+  ["gRPC-Web", createGrpcWebTransport],
+])("an unknown service is unimplemented over %s", async (_name, createTransport) => {
+  const transport = createTransport({ baseUrl: `http://127.0.0.1:${port}`, httpVersion: "1.1" });
+  const health = createClient(HealthService, transport);
+  await expect(health.check({})).rejects.toMatchObject({
+    code: Code.Unimplemented,
+    rawMessage: expect.stringContaining("a node's own port") as string,
+  });
+  await expect(health.watch({})[Symbol.asyncIterator]().next()).rejects.toMatchObject({
+    code: Code.Unimplemented,
+  });
+});
+
 test("an allowed origin is served, and any other is told to use --allow-origin", async () => {
   const gateway = await listenGateway(0, ["https://raft.example.com"]);
   onTestFinished(() => gateway.close());
+  const authorization = `Bearer ${gateway.token?.text}`;
   const call = (origin: string) =>
-    fetch(`http://localhost:${gateway.port}/`, { method: "POST", headers: { origin } });
+    fetch(`http://localhost:${gateway.port}/`, {
+      method: "POST",
+      headers: { origin, authorization },
+    });
   // The origin is accepted, but the status is 503 because the gateway has not started serving yet.
   expect((await call("https://raft.example.com")).status).toBe(503);
   const refusal = await call("https://other.example.com");

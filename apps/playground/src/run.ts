@@ -82,8 +82,11 @@ async function start(options: PlaygroundOptions, createAssets: AssetsFactory): P
 
   const playground = await started;
   await playground.ready;
-  if (!shuttingDown) printLine(process.stdout, `Raftarium is ready at ${playground.address}`);
-  if (!shuttingDown && isWildcard(options.listen)) {
+  if (shuttingDown) return playground.directory;
+  printLine(process.stdout, `Raftarium is ready at ${playground.address}`);
+  for (const address of playground.proxiedAddresses)
+    printLine(process.stdout, `Through the proxy, open ${address}`);
+  if (isWildcard(options.listen)) {
     printLine(
       process.stdout,
       "From other hosts, use the same URL with this host's IP address in place of localhost",

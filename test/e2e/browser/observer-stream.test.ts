@@ -77,7 +77,9 @@ test("the first tab uses gRPC-Web, also after a reload and Start over, and the s
 });
 
 test("a tab behind a proxy on loopback uses a WebSocket", async () => {
-  expect((await openTab(proxyUrl)).streams).toEqual(["WebSocket"]);
+  expect((await openTab(`${proxyUrl}/${new URL(playground.url).search}`)).streams).toEqual([
+    "WebSocket",
+  ]);
 });
 
 test("a put that is pressed before the stream begins gets its result", async () => {

@@ -169,6 +169,7 @@ test("with --user the web UI observes and writes while auth is enabled, and logs
   onTestFinished(() => asRoot.close());
   await asRoot.leader();
   await asRoot.put("fruit", "pear");
+  expect((await fetch(new URL("/", asRoot.url))).status).toBe(403);
 
   // Setting a password invalidates the user's tokens, even if the password is unchanged.
   const metadata = new Metadata();

@@ -169,14 +169,18 @@ export const base64Of = (text: string): string => Buffer.from(text, "utf8").toSt
 export const textOf = (base64: string): string => Buffer.from(base64, "base64").toString("utf8");
 
 function playgroundAt(url: string, running: RunningProcess): Playground {
+  const { origin, searchParams } = new URL(url);
+  const token = searchParams.get("token");
+  const authorization = token === null ? {} : { authorization: `Bearer ${token}` };
   async function post<Result>(
     path: string,
     body: object,
     { nodeId, timeoutMs = REQUEST_TIMEOUT_MS }: RequestOptions = {},
   ): Promise<Result> {
-    const response = await fetch(`${url}/${path}`, {
+    const response = await fetch(`${origin}/${path}`, {
       method: "POST",
       headers: {
+        ...authorization,
         "content-type": "application/json",
         "connect-timeout-ms": String(timeoutMs),
         ...(nodeId === undefined ? {} : { "raftarium-node-id": nodeId }),
@@ -224,7 +228,7 @@ function playgroundAt(url: string, running: RunningProcess): Playground {
       return found === undefined ? null : textOf(found.value ?? "");
     },
     async recorded() {
-      const response = await fetch(`${url}/recording.jsonl`);
+      const response = await fetch(`${origin}/recording.jsonl`, { headers: authorization });
       const lines = (await response.text()).split("\n").filter((line) => line !== "");
       return lines.map((line) => JSON.parse(line) as Observation);
     },

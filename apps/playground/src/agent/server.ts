@@ -31,7 +31,7 @@ export function startAgentServer(
     // If a token is configured, it keeps third-party web pages out, because they cannot know it.
     // Otherwise the origin check does.
     const reason =
-      accessToken === null ? checkOrigin(headers, port, null) : accessToken.check(headers);
+      accessToken === null ? checkOrigin(headers, port, null, true) : accessToken.check(headers);
     if (reason === null) return handle(request, response);
     response.writeHead(403, { "content-type": "text/plain; charset=utf-8" });
     response.end(`${reason}\n`);

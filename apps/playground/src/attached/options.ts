@@ -25,7 +25,9 @@ A node that listens on a non-loopback address requires its token, which is attac
 configuration file. Pass the token with --token-file or in RAFTARIUM_TOKEN.
 
 The user and the password may also be in RAFTARIUM_USER and RAFTARIUM_PASSWORD, or in ETCDCTL_USER
-and ETCDCTL_PASSWORD.`;
+and ETCDCTL_PASSWORD.
+
+With a user, a token or a certificate, the web UI needs the token in the printed URL.`;
 
 interface ParsedFlags extends Pick<
   PlaygroundOptions,

@@ -19,15 +19,14 @@ const HOSTS = ["localhost", "127.0.0.1", "[::1]"] as const;
  *
  * @param allowOrigin the origins from --allow-origin, normalized by `originOf`, or null if the
  *   command lacks that option.
- * @param isExposed true if other hosts can reach the port, which then also requires a token. Any IP
- *   address is then a valid Host, because it cannot be rebound, and so is any port, because
- *   containers often remap ports.
+ * @param acceptsAnyAddress true if any IP address is a valid Host, which is safe because it cannot be
+ *   rebound. So is any port, because containers often remap ports.
  */
 export function checkOrigin(
   headers: IncomingHttpHeaders,
   port: number,
   allowOrigin: readonly string[] | null = [],
-  isExposed = false,
+  acceptsAnyAddress = false,
   scheme: "http" | "https" = "http",
 ): string | null {
   const allowedOrigins = allowOrigin ?? [];
@@ -37,7 +36,7 @@ export function checkOrigin(
   const defaultPort = scheme === "http" ? 80 : 443;
   const suffix = port === defaultPort ? ["", `:${defaultPort}`] : [`:${port}`];
   const own = HOSTS.flatMap((name) => suffix.map((end) => name + end));
-  const isOwn = own.includes(host) || (isExposed && isAddressOrLocalhost(host));
+  const isOwn = own.includes(host) || (acceptsAnyAddress && isAddressOrLocalhost(host));
   if (!isOwn && !allowedOrigins.flatMap(hostsOf).includes(host)) {
     const got = headers.host ?? "";
     return (
@@ -128,6 +127,6 @@ function optionAdvice(origin: string | null): string {
   if (origin === null) return "";
   return (
     " If you reach the playground through a proxy or a tunnel, start it with " +
-    `--allow-origin ${origin} and reload this page.`
+    `--allow-origin ${origin} and open the URL that it prints.`
   );
 }

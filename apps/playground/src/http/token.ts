@@ -1,5 +1,5 @@
 /**
- * The access token that protects a gateway reachable from other hosts. It is generated at each
+ * The access token that protects a gateway with credentials or remote users. It is generated at each
  * start and included in the printed URL. Opening that URL sets a cookie and redirects to the URL
  * without the token. The cookie is HttpOnly and SameSite=Lax, so scripts cannot read it, and the
  * only cross-site requests that carry it are links that the user follows. Programs send the token
