@@ -4,14 +4,15 @@ import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { bytesOf, encodeCommand, encodePut, textOf, type AuthRequest } from "@raftarium/kv";
 import { encodeOpenSession, withSessionOwner } from "@raftarium/node";
-import { Auth, Cluster, KV, Maintenance, Watch } from "@raftarium/protocol/etcd";
+import { Election } from "@raftarium/protocol/election";
+import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
 import type { WatchResponse } from "@raftarium/protocol/etcd";
 import { FORWARDED_HEADER, OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, TokenService } from "@raftarium/protocol/machine";
 import { ObserverService } from "@raftarium/protocol/observer";
 import type { ServerStreamCall } from "@raftarium/protocol/rpc";
 import { Authenticator, authRequirementOf } from "@raftarium/services";
-import { expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { NODE_LOOP } from "../base/clock.ts";
 import type { ServerHost } from "../services/host.ts";
 import { createScriptedNode, rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
@@ -316,9 +317,9 @@ test.each([
   const allowed = await observe(node, logIn("root"));
   node.applyNext(command);
   expect((await excluded.ended).details).toContain(message);
-  node.applyNext(change({ action: "set-password", user: "root", secret: "new" }));
   expect(node.ends[1]).not.toHaveBeenCalled();
-  allowed.cancel();
+  node.applyNext(change({ action: "set-password", user: "root", secret: "new" }));
+  expect((await allowed.ended).details).toContain("auth store is old");
 });
 
 test("an observer stream opens during a replay, and can retry if an older rule ends it", async () => {
@@ -327,4 +328,92 @@ test("an observer stream opens during a replay, and can retry if an older rule e
   const { ended } = await observe(node);
   node.catchUp(1);
   expect((await ended).code).toBe(Status.UNAVAILABLE);
+});
+
+const BOB = [
+  change({ action: "add-user", user: "bob" }),
+  change({ action: "grant-role", user: "bob", role: "root" }),
+];
+const BOBS_CERTIFICATE = { certifiedName: () => "bob" };
+
+/** Starts a follower, at which every caller is bob. A read index makes it apply what it has missed. */
+async function startLagging(applied: readonly Uint8Array[], missed: readonly Uint8Array[]) {
+  const leader = await serveScriptedNode(2);
+  onTestFinished(() => leader[Symbol.asyncDispose]());
+  for (const command of [...applied, ...missed]) leader.applyNext(command);
+  const follower = await start(applied, [], { leaderId: 2 }, BOBS_CERTIFICATE);
+  onTestFinished(() => follower[Symbol.asyncDispose]());
+  follower.addresses[2] = leader.address;
+  const pending = [...missed];
+  follower.onRead = (done) => {
+    for (const command of pending.splice(0)) follower.applyNext(command);
+    done({ kind: "ready", index: 0 });
+  };
+  return { leader, follower };
+}
+
+describe.each([
+  ["everything", [], [...SETUP, ...BOB, ENABLE]],
+  ["`auth enable`", [...SETUP, ...BOB], [ENABLE]],
+  ["`user add`", [...SETUP, ENABLE], BOB],
+  ["a new signing key", [...SETUP, ...BOB, ENABLE], REPLACE_KEY],
+  ["a new password", [...SETUP, ...BOB, ENABLE], [change({ action: "set-password", user: "bob" })]],
+])("a follower that lags behind %s", (_name, applied, missed) => {
+  test.each([
+    ["Put", KV.method.put, { key }],
+    ["LeaseGrant", Lease.method.leaseGrant, { TTL: 60n }],
+    ["RoleAdd", Auth.method.roleAdd, { name: "new" }],
+  ])("has a certificate's %s proposed once, for its user", async (_method, method, request) => {
+    const { leader, follower } = await startLagging(applied, missed);
+    expect(await errorOf(follower, method, request)).toBe("");
+    expect(leader.proposalCount).toBe(1);
+  });
+
+  test("renews a certificate's lease on a stream", async () => {
+    const { follower } = await startLagging(applied, missed);
+    const call = callBidiStream(follower.client, Lease.method.leaseKeepAlive);
+    call.end({ ID: 7n });
+    expect(await call.toArray()).toMatchObject([{ ID: 7n }]);
+  });
+});
+
+test("a certificate without a user is refused as anonymous, or told to retry without a read index", async () => {
+  const { follower } = await startLagging([...SETUP, ENABLE], []);
+  expect(await errorOf(follower, KV.method.put, { key })).toBe(NO_USER);
+  const host = { ...BOBS_CERTIFICATE, requestTimeoutMs: () => 50 };
+  await using isolated = await start([...SETUP, ENABLE], [], { leaderId: null }, host);
+  expect(await errorOf(isolated, Lease.method.leaseGrant, { TTL: 60n })).toContain("not caught up");
+  expect(await errorOf(isolated, KV.method.range, LOCAL_READ)).toBe(NO_USER);
+});
+
+test("a new leader proposes a certificate's write only once it knows the user", async () => {
+  await using node = await start([...SETUP, ...BOB], [ENABLE], {}, BOBS_CERTIFICATE);
+  const error = errorOf(node, KV.method.put, { key });
+  await received(node);
+  node.catchUp();
+  expect([await error, node.proposalCount]).toEqual(["", 1]);
+});
+
+test.each([
+  ["Observe", Election.method.observe],
+  ["LeaseKeepAlive", Lease.method.leaseKeepAlive],
+])("a password change ends an open %s before it gets another response", async (_name, method) => {
+  await using node = await start([...SETUP, ENABLE], []);
+  const proclaim = (value: string) =>
+    node.applyNext(asCluster(encodePut(bytesOf("e/1"), bytesOf(value))));
+  proclaim("old");
+  const call = callBidiStream(
+    node.client,
+    method as typeof Lease.method.leaseKeepAlive,
+    logIn("ann"),
+  );
+  const isObserve = method === Election.method.observe;
+  if (isObserve) call.end({ name: bytesOf("e") } as never);
+  else call.write({ ID: 7n });
+  const responses = call[Symbol.asyncIterator]();
+  await responses.next();
+  node.applyNext(change({ action: "set-password", user: "ann", secret: "new" }));
+  if (isObserve) proclaim("new");
+  else call.write({ ID: 7n });
+  await expect(responses.next()).rejects.toThrow(/auth store is old|invalid auth token/);
 });

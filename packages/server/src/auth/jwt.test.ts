@@ -1,18 +1,24 @@
 /** Tests authentication with JWTs. */
-import { createHmac, generateKeyPairSync, type KeyObject } from "node:crypto";
+import { createHmac, createPrivateKey, generateKeyPairSync, type KeyObject } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { DescMethodUnary } from "@bufbuild/protobuf";
+import type { ServiceError } from "@grpc/grpc-js";
+import { callUnary } from "@raftarium/grpc";
+import { Auth, Cluster, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { ERRORS, createKv, encodeCommand, type AuthRequest } from "@raftarium/kv";
 import jsonwebtoken, { type Algorithm } from "jsonwebtoken";
 import { describe, expect, test } from "vitest";
 import { Authenticator } from "@raftarium/services";
 import { RpcError } from "@raftarium/protocol/rpc";
 import { createJwtProvider } from "./jwt.ts";
+import type { JwtConfig } from "./jwt-keys.ts";
+import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { NODE_LOOP } from "../base/clock.ts";
 import { createCryptography } from "./cryptography.ts";
 
-test("a JWT is verified with the public key, and expires when the auth store changes", () => {
+test("a JWT is verified with the public key, and expires when its user's password changes", () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-jwt-"));
   const [privKeyFile, pubKeyFile, otherFile] = ["private", "public", "other"].map((name) =>
     join(directory, name),
@@ -20,8 +26,7 @@ test("a JWT is verified with the public key, and expires when the auth store cha
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   writeFileSync(privKeyFile, privateKey.export({ type: "pkcs8", format: "pem" }));
   writeFileSync(pubKeyFile, publicKey.export({ type: "spki", format: "pem" }));
-  const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
-  writeFileSync(otherFile, rsa.publicKey.export({ type: "spki", format: "pem" }));
+  writeFileSync(otherFile, ecKeys().publicKey);
   const common = { signMethod: "ES256", ttlMs: 60_000 } as const;
   const signing = createJwtProvider({ ...common, privKeyFile });
   const checking = createJwtProvider({ ...common, pubKeyFile });
@@ -61,6 +66,8 @@ test("a JWT is verified with the public key, and expires when the auth store cha
     details: "etcdserver: invalid auth token",
   });
   change("add-role", { role: "some" });
+  expect(principalOf(token)).toMatchObject({ name: "root" });
+  change("set-password", { user: "root", secret: "new" });
   expect(principalOf(token)).toMatchObject({ details: ERRORS.oldLogin.message });
 });
 
@@ -75,6 +82,70 @@ const secretKeys = (secret: string) => ({ privateKey: secret, publicKey: secret 
 const [RSA, OTHER_RSA] = [rsaKeys(), rsaKeys()];
 
 const encode = (part: unknown): string => Buffer.from(JSON.stringify(part)).toString("base64url");
+
+test("a key that is empty, public or unfit is refused with its setting and its file", () => {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-jwt-"));
+  const ec = ecKeys();
+  const short = toPem(generateKeyPairSync("rsa", { modulusLength: 1024 }));
+  const encryption = {
+    type: "pkcs8",
+    format: "pem",
+    cipher: "aes-128-cbc",
+    passphrase: "x",
+  } as const;
+  const encrypted = String(createPrivateKey(ec.privateKey).export(encryption));
+  const table: [JwtConfig["signMethod"], Record<string, string>, RegExp][] = [
+    ["HS256", { privKeyFile: "" }, /^jwt.privKeyFile: .*privKeyFile: the file is empty/],
+    ["HS256", { privKeyFile: "\n" }, /the file is empty/],
+    ["HS256", { privKeyFile: RSA.publicKey }, /a public key, with which anyone could sign/],
+    ["HS256", { pubKeyFile: "text" }, /^jwt.privKeyFile: expected a secret for HS256, got nothing/],
+    ["RS256", {}, /^jwt.privKeyFile: .*got nothing/],
+    ["RS256", { pubKeyFile: ec.publicKey }, /^jwt.pubKeyFile: .*pubKeyFile: .*\(EC, prime256v1\)$/],
+    ["RS256", { privKeyFile: RSA.publicKey, pubKeyFile: RSA.privateKey }, /only a public key/],
+    ["RS256", { pubKeyFile: short.publicKey }, /\(RSA, 1024 bits\)$/],
+    ["PS256", { privKeyFile: "text" }, /no key in PEM form/],
+    ["ES256", { privKeyFile: encrypted }, /an encrypted key$/],
+    ["ES384", { privKeyFile: ec.privateKey }, /secp384r1.*prime256v1/],
+  ];
+  for (const [signMethod, contents, error] of table) {
+    const files = Object.entries(contents).map(([setting, text]) => {
+      writeFileSync(join(directory, setting), text);
+      return [setting, join(directory, setting)];
+    });
+    const config = { signMethod, ttlMs: 1000, ...Object.fromEntries(files) };
+    expect(() => createJwtProvider(config)).toThrow(error);
+  }
+});
+
+test("an outdated JWT serves administration and leases, but gives no access to keys", async () => {
+  const privKeyFile = join(mkdtempSync(join(tmpdir(), "raftarium-jwt-")), "key");
+  writeFileSync(privKeyFile, "secret");
+  const jwt = createJwtProvider({ signMethod: "HS256", ttlMs: 60_000, privKeyFile });
+  await using node = await serveWithAuth({ jwt });
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  const outcomeOf = (method: DescMethodUnary, request: object): Promise<string> =>
+    callUnary(node.client, method, request as never, asRoot).then(
+      () => "ok",
+      ({ details }: ServiceError) => details,
+    );
+  const key = Buffer.from("k");
+  for (const [method, request] of [
+    [Auth.method.roleAdd, { name: "app" }],
+    [Auth.method.roleGrantPermission, { name: "app", perm: { key } }],
+    [Auth.method.userGet, { name: "root" }],
+    [Lease.method.leaseGrant, { TTL: 60n }],
+    [Cluster.method.memberList, {}],
+    [Maintenance.method.status, {}],
+    [KV.method.compact, { revision: 1n }],
+  ] as const) {
+    expect(await outcomeOf(method, request), method.name).toBe("ok");
+  }
+  for (const method of [KV.method.range, KV.method.put, KV.method.deleteRange, KV.method.txn])
+    expect(await outcomeOf(method, { key }), method.name).toBe(ERRORS.oldLogin.message);
+  const change = { name: "root", password: "new" };
+  expect(await outcomeOf(Auth.method.userChangePassword, change)).toBe("ok");
+  expect(await outcomeOf(Auth.method.userList, {})).toBe(ERRORS.oldLogin.message);
+});
 
 describe.each([
   ["HS256", secretKeys("one"), secretKeys("two"), ["HS384", "HS512"]],
@@ -125,12 +196,12 @@ describe.each([
       ["username", ["root"], "root"],
       ["username", [undefined, ...mistyped, 7, ["root"], "", "Root", "nobody"], INVALID],
       ["revision", [undefined, ...mistyped, `${revision}`, [revision], "", "new"], INVALID],
-      ["revision", [revision - 1, 0, -1], ERRORS.oldLogin.message],
+      ["revision", [revision - 1], "root"],
+      // Root got its password at revision 2.
+      ["revision", [1, 0, -1], ERRORS.oldLogin.message],
       // The issuer may have applied more auth changes than this node.
       ["revision", [revision + 1], "root"],
-      ["exp", [...mistyped, `${now + 3600}`, now, now - 3600, 0], INVALID],
-      // As in etcd, another issuer decides whether its tokens expire.
-      ["exp", [undefined], "root"],
+      ["exp", [undefined, ...mistyped, `${now + 3600}`, now, now - 3600, 0], INVALID],
       ["nbf", [...mistyped, `${now}`, now + 3600], INVALID],
       ["nbf", [now], "root"],
     ];

@@ -26,6 +26,18 @@ test("a password change without a password disables logins until the next change
   expect((await logIn("new")).token).not.toBe("");
 });
 
+test("an empty password is neither stored nor accepted", async () => {
+  await using node = await serveWithAuth();
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  const added = callUnary(node.client, userAdd, { name: "ann" }, asRoot);
+  expect(await rejectionOf(added)).toMatch(/^INVALID_ARGUMENT, failed: .*--no-password/);
+  // An earlier release has stored such a hash.
+  const hashedPassword = await new PasswordHasher().hash("", never);
+  await callUnary(node.client, userAdd, { name: "ann", hashedPassword }, asRoot);
+  const login = callUnary(node.client, authenticate, { name: "ann" });
+  expect(await rejectionOf(login)).toContain("authentication failed");
+});
+
 test("a login fails if the password changes while it is being verified", async () => {
   await using node = await serveWithAuth();
   const asRoot = await withToken(node, ROOT_LOGIN);

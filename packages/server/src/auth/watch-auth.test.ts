@@ -22,11 +22,8 @@ async function openWatch(node: ServedNode, options?: { metadata: Metadata }, sta
         cancelReason || events.map(({ kv }) => textOf(kv!.value)).join() || "created",
       ({ code }: ServiceError) => Status[code],
     );
-  const create = (): Promise<string> => {
-    call.write({ requestUnion: { case: "createRequest", value: { key, startRevision } } });
-    return next();
-  };
-  return { first: await create(), next, create };
+  call.write({ requestUnion: { case: "createRequest", value: { key, startRevision } } });
+  return { first: await next(), next };
 }
 
 function put(node: ServedNode, value: string, options?: { metadata: Metadata }): Promise<unknown> {
@@ -56,19 +53,14 @@ test("enabling auth makes an anonymous watcher reconnect, and the watch resumes 
   expect(await (await openWatch(node, asRoot, 2n)).next()).toBe("after");
 });
 
-test("an open watch survives password changes, but a token from before them cannot create a new watch", async () => {
+test("a password change ends the open watches of that user only", async () => {
   await using node = await serveWithAuth();
   const { asRoot, watch } = await annWatches(node);
-  for (const password of ["second", "third"]) {
-    await callUnary(node.client, method.userChangePassword, { name: "ann", password }, asRoot);
-    await put(node, password, asRoot);
-    expect(await watch.next()).toBe(password);
-  }
-  expect(await watch.create()).toBe(
-    "rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old",
-  );
-  await callUnary(node.client, method.userRevokeRole, { name: "ann", role: "root" }, asRoot);
-  expect(await watch.next()).toBe("etcdserver: permission denied");
+  const other = await openWatch(node, asRoot);
+  await callUnary(node.client, method.userChangePassword, { name: "ann", password: "new" }, asRoot);
+  await put(node, "secret", asRoot);
+  expect(await watch.next()).toBe("UNAVAILABLE");
+  expect(await other.next()).toBe("secret");
 });
 
 test("a refused watch has the text of etcd's gRPC error as its cancel reason", async () => {

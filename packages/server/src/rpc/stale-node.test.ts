@@ -29,9 +29,9 @@ function makeStale(node: ServedNode): void {
 
 /** Waits until the node has checked its leader and its freshness `count` more times. */
 async function awaitPolls(node: ServedNode, count: number): Promise<void> {
-  const pollFreshness = node.api.pollFreshness?.bind(node.api);
-  const poll = vi.fn(() => pollFreshness?.());
-  node.api.pollFreshness = poll as never;
+  const pollFreshness = node.api.pollFreshness.bind(node.api);
+  const poll = vi.fn(() => pollFreshness());
+  node.api.pollFreshness = poll;
   await expect.poll(() => poll.mock.calls.length).toBeGreaterThanOrEqual(count);
 }
 

@@ -11,22 +11,17 @@
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import type { GuardedRequest } from "@raftarium/kv";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
-import { Status, handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
+import { handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
 import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
 import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
-import { failed } from "../base/errors.ts";
 import { pollUntil } from "../base/event-loop.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import { withCertificateRetry } from "./certificate-retry.ts";
 import { authRequirementOf, findRecheck, type AuthRequirement } from "./permissions.ts";
 import { Authenticator } from "./principals.ts";
-import { AuthTracker } from "./tracker.ts";
+import { AuthTracker, NOT_CAUGHT_UP } from "./tracker.ts";
 
-/** A check returns this if it must be repeated later. A call gets it at its timeout. */
-export const NOT_CAUGHT_UP = failed(
-  Status.UNAVAILABLE,
-  "raftarium: cannot check permissions, because this node has not caught up; " +
-    "try again, or use another endpoint",
-);
+export { NOT_CAUGHT_UP };
 
 export interface GuardedRead {
   readonly method: DescMethod;
@@ -59,15 +54,30 @@ export class AccessGuard {
         method.localName,
         this.#withLeaderCheck(method, handlerOf(handlers, method)),
       ]);
-    return withPrecheck(service, { ...handlers, ...Object.fromEntries(delayed) }, (method) => {
-      const [requirementOf, recheck] = [authRequirementOf(method), findRecheck(method)];
-      return (call) => {
-        const requirement = requirementOf(call.request);
-        const refusal = this.#authorize(requirement, call);
-        if (refusal !== null) throw this.toArrivalError(refusal, call);
-        if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
-      };
-    });
+    const checked = withPrecheck(
+      service,
+      { ...handlers, ...Object.fromEntries(delayed) },
+      (method) => {
+        const [requirementOf, recheck] = [authRequirementOf(method), findRecheck(method)];
+        return (call) => {
+          const requirement = requirementOf(call.request);
+          const refusal = this.#authorize(requirement, call);
+          if (refusal !== null) throw this.toArrivalError(refusal, call);
+          if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
+        };
+      },
+    );
+    const retried = service.methods
+      .filter((method) => method.methodKind === "unary" && findRecheck(method) !== "never")
+      .map((method) => [method.localName, this.withCertificateRetry(handlerOf(checked, method))]);
+    return { ...checked, ...Object.fromEntries(retried) };
+  }
+
+  /** Wraps a unary handler, so that outdated rules do not refuse a client with a certificate. */
+  withCertificateRetry<Handler>(handle: Handler): Handler {
+    if (this.#kv === null || this.#host.certifiedName === undefined) return handle;
+    const parts = { ...this.#kv, host: this.#host, authenticator: this.authenticator };
+    return withCertificateRetry(parts, handle as AnyHandler) as Handler;
   }
 
   /** Lets a peer retry a forwarded call that the outdated rules of a replay have refused. */
@@ -111,6 +121,22 @@ export class AccessGuard {
       const isEarly = tracker.appliedIndex < awaited.index && !this.authenticator.isOperator(call);
       return isEarly ? NOT_CAUGHT_UP : this.#authorizeAgain(method, call);
     };
+  }
+
+  /**
+   * Returns the check for a command, or null if it needs none. A new leader must not propose a
+   * command for a certificate before it knows the user.
+   */
+  createCommandCheck(call: Call): LeaderCheck | null {
+    const { authenticator } = this;
+    if (this.#kv === null) return null;
+    if (!authenticator.hasOnlyCertificate(call) && !authenticator.isForUnknownUser(call))
+      return null;
+    const { tracker } = this.#kv;
+    return () =>
+      tracker.hasInheritedChanges()
+        ? NOT_CAUGHT_UP
+        : authenticator.authorize(call, { kind: "anybody" });
   }
 
   /**

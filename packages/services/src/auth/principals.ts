@@ -36,7 +36,16 @@ export interface AuthenticatorOptions {
   readonly certifiedName?: ((call: CallWithCredentials) => string | undefined) | undefined;
 }
 
-const INVALID_TOKEN = failed(Status.UNAUTHENTICATED, "etcdserver: invalid auth token");
+export const INVALID_TOKEN = failed(Status.UNAUTHENTICATED, "etcdserver: invalid auth token");
+
+/**
+ * A follower forwards this token for a certificate in which it sees no user. A leader with auth then
+ * refuses the write before it is proposed, so no session records the refusal as its result.
+ */
+const UNKNOWN_USER_TOKEN = "unknown-user";
+
+/** As in etcd, only these requests need a JWT of the current auth revision. */
+const KEY_REQUESTS: ReadonlySet<string> = new Set(["range", "put", "delete-range", "txn"]);
 
 export class Authenticator {
   readonly tokens: BuiltInTokenProvider;
@@ -45,6 +54,8 @@ export class Authenticator {
   readonly #tracker: AuthTracker | null;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
   readonly #principals = new WeakMap<Caller, Principal>();
+  /** The open calls whose JWT was issued before an auth change that preceded the call. */
+  readonly #outdated = new WeakSet<Caller>();
 
   /** @param machine the store that holds the users, or null to disable auth */
   constructor(
@@ -80,8 +91,28 @@ export class Authenticator {
   /** Makes the call's next check verify its built-in token again, whose key may have changed. */
   forgetToken(call: CallWithCredentials): void {
     const token = tokenIn(call);
-    if (token !== undefined && (this.#options.jwt?.read(token) ?? null) === null)
-      this.#principals.delete(call.caller);
+    if (token !== undefined && (this.#options.jwt?.read(token) ?? null) === null) this.forget(call);
+  }
+
+  /** Makes the call's next check authenticate it again. */
+  forget({ caller }: CallWithCredentials): void {
+    this.#principals.delete(caller);
+  }
+
+  /** Returns true if only a certificate identifies the caller, which then has no token to forward. */
+  hasOnlyCertificate(call: CallWithCredentials): boolean {
+    return this.#options.certifiedName?.(call) !== undefined && tokenIn(call) === undefined;
+  }
+
+  /** Returns true if a follower has forwarded the call for a certificate in which it saw no user. */
+  isForUnknownUser({ caller }: CallWithCredentials): boolean {
+    return caller.header(TOKEN_HEADER) === UNKNOWN_USER_TOKEN;
+  }
+
+  /** Returns the error for an authenticated call whose JWT is too old to access keys, or null. */
+  checkKeyAccess({ caller }: CallWithCredentials): RpcError | null {
+    const isOutdated = this.#outdated.has(caller) && this.#machine!.users().isEnabled;
+    return isOutdated ? kvFailure(ERRORS.oldLogin) : null;
   }
 
   /** Returns true if the call has the operator key, which no auth change can revoke. */
@@ -93,22 +124,25 @@ export class Authenticator {
   /** Returns the error to reject the call with, or null if its principal has the permission. */
   authorize(call: CallWithCredentials, request: GuardedRequest): RpcError | null {
     const principal = this.authenticate(call);
-    return principal instanceof RpcError ? principal : this.authorizePrincipal(principal, request);
+    if (principal instanceof RpcError) return principal;
+    const refusal = KEY_REQUESTS.has(request.kind) ? this.checkKeyAccess(call) : null;
+    return refusal ?? this.authorizePrincipal(principal, request);
   }
 
   /**
-   * Returns the principal whose permissions decide whether an open stream continues. As in etcd,
-   * streams survive a password change. Returns null if the client has to authenticate again.
+   * Returns the principal whose permissions decide whether an open stream continues. Returns null if
+   * the client has to authenticate again, as after a password change.
    */
   principalOfOpenStream(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
     const principal = this.authenticate(call);
     if (principal instanceof RpcError || principal === "nobody") return null;
+    if (principal === "cluster") return principal;
     // A deleted user cannot log in again, so return the old principal and let the permission check
     // cancel the watches.
-    if (principal === "cluster" || users.get(principal.name) === undefined) return principal;
-    return users.ownerOf(principal) ?? null;
+    const user = users.get(principal.name);
+    return user === undefined || user.since === principal.since ? principal : null;
   }
 
   /** Returns null if the principal has the permission. */
@@ -142,9 +176,11 @@ export class Authenticator {
     call: CallWithCredentials,
     principal: Principal | RpcError = this.authenticate(call),
   ): string | undefined {
+    if (!(principal instanceof RpcError) && principal !== "nobody")
+      return this.tokens.signForForwarding(principal);
     // Forward the client's original token, because this node may not yet know that auth is enabled.
-    if (principal instanceof RpcError || principal === "nobody") return tokenIn(call);
-    return this.tokens.signForForwarding(principal);
+    const isUnknown = this.#machine !== null && this.hasOnlyCertificate(call);
+    return isUnknown ? UNKNOWN_USER_TOKEN : tokenIn(call);
   }
 
   #resolve(call: CallWithCredentials): Principal | RpcError {
@@ -155,8 +191,11 @@ export class Authenticator {
       const claims = jwt?.read(token) ?? null;
       if (claims === null && this.#tracker?.isKeyReplaced === true) return INVALID_TOKEN;
       if (claims === null) return this.tokens.read(token) ?? INVALID_TOKEN;
-      if (claims.revision < users.revision) return kvFailure(ERRORS.oldLogin);
-      return users.get(claims.username) ?? INVALID_TOKEN;
+      const user = users.get(claims.username);
+      // The password has changed since the login, or the user may have been deleted since.
+      if (claims.revision < (user?.since ?? users.revision)) return kvFailure(ERRORS.oldLogin);
+      if (claims.revision < users.revision) this.#outdated.add(call.caller);
+      return user ?? INVALID_TOKEN;
     }
     if (this.isOperator(call)) return "cluster";
     return users.get(certifiedName?.(call) ?? "") ?? "nobody";

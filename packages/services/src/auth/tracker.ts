@@ -5,7 +5,16 @@
 import { decodeAuthAction, type KvMachine } from "@raftarium/kv";
 import { isMember, isRetiredId } from "@raftarium/node";
 import type { Configuration, LogIndex, NodeApi } from "@raftarium/node";
+import { Status } from "@raftarium/protocol/rpc";
+import { failed } from "../base/errors.ts";
 import type { Cancel } from "../base/event-loop.ts";
+
+/** A check returns this if it must be repeated later. A call gets it at its timeout. */
+export const NOT_CAUGHT_UP = failed(
+  Status.UNAVAILABLE,
+  "raftarium: cannot check permissions, because this node has not caught up; " +
+    "try again, or use another endpoint",
+);
 
 interface TrackedKv {
   readonly machine: Pick<KvMachine, "users">;
@@ -30,6 +39,8 @@ export class AuthTracker {
   #awaitedIndex: LogIndex = 0;
   /** True once the node was ready under a committed configuration. It then stays ready. */
   #isSettled = false;
+  /** The last auth change in the log when `hasInheritedChanges` was first called in this term. */
+  #inherited = { term: -1, index: 0 };
   #version: number;
 
   constructor(hosted: TrackedKv) {
@@ -46,7 +57,7 @@ export class AuthTracker {
       this.appliedIndex = index;
       this.#version = this.#readVersion();
       this.refresh(this.#version !== previous);
-      if (this.#version !== previous) node.persistCommitIndex?.();
+      if (this.#version !== previous) node.persistCommitIndex();
     });
   }
 
@@ -55,13 +66,26 @@ export class AuthTracker {
     return this.appliedIndex < this.#keyChangeIndex;
   }
 
+  /** A number that differs after each auth change. */
+  get version(): number {
+    return this.#version;
+  }
+
+  /** Returns true while a leader has not applied the auth changes of earlier terms. */
+  hasInheritedChanges(): boolean {
+    const { term } = this.#hosted.node.basicStatus();
+    if (term !== this.#inherited.term)
+      this.#inherited = { term, index: this.findLastChange(Infinity) };
+    return this.appliedIndex < this.#inherited.index;
+  }
+
   /** Returns the index of the last auth change up to `throughIndex`, if it may be unapplied, or 0. */
   findLastChange(throughIndex: LogIndex, action?: "enable" | "disable"): LogIndex {
     const matches = (command: Uint8Array): boolean => {
       const found = decodeAuthAction(command);
       return found !== null && found === (action ?? found);
     };
-    return this.#hosted.node.findLastUnapplied?.(matches, throughIndex) ?? 0;
+    return this.#hosted.node.findLastUnapplied(matches, throughIndex);
   }
 
   /** Updates `isReady`, which also depends on the entries that the node has only received. */
@@ -86,7 +110,7 @@ export class AuthTracker {
     this.#isSettled = this.isReady && configurationIndex > 0 && configurationIndex <= commitIndex;
   }
 
-  /** Returns a number that differs after each auth change. `auth enable` keeps the revision. */
+  /** The sign matters, because `auth enable` keeps the revision. */
   #readVersion(): number {
     const { isEnabled, revision } = this.#hosted.machine.users();
     return isEnabled ? revision : -revision;

@@ -230,8 +230,8 @@ export function createNodeClock(
       afterTick(ticks.passedMs);
     }),
     onElapsed: (count) => node.elapse(count),
-    onOverdue: (count) => node.reportOverdueTicks?.(count),
-    onTimeLost: guard(() => node.reportLostTime?.()),
+    onOverdue: (count) => node.reportOverdueTicks(count),
+    onTimeLost: guard(() => node.reportLostTime()),
     ticksUntilDue() {
       const { timerTicks, writes } = node.waitsFor();
       // While a write is pending, wake up once per heartbeat interval, so that a slow disk is

@@ -298,12 +298,9 @@ function* checkRevocation(api: ApiClient, user: StepOptions): Coroutine {
     name: role,
     perm: { key, permType: Access.READWRITE },
   });
-  const installs = (): number | undefined =>
-    new Map(api.run.monitor!.probes.entries()).get("a follower installs a snapshot");
-  const installsBefore = installs();
   const watch = yield* api.open(Watch.method.watch, watchOf({ key }), user);
   yield* api.until("a watch to be created", () => watch.responses.length > 0);
-  const [change, error, keepsWatch] = api.run.rng.pick<[Coroutine<unknown>, RegExp, boolean]>([
+  const [change, error, asksForLogin] = api.run.rng.pick<[Coroutine<unknown>, RegExp, boolean]>([
     [api.call(auth.roleRevokePermission, { role, key }), DENIED, false],
     [api.call(auth.userRevokeRole, { name, role }), DENIED, false],
     [api.call(auth.roleDelete, { role }), DENIED, false],
@@ -320,16 +317,12 @@ function* checkRevocation(api: ApiClient, user: StepOptions): Coroutine {
     api.expect("whether a lagging node served a read", (yield* api.statusOf(read)) === "", false);
   yield* api.rejects(error, KV.method.put, { key }, user);
   yield* api.rejects(error, KV.method.range, { key }, user);
-  yield* api.call(KV.method.put, { key }, keepsWatch ? yield* logIn(api, name, "new") : {});
-  // A node that learns of a new password from a snapshot cannot tell that the user is the same.
-  const asksForLogin = (): boolean =>
-    keepsWatch &&
-    watch.error?.details.includes("no valid login") === true &&
-    installs() !== installsBefore;
+  yield* api.call(KV.method.put, { key }, asksForLogin ? yield* logIn(api, name, "new") : {});
+  const hasEnded = (): boolean => watch.error?.details.includes("no valid login") === true;
   yield* api.until(
-    "an event or a cancellation",
-    () => watch.responses.length > 1 || asksForLogin(),
+    "the end of a watch",
+    () => watch.responses.length > 1 || (asksForLogin && hasEnded()),
   );
-  if (asksForLogin()) return;
-  api.expect("the cancellation of a watch", watch.responses[1]!.canceled, !keepsWatch);
+  if (asksForLogin) api.expect("the responses after a password change", watch.responses.length, 1);
+  else api.expect("the cancellation of a watch", watch.responses[1]!.canceled, true);
 }
