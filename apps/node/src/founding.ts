@@ -28,6 +28,23 @@ export function describeFounding(file: string): string {
   return `Only if the cluster is new, found it ${where}.\n${suggestCommand(nodeCommandName(), args)}`;
 }
 
+/** Returns the command that restores each node of the cluster in `file`. */
+export function describeRestores(
+  file: string,
+  { id, peers }: NodeConfig,
+  backup: string,
+  bump: number,
+): string {
+  const files =
+    findLocalFounders(file) ?? peers.map((peer) => (peer.id === id ? file : `NODE${peer.id}.yaml`));
+  const program = `${nodeCommandName()} --restore`.replace("raftarium node --", "raftarium ");
+  const commands = files.map(
+    (each) =>
+      `  ${program} ${shellQuote(backup)} --config ${shellQuote(each)} --bump-revision ${bump}`,
+  );
+  return `Run each node's command on its host, within a day. A later restore needs a new number.\n${commands.join("\n")}`;
+}
+
 /** Returns the files of all voters if they run on this host, and their names differ only in the id. */
 function findLocalFounders(file: string): readonly string[] | null {
   try {

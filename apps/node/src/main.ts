@@ -2,6 +2,7 @@
 import { CommanderError } from "commander";
 import { ignoreOutputErrors, printLine } from "@raftarium/system";
 import { EXIT_USAGE } from "@raftarium/system/command-line";
+import { MissingBumpError } from "@raftarium/server/commands/restore-start";
 import { warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import { describeConfig } from "@raftarium/server/config/report";
 import {
@@ -41,10 +42,7 @@ async function main(): Promise<number | null> {
         const { checkRestore } = await import("@raftarium/server/commands/restore");
         const { operator } = await import("./operator.ts");
         const founder = { ...loaded.config, ...(pod && { join: false }) };
-        printLine(
-          process.stdout,
-          await checkRestore(founder, args.restore, args.revisionBump, operator),
-        );
+        printLine(process.stdout, await checkRestore(founder, args.restore, operator));
       }
       printLine(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
       return 0;
@@ -56,7 +54,9 @@ async function main(): Promise<number | null> {
     if (args.recover) {
       const { recover } = await import("@raftarium/server/commands/recover");
       const member = { ...config, ...pod?.storedPodSettings(config) };
-      process.stdout.write(`${await recover(member, args.acceptDataLoss ?? false, log)}\n`);
+      process.stdout.write(
+        `${await recover(member, args.config, args.acceptDataLoss ?? false, log)}\n`,
+      );
       return 0;
     }
     if (args.bootstrap || args.restore !== undefined) {
@@ -104,7 +104,14 @@ async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): 
   }
   const { restore } = await import("@raftarium/server/commands/restore");
   const { operator } = await import("./operator.ts");
-  return restore(config, args.config, args.restore, log, args.revisionBump, operator);
+  const options = { bump: args.revisionBump, keepsRevisions: args.unsafeKeepRevisions, operator };
+  return restore(config, args.config, args.restore, log, options).catch(async (error: unknown) => {
+    if (!(error instanceof MissingBumpError)) throw error;
+    const { describeRestores } = await import("./founding.ts");
+    const commands = describeRestores(args.config, config, args.restore!, error.bump);
+    printLine(process.stderr, `${error.message}\n${commands}`);
+    throw new CommanderError(EXIT_USAGE, "raftarium.missingBump", error.message);
+  });
 }
 
 ignoreOutputErrors();

@@ -248,7 +248,7 @@ mountTest("a restore that runs out of space can be repeated once there is enough
   // The WAL does not fit in the first attempt, and the snapshot does not fit in the second.
   for (const freeMebibytes of [2, 6]) {
     await expect(restoreWith(freeMebibytes)).rejects.toThrow("run this command again");
-    expect(readdirSync(dataDir).toSorted()).toEqual(["lock.db", "other"]);
+    expect(readdirSync(dataDir).toSorted()).toEqual(["lock.db", "other", "restoring"]);
   }
   expect(await restoreWith(16)).toContain("node 1 of cluster new");
 });

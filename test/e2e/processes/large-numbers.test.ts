@@ -6,9 +6,8 @@ import { connectNodes } from "@raftarium/client/connect";
 import { callUnary } from "@raftarium/grpc";
 import { createKv } from "@raftarium/kv";
 import { Maintenance } from "@raftarium/protocol/etcd";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createLog } from "../../../packages/server/src/base/logger.ts";
-import { restoreStartOf } from "../../../packages/server/src/commands/restore-start.ts";
 import { restore } from "../../../packages/server/src/commands/restore.ts";
 import { parseConfig } from "../../../packages/server/src/config/load.ts";
 import { backupOf } from "../../../packages/server/src/data-dir/backup-file.ts";
@@ -23,15 +22,23 @@ const unwrap = <Value>(result: Outcome<Value>): Value =>
 /** Restores every member from a backup, so that the index and the revision begin at `START`. */
 async function restoreBelowBoundary(cluster: StableCluster): Promise<void> {
   const file = join(cluster.directory, "backup.db");
-  const empty = { cluster: "old", stateMachine: "kv", revision: 1, takenAt: "", index: 0 } as const;
-  const metadata = { ...empty, index: START - restoreStartOf(empty).index };
+  const metadata = {
+    cluster: "old",
+    stateMachine: "kv",
+    revision: 1,
+    takenAt: "",
+    index: 0,
+  } as const;
   const chunks = Array.from(backupOf(metadata, createKv().snapshot()), ({ bytes }) => bytes);
   writeFileSync(file, Buffer.concat(chunks));
   for (const { id, config: path } of cluster.members) {
     await cluster.kill(id);
     const { config } = parseConfig(readFileSync(path, "utf8"), path);
     rmSync(config.dataDir, { recursive: true });
-    await restore(config, path, file, createLog("silent", id), START - 1);
+    // At today's date, a restore would begin far above the boundary.
+    const clock = vi.spyOn(Date, "now").mockReturnValue(0);
+    const restored = restore(config, path, file, createLog("silent", id), { bump: START - 1 });
+    await restored.finally(() => clock.mockRestore());
   }
   for (const { id } of cluster.members) cluster.start(id);
 }

@@ -110,7 +110,7 @@ test("a node recovered from quorum loss grows into a cluster of three, whose bac
     peers: restored,
   }));
   for (const file of files) {
-    const flags = ["--bump-revision", "1000000000", "--mark-compacted"];
+    const flags = ["--bump-revision", `${10 ** 15}`];
     await cluster.raftarium("restore", "backup.db", "--config", cluster.configure(file), ...flags);
   }
   for (const file of files) await cluster.start(file);

@@ -112,8 +112,8 @@ test("the index, the term and the time continue after each of several restores, 
   let saved = { index: 0, term: 0, timeMs: 1 };
   let lost = saved;
   for (const round of [0, 1, 2, 3]) {
-    if (round > 0) await restore(`data-${round}`);
     clock.mockImplementation(() => realNow() - round * 3_600_000);
+    if (round > 0) await restore(`data-${round}`);
     const node = await start(`data-${round}`);
     const first = (await node.propose(null)) as typeof saved;
     expect(first.index).toBeGreaterThan(lost.index);
@@ -143,6 +143,24 @@ test("restore --check verifies the backup and writes nothing, and --recover is r
   expect(existsSync(join(folder, "new"))).toBe(false);
 });
 
+test("a restore of several nodes prints each node's command, and changes nothing without it", async () => {
+  const { folder, start, save, run } = await openFolder();
+  await (await start("old")).waitForLeader();
+  await save();
+  const peers = [1, 2].map((id) => ({ id, address: `127.0.0.1:${id}` }));
+  for (const { id, address: listen } of peers) {
+    const config = { cluster: "new", id, listen, peers, dataDir: `new-${id}` };
+    writeFileSync(join(folder, `node${id}.json`), JSON.stringify(config));
+  }
+  const { code, output } = await run(["restore", "backup.db", "--config", "node1.json"]);
+  expect([code, existsSync(join(folder, "new-1"))]).toEqual([64, false]);
+  const commands = [
+    ...output.matchAll(/raftarium (restore .* node(\d)\.json --bump-revision \d+)$/gm),
+  ];
+  expect(commands.map(([, , id]) => id)).toEqual(["1", "2"]);
+  expect(await run(commands[1]![1]!.split(" "))).toMatchObject({ code: 0 });
+});
+
 test("a put in a session from before a restore fails, also after a second restore", async () => {
   const { address, start, save, restore } = await openFolder();
   const { client, close } = connectNodes([address], { timeoutMs: 60_000 });
@@ -152,9 +170,9 @@ test("a put in a session from before a restore fails, also after a second restor
     return opened.outcome === "ok" ? opened.value : expect.fail(opened.message);
   };
   let node = await start("data");
+  await client.put({ key: bytesOf("saved") });
+  await save();
   for (const name of ["first", "second"]) {
-    await client.put({ key: bytesOf("saved") });
-    await save();
     const old = await open();
     await node.stop();
     await restore(name);

@@ -4,7 +4,7 @@ import { withKnobs } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { createKv, type KvMachine } from "../state-machine.ts";
 import { all, apply, del, put, responseOf } from "../testing/requests.ts";
-import { restoreWithBumpedRevision } from "./bump-revision.ts";
+import { raiseRevision } from "./bump-revision.ts";
 import { PruneQueue } from "./prune-queue.ts";
 import type { KeyEntry } from "./version.ts";
 
@@ -59,7 +59,8 @@ function compact(kv: KvMachine): void {
 }
 
 function bumpRevision(kv: KvMachine): void {
-  const restoring = restoreWithBumpedRevision(kv, 5e9);
+  raiseRevision(kv.store(), 5e9);
+  const restoring = kv.restore();
   for (const chunk of kv.snapshot()) restoring.write(chunk);
   restoring.end();
 }

@@ -1,17 +1,24 @@
 /** Tests `--recover` on a real data directory, with a peer that is reachable or not. */
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
+import { RecordedDirectory } from "@raftarium/disk/testing";
+import { bytesOf, encodePut, type KvMachine } from "@raftarium/kv";
+import { encodeOpenSession, loggedCommand } from "@raftarium/node";
 import { expect, onTestFinished, test } from "vitest";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { createLog } from "../base/logger.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
 import { identifyProcess } from "../data-dir/process-identity.ts";
+import { loadStateMachine } from "../runtime/state-machine-loader.ts";
+import { bootstrap } from "./bootstrap.ts";
 import { recover } from "./recover.ts";
+import { replayLog } from "./replay.ts";
 
 const log = createLog("silent", 1);
+const PUTS = ["old", "new"].map((value) => encodePut(bytesOf("key"), bytesOf(value)));
 
 /**
  * Configures node 1 of a two-node cluster. The peer's port accepts connections until `end` is
@@ -32,12 +39,14 @@ async function pair() {
   return { config, end };
 }
 
-async function write(config: NodeConfig): Promise<void> {
+async function write(config: NodeConfig, commands: readonly Uint8Array[] = PUTS): Promise<void> {
+  await bootstrap(config, log);
   const opened = await openDataDirectory(config, log, null);
   const { storage } = opened;
   identifyProcess(config, storage.recovered);
-  const data = new Uint8Array(3);
-  const entries = [1, 2].map((index) => ({ index, term: 4, kind: "command", data }) as const);
+  const entries = commands.map(
+    (data, at) => ({ index: at + 1, term: 4, kind: "command", data }) as const,
+  );
   const hardState = { term: 5, votedFor: 2, commitIndex: 1 };
   await new Promise<void>((resolve) =>
     storage.persist({ hardState, entries, sync: true }, resolve),
@@ -47,35 +56,95 @@ async function write(config: NodeConfig): Promise<void> {
 
 test("--recover reports the state, and changes it only if data loss is accepted and no peer is running", async () => {
   const { config, end } = await pair();
-  await expect(recover(config, true, log)).rejects.toThrow("found no data from an earlier start");
+  await expect(recover(config, "", true, log)).rejects.toThrow(
+    "found no data from an earlier start",
+  );
   await write(config);
-  const recovered = await recover(config, false, log);
+  const recovered = await recover(config, "", false, log);
   expect(recovered).toContain("last entry  2, of term 4");
   expect(recovered).toMatch(/node 2 +127\.0\.0\.1:\d+ is reachable/);
-  await expect(recover(config, true, log)).rejects.toThrow(
+  await expect(recover(config, "", true, log)).rejects.toThrow(
     "expected no other member to be running",
   );
   await end();
-  expect(await recover(config, false, log)).toMatch(/node 2 +127\.0\.0\.1:\d+ is unreachable/);
-  expect(await recover(config, true, log)).toContain(
-    "Node 1 is a single-node cluster as of entry 3",
-  );
-  await expect(recover(config, true, log)).rejects.toThrow("it needs no recovery");
+  expect(await recover(config, "", false, log)).toMatch(/node 2 +127\.0\.0\.1:\d+ is unreachable/);
+  expect(await recover(config, "", true, log)).toContain("Node 1 is a single-node cluster");
+  await expect(recover(config, "", true, log)).rejects.toThrow("it needs no recovery");
 });
 
-test.each([
-  ["kv", /old session.*open watch.*Fencing tokens.*--bump-revision/s],
-  ["./machine.mjs", /old session.*context\.index can repeat/s],
-])(
-  "--recover with %s warns about reused numbers, before and after the recovery",
-  async (stateMachine, warning) => {
-    const { config, end } = await pair();
-    await write(config);
-    await end();
-    for (const accepted of [false, true])
-      expect(await recover({ ...config, stateMachine }, accepted, log)).toMatch(warning);
-  },
-);
+/** Loads the directory's state, as a starting node does. */
+async function load(config: NodeConfig) {
+  const machine = await loadStateMachine(config, "");
+  const data = await openDataDirectory(config, log, null);
+  await replayLog(config, machine, data.storage, log).finally(() => data.close());
+  return { ...machine, index: data.storage.recovered.snapshot!.index };
+}
+
+test("an inspection changes no file, and refuses a directory that is in use", async () => {
+  const { config } = await pair();
+  await write(config);
+  const { dataDir } = config;
+  const list = () =>
+    ["", ...readdirSync(dataDir)].map((name) => [
+      name,
+      statSync(join(dataDir, name), { bigint: true }).mtimeNs,
+    ]);
+  const before = list();
+  await recover(config, "", false, log);
+  expect(list()).toEqual(before);
+  const data = await openDataDirectory(config, log, null);
+  onTestFinished(() => data.close());
+  await expect(recover(config, "", false, log)).rejects.toThrow("another process uses it");
+});
+
+test("--recover reports a directory that it may not enter, instead of calling it empty", async () => {
+  const { config } = await pair();
+  using directory = new RecordedDirectory(config.dataDir);
+  directory.faults = { onCall: () => "EACCES" };
+  await expect(recover(config, "", false, log)).rejects.toThrow("change its owner or mode");
+});
+
+test("a recovery applies uncommitted entries, raises the revision and the index, and ends sessions", async () => {
+  const { config, end } = await pair();
+  await write(config, [encodeOpenSession(), ...PUTS]);
+  await end();
+  await recover(config, "", true, log);
+  const { hosted, replicated, index } = await load(config);
+  expect(index).toBeGreaterThan(1e9);
+  expect(hosted.machine.rows(9)).toEqual([{ key: "key", value: "new" }]);
+  const stats = (hosted.machine as KvMachine).stats();
+  expect(stats).toMatchObject({ revision: index, compactedRevision: index - 1, versionCount: 1 });
+  const retry = loggedCommand(PUTS[0]!, { session: 1, sequence: 1, answeredThrough: 0 });
+  expect(replicated.apply(retry, index + 1).result).toEqual({ session: "expired" });
+});
+
+test("after a failed recovery of a state on disk, no node starts until it is repeated", async () => {
+  const { config: base, end } = await pair();
+  const config = { ...base, stateMachine: join(base.dataDir, "machine.mjs") };
+  const documents = new URL("../../../../examples/sqlite/documents.mjs", import.meta.url);
+  writeFileSync(
+    config.stateMachine,
+    `import { documents } from "${documents.href}";
+    let failures = 1;
+    export default function create() {
+      const machine = documents(import.meta.dirname + "/state.db").create();
+      const fail = () => { throw new Error("a bug"); };
+      const apply = (...args) => (args[1] === 2 && failures-- > 0 ? fail() : machine.apply(...args));
+      return { ...machine, apply };
+    }`,
+  );
+  await write(
+    config,
+    ["a", "b"].map((key) => bytesOf(JSON.stringify({ key, text: key }))),
+  );
+  await end();
+  await expect(recover(config, "", true, log)).rejects.toThrow("a bug");
+  await expect(load(config)).rejects.toThrow("repeat the recovery");
+  await recover(config, "", true, log);
+  const { machine } = (await load(config)).hosted;
+  onTestFinished(() => (machine as { close?(): void }).close?.());
+  expect(machine.rows(9).map(({ key }) => key)).toEqual(["a", "b"]);
+});
 
 test.each([
   ["0.0.0.0:9", "127.0.0.1:9"],
@@ -84,21 +153,17 @@ test.each([
   const { config, end } = await pair();
   await write(config);
   await end();
-  // The dry run records the founders.
-  await recover(config, false, log);
   const moved = { ...config, listen, join: true, peers: config.peers.slice(1) };
-  expect(await recover(moved, true, log)).toContain(`dial this node at ${logged}.`);
+  expect(await recover(moved, "", true, log)).toContain(`dial this node at ${logged}.`);
 });
 
 test("--recover finds a running member that has moved to its address in peers", async () => {
   const { config, end } = await pair();
   await write(config);
-  // The first report records the founders' addresses.
-  await recover(config, false, log);
   const moved = await pair();
   await end();
   const { peers } = moved.config;
-  await expect(recover({ ...config, peers }, true, log)).rejects.toThrow(
+  await expect(recover({ ...config, peers }, "", true, log)).rejects.toThrow(
     `found node 2 at ${peers[1]!.address}`,
   );
 });

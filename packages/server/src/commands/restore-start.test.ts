@@ -1,24 +1,55 @@
-/** Tests where a restored cluster begins, in particular with a backup that has no index. */
+/** Tests where a restored cluster begins. */
 import { expect, test } from "vitest";
-import { restoreStartOf } from "./restore-start.ts";
+import { MissingBumpError, restoreStartOf, type RevisionOptions } from "./restore-start.ts";
 
-const startOf = (takenAt: string, saved = {}) =>
-  restoreStartOf({ cluster: "old", stateMachine: "custom", takenAt, ...saved });
+const TAKEN_AT = "2026-02-01T00:00:00Z";
+const TAKEN_US = 31 * 86_400e6;
+const HOUR_US = 3600e6;
 
-test("a restore skips indexes and terms after the saved ones, and keeps the time", () => {
-  const saved = { index: 7, term: 3, timeMs: 5 };
-  expect(startOf("2026-06-01T00:00:00Z", saved)).toEqual({ index: 1e9 + 7, term: 1003, timeMs: 5 });
+function startOf(afterUs: number, saved = {}, options: RevisionOptions = {}, nodeCount = 1) {
+  const metadata = { cluster: "old", stateMachine: "kv", takenAt: TAKEN_AT } as const;
+  const nowMs = Date.parse(TAKEN_AT) + afterUs / 1000;
+  return restoreStartOf(
+    { ...metadata, index: 7, revision: 5, ...saved },
+    options,
+    nodeCount,
+    nowMs,
+  );
+}
+
+test("a restore begins at the clock's microseconds, skips terms, and keeps the time", () => {
+  const start = startOf(HOUR_US, { term: 3, timeMs: 5 });
+  expect(start).toEqual({ index: TAKEN_US + HOUR_US, term: 1003, timeMs: 5 });
 });
 
-test("a later backup without an index begins a million indexes higher for each second", () => {
-  expect(startOf("2026-01-01T00:00:01Z")).toEqual({ index: 1e9 + 1e6, term: 1000, timeMs: 0 });
-  expect(startOf("2026-01-01T00:00:03Z").index).toBe(1e9 + 3e6);
-});
+test.each(["index", "revision"])(
+  "each restore of a backup whose %s is ahead of the clock begins higher",
+  (name) => {
+    const indexes = [-HOUR_US, 0, 1000].map((afterUs) => startOf(afterUs, { [name]: 1e15 }).index);
+    expect(indexes).toEqual([1e15 + 1e9, 1e15 + 1e9, 1e15 + 1e9 + 1000]);
+  },
+);
 
 test.each([
-  ["1970-01-01T00:00:00Z", 1e9],
-  ["not a date", 1e9],
+  ["1970-01-01T00:00:00Z", 1e9 + 5 + TAKEN_US],
+  ["not a date", TAKEN_US],
+  [TAKEN_AT, TAKEN_US + 1e9],
   ["9999-01-01T00:00:00Z", 2 ** 52 + 1e9],
-])("a backup that is dated %s begins at a safe index", (takenAt, index) => {
-  expect(startOf(takenAt).index).toBe(index);
+])("a backup without an index that is dated %s begins at a safe index", (takenAt, index) => {
+  expect(startOf(0, { takenAt, index: undefined }).index).toBe(index);
+});
+
+test("--bump-revision only raises the number, up to a limit", () => {
+  expect([1e9, 1e15].map((bump) => startOf(0, {}, { bump }).index)).toEqual([TAKEN_US, 1e15 + 5]);
+  expect(() => startOf(0, {}, { bump: 2 ** 52 })).toThrow(`at most ${2 ** 52 - 5}`);
+});
+
+test("several nodes need the proposed bump, with which they agree for a day", () => {
+  const bump = TAKEN_US - 5;
+  for (const options of [{}, { bump: 1e9 }])
+    expect(() => startOf(0, {}, options, 3)).toThrow(expect.objectContaining({ bump }));
+  for (const hours of [0, 23])
+    expect(startOf(hours * HOUR_US, {}, { bump }, 3).index).toBe(TAKEN_US);
+  expect(() => startOf(25 * HOUR_US, {}, { bump }, 3)).toThrow(MissingBumpError);
+  expect(startOf(HOUR_US, {}, { keepsRevisions: true }, 3).index).toBe(1e9 + 7);
 });

@@ -1,8 +1,8 @@
-/** Derives the index, the term and the time at which a restored cluster begins. */
+/** Derives the index, the revision, the term and the time at which a restored or recovered cluster begins. */
 import type { BackupMetadata } from "../data-dir/backup-file.ts";
 
-/** The gap covers the indexes, and thus the session ids, that clients received after the backup. */
-const SKIPPED_INDEXES = 1e9;
+/** The gap covers the indexes and revisions that clients received after the backup, even if the clock is wrong. */
+const SKIPPED_NUMBERS = 1e9;
 /**
  * The gap exceeds the terms that nodes with empty directories reach, so the log of a node that was
  * accidentally not restored cannot be mistaken for a restored one.
@@ -10,26 +10,76 @@ const SKIPPED_INDEXES = 1e9;
 const SKIPPED_TERMS = 1000;
 /** No release is older than this date. */
 const EPOCH_MS = Date.UTC(2026, 0);
-/** Keeps indexes within 53 bits, even if a backup is dated centuries ahead. */
-const ASSUMED_INDEX_MAX = 2 ** 52;
+/** Half of the safe integer range, which leaves the other half for later writes. */
+const NUMBER_MAX = 2 ** 52;
+/** The nodes of one cluster can be restored with the same `--bump-revision` for this long. */
+const BUMP_LIFETIME_MS = 24 * 3_600_000;
+
+export interface RevisionOptions {
+  /** The amount that is at least added to the backup's revision, or to its index if it has none. */
+  readonly bump?: number | undefined;
+  readonly keepsRevisions?: boolean | undefined;
+}
 
 export interface RestoreStart {
+  /** The first index, which is also the store's revision unless the backup's is kept. */
   readonly index: number;
   readonly term: number;
   readonly timeMs: number;
 }
 
-/** The result depends only on the backup, so that all nodes agree on it. */
-export function restoreStartOf(metadata: BackupMetadata): RestoreStart {
-  const { index = assumedIndexAt(metadata.takenAt), term = 0, timeMs = 0 } = metadata;
-  return { index: index + SKIPPED_INDEXES, term: term + SKIPPED_TERMS, timeMs };
+/** Reports that the nodes of a cluster lack a common number, because each would read another from its clock. */
+export class MissingBumpError extends Error {
+  /** A value for `--bump-revision` that is high enough. */
+  readonly bump: number;
+
+  constructor(given: number | undefined, bump: number) {
+    const found = given === undefined ? "none" : `${given}, with which revisions could repeat`;
+    super(`cannot restore several nodes: expected the same --bump-revision for each, got ${found}`);
+    this.bump = bump;
+  }
 }
 
 /**
- * Assumes one entry per microsecond for a backup without an index. A constant would fail at the
- * second restore, because an earlier release can run a restored cluster and save it again.
+ * Returns a number above all indexes and revisions of the old cluster and of its earlier restores.
+ * It is at least the clock's microseconds, because no cluster writes that often.
+ *
+ * @param highest the highest index or revision that the old cluster had issued at `knownAtMs`
  */
-function assumedIndexAt(takenAt: string): number {
-  const elapsedUs = 1000 * (Date.parse(takenAt) - EPOCH_MS);
-  return elapsedUs > 0 ? Math.min(elapsedUs, ASSUMED_INDEX_MAX) : 0;
+export function firstUnusedNumber(highest: number, nowMs: number, knownAtMs = nowMs): number {
+  // A cluster that is ahead of the clock must also get a higher number at each restore.
+  const elapsedUs = nowMs > knownAtMs ? microsecondsAt(nowMs) - microsecondsAt(knownAtMs) : 0;
+  return Math.max(microsecondsAt(nowMs), highest + SKIPPED_NUMBERS + elapsedUs);
+}
+
+/**
+ * For several nodes, the result does not depend on the clock, so that all of them agree on it.
+ *
+ * @throws MissingBumpError if there are several nodes, and the bump is missing or too low
+ */
+export function restoreStartOf(
+  metadata: BackupMetadata,
+  { bump, keepsRevisions = false }: RevisionOptions,
+  nodeCount: number,
+  nowMs: number = Date.now(),
+): RestoreStart {
+  const takenAtMs = Date.parse(metadata.takenAt);
+  // A backup without an index may come from a cluster that was itself restored.
+  const { index = microsecondsAt(takenAtMs), revision, term = 0, timeMs = 0 } = metadata;
+  const highest = Math.max(index, revision ?? 0);
+  const unusedAt = (atMs: number): number => firstUnusedNumber(highest, atMs, takenAtMs);
+  const base = revision ?? index;
+  if (bump !== undefined && base + bump > NUMBER_MAX)
+    throw new Error(`expected --bump-revision to be at most ${NUMBER_MAX - base}, got ${bump}`);
+  const bumped = base + (bump ?? 0);
+  const startAt = (first: number) => ({ index: first, term: term + SKIPPED_TERMS, timeMs });
+  if (nodeCount === 1) return startAt(Math.max(bumped, unusedAt(nowMs)));
+  if (keepsRevisions) return startAt(highest + SKIPPED_NUMBERS);
+  if (bumped >= unusedAt(nowMs - BUMP_LIFETIME_MS)) return startAt(bumped);
+  throw new MissingBumpError(bump, unusedAt(nowMs) - base);
+}
+
+/** Returns 0 for an invalid date, and stays within 53 bits for a date that is centuries ahead. */
+function microsecondsAt(timeMs: number): number {
+  return timeMs > EPOCH_MS ? Math.min(1000 * (timeMs - EPOCH_MS), NUMBER_MAX) : 0;
 }

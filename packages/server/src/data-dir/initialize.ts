@@ -1,20 +1,21 @@
-/** Fills a new data directory, and leaves none of a node's data behind if that fails. */
+/** Writes a data directory without starting a node, for a restore or a recovery. */
 import { readdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { openDisk } from "@raftarium/disk";
-import { isStorageFile, type OpenedStorage } from "@raftarium/storage";
+import { openDisk, type NodeDisk } from "@raftarium/disk";
+import { isBlank } from "@raftarium/node";
+import type { OpenedStorage } from "@raftarium/storage";
 import type { Log } from "../base/logger.ts";
+import { MARKERS, isUnfinished, markFinished, markUnfinished } from "../base/unfinished.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { isNodeFileName } from "./node-files.ts";
-import { openLockedDirectory, type DataDirectory } from "./open.ts";
+import { inspectDirectory, openLockedDirectory } from "./open.ts";
 
 const POLL_INTERVAL_MS = 100;
 
 /**
- * Runs `write` on the directory's storage. If it fails, the disk fails or space runs out, removes the
- * node's files that were created meanwhile. The directory stays locked throughout, so they cannot
- * be another process's.
+ * Runs `write` on the storage of a directory without data. Until it succeeds, a marker keeps nodes
+ * from starting there, and shows that the node's files may be deleted.
  *
  * @param beforeUnlock is called whether or not `write` has succeeded
  */
@@ -24,32 +25,48 @@ export async function initializeDataDirectory(
   write: (storage: OpenedStorage) => Promise<void>,
   beforeUnlock: () => void,
 ): Promise<void> {
-  const opened = (await promisify(openDisk)(config.dataDir))!;
-  try {
-    const earlier = readdirSync(config.dataDir);
-    const open = (onFatal: (error: Error) => void) =>
-      openLockedDirectory({ disk: opened.disk, unlock() {} }, config, log, null, onFatal);
-    await writeAndClose(open, write)
+  const { dataDir } = config;
+  await withLockedDisk(dataDir, async (disk) => {
+    const isRepeated = isUnfinished(dataDir, "restore");
+    if (!isRepeated && !isBlank(await inspectDirectory(disk, config))) {
+      throw new Error(
+        `cannot restore: expected ${resolve(dataDir)} to be empty, found a node's log; move it away, or set another dataDir`,
+      );
+    }
+    markUnfinished(dataDir, "restore");
+    if (isRepeated) removeNodeFiles(dataDir);
+    await writeStorage(disk, config, log, write)
       .finally(beforeUnlock)
       .catch((error: unknown) => {
-        removeCreatedFiles(config.dataDir, earlier);
+        removeNodeFiles(dataDir);
         throw error;
       });
-  } finally {
-    opened.unlock();
-  }
+    markFinished(dataDir, "restore");
+  });
+}
+
+export async function withLockedDisk<Result>(
+  dataDir: string,
+  task: (disk: NodeDisk) => Promise<Result>,
+): Promise<Result> {
+  const opened = (await promisify(openDisk)(dataDir))!;
+  return task(opened.disk).finally(() => opened.unlock());
 }
 
 export function createNoSpaceError(): Error {
   return Object.assign(new Error("the disk is full"), { code: "ENOSPC" });
 }
 
-async function writeAndClose(
-  open: (onFatal: (error: Error) => void) => Promise<DataDirectory>,
+/** Opens the storage of a locked disk for `write`. Rejects if the disk fails or space runs out. */
+export async function writeStorage(
+  disk: NodeDisk,
+  config: NodeConfig,
+  log: Log,
   write: (storage: OpenedStorage) => Promise<void>,
 ): Promise<void> {
   let failure: Error | undefined;
-  const data = await open((error) => (failure ??= error));
+  const onFatal = (error: Error): void => void (failure ??= error);
+  const data = await openLockedDirectory({ disk, unlock() {} }, config, log, null, onFatal);
   let timer: NodeJS.Timeout | undefined;
   // Storage never completes a write that has failed or that waits for space.
   const stalled = new Promise<never>((_resolve, reject) => {
@@ -67,11 +84,9 @@ async function writeAndClose(
   if (failure !== undefined) throw failure;
 }
 
-function removeCreatedFiles(dataDir: string, earlier: readonly string[]): void {
-  // A WAL that was there before may have come to depend on the new files of its storage.
-  const hadStorage = earlier.includes("durable");
-  for (const name of readdirSync(dataDir)) {
-    if (earlier.includes(name) || (hadStorage && isStorageFile(name))) continue;
-    if (isNodeFileName(name)) rmSync(join(dataDir, name), { force: true });
+function removeNodeFiles(dataDir: string): void {
+  for (const entry of readdirSync(dataDir, { withFileTypes: true })) {
+    const isKept = entry.name === "lock.db" || entry.name === MARKERS.restore;
+    if (entry.isFile() && isNodeFileName(entry.name) && !isKept) rmSync(join(dataDir, entry.name));
   }
 }

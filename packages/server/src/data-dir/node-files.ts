@@ -10,7 +10,9 @@ const NODE_FILES: readonly string[] = [
   "incarnation",
   "incarnation.copy",
   "lock.db",
+  "recovering",
   "restored",
+  "restoring",
   "state-machine",
 ];
 

@@ -1,9 +1,12 @@
 /** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
 import { FaultyDisk, monitorLock, openDisk, type OpenedDisk } from "@raftarium/disk";
-import { openStorage, type Disk, type OpenedStorage, type StorageError } from "@raftarium/storage";
+import type { RecoveredState } from "@raftarium/node";
+import { inspectStorage, openStorage } from "@raftarium/storage";
+import type { Disk, OpenedStorage, StorageError, StorageOptions } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
+import { refuseUnfinished } from "../base/unfinished.ts";
 import { hasFounders } from "./founders.ts";
 
 export interface DataDirectory {
@@ -32,7 +35,37 @@ export async function openDataDirectory(
   onFatal: (error: Error) => void = (error) => fail(log, error.message),
 ): Promise<DataDirectory> {
   const opened = (await promisify(openDisk)(config.dataDir))!;
+  try {
+    refuseUnfinished(config.dataDir);
+  } catch (error) {
+    opened.unlock();
+    throw error;
+  }
   return openLockedDirectory(opened, config, log, speed, onFatal);
+}
+
+/** Returns the state that opening the directory would recover, and writes nothing. */
+export async function inspectDirectory(disk: Disk, config: NodeConfig): Promise<RecoveredState> {
+  const inspected = promisify(inspectStorage)({ disk, ...storageOptionsOf(config) });
+  return (await inspected.catch(throwAsError))!;
+}
+
+function storageOptionsOf(config: NodeConfig): Omit<StorageOptions, "disk" | "onFatal"> {
+  return {
+    cluster: config.cluster,
+    nodeId: config.id,
+    wasUsed: hasFounders(config.dataDir),
+    segmentBytes: config.limits.segmentBytes,
+    // A custom state machine either restores its snapshot, which verifies it, or has its state on disk.
+    verifiedSnapshotBytesMax: config.stateMachine === "kv" ? undefined : 16 * 1024 * 1024,
+  };
+}
+
+/** Storage reports plain objects, but a program that embeds a node expects an Error. */
+function throwAsError(error: unknown): never {
+  throw error instanceof Error
+    ? error
+    : Object.assign(new Error((error as StorageError).message), error);
 }
 
 /** Is like `openDataDirectory`, for a caller that has taken the lock. */
@@ -58,21 +91,13 @@ export async function openLockedDirectory(
   try {
     storage = (await promisify(openStorage)({
       disk,
-      cluster: config.cluster,
-      nodeId: config.id,
-      wasUsed: hasFounders(config.dataDir),
-      segmentBytes: config.limits.segmentBytes,
-      // A custom state machine either restores its snapshot, which verifies it, or has its state on disk.
-      verifiedSnapshotBytesMax: config.stateMachine === "kv" ? undefined : 16 * 1024 * 1024,
+      ...storageOptionsOf(config),
       onFatal: (error) => onFatal(new Error(error.message, { cause: error })),
     }))!;
     stopMonitor = monitorLock(config.dataDir, onFatal, () => storage!.activeSegment());
   } catch (error) {
     await close();
-    // Storage reports plain objects, but a program that embeds a node expects an Error.
-    throw error instanceof Error
-      ? error
-      : Object.assign(new Error((error as StorageError).message), error);
+    throwAsError(error);
   }
   if (storage.torn !== null)
     log.warn(

@@ -1,4 +1,5 @@
 /** The commands that write a data directory, for the tests of power losses and of I/O errors. */
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import type { DiskScenario } from "@raftarium/disk/testing";
@@ -67,10 +68,16 @@ const restoring: DiskScenario = {
     acknowledge(true);
   },
   async verify(root, acknowledged) {
-    if (acknowledged.length > 0) expect(hasStartedBefore(configIn(root).dataDir)).toBe(true);
-    const found = await readValueLength(root).catch(String);
-    if (acknowledged.length > 0 || typeof found !== "string") expect(found).toBe(VALUE.length);
-    else expect(found).toContain("found none. Check dataDir");
+    const { dataDir } = configIn(root);
+    if (acknowledged.length > 0) expect(hasStartedBefore(dataDir)).toBe(true);
+    if (!hasStartedBefore(dataDir)) {
+      // A sole voter would start from nothing, so the marker must precede the node's other files.
+      const files = existsSync(dataDir) ? readdirSync(dataDir) : [];
+      if (files.some((name) => !name.startsWith("lock")))
+        await expect(readValueLength(root)).rejects.toThrow("repeat the restore");
+      await restore(configIn(root), "node.json", join(root, "old.backup"), log);
+    }
+    expect(await readValueLength(root)).toBe(VALUE.length);
   },
   tolerates: isAdvisory,
 };
@@ -103,12 +110,12 @@ const recovering: DiskScenario = {
     await data.close();
   },
   async run(root, acknowledge) {
-    await runUntilExit(() => recover(configIn(root, TWO_NODES), true, log));
+    await recover(configIn(root, TWO_NODES), "node.json", true, log);
     acknowledge(true);
   },
   async verify(root, acknowledged) {
     if (acknowledged.length === 0) {
-      const repeated = recover(configIn(root, TWO_NODES), true, log).catch(String);
+      const repeated = recover(configIn(root, TWO_NODES), "node.json", true, log).catch(String);
       expect(await repeated).toMatch(/is a single-node cluster|needs no recovery/);
     }
     expect(await readValueLength(root)).toBe(VALUE.length);
