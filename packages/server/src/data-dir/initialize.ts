@@ -12,6 +12,8 @@ import { isNodeFileName } from "./node-files.ts";
 import { inspectDirectory, openLockedDirectory } from "./open.ts";
 
 const POLL_INTERVAL_MS = 100;
+/** A restore writes neither `addresses` nor `diverged`, so files of these names are the user's. */
+const KEPT_FILES: readonly string[] = ["lock.db", MARKERS.restore, "addresses", "diverged"];
 
 /**
  * Runs `write` on the storage of a directory without data. Until it succeeds, a marker keeps nodes
@@ -35,13 +37,15 @@ export async function initializeDataDirectory(
     }
     markUnfinished(dataDir, "restore");
     if (isRepeated) removeNodeFiles(dataDir);
-    await writeStorage(disk, config, log, write)
-      .finally(beforeUnlock)
-      .catch((error: unknown) => {
-        removeNodeFiles(dataDir);
-        throw error;
-      });
-    markFinished(dataDir, "restore");
+    try {
+      await writeStorage(disk, config, log, write).finally(beforeUnlock);
+      markFinished(dataDir, "restore");
+    } catch (error) {
+      // The marker is gone if only the sync of its removal has failed.
+      if (!isUnfinished(dataDir, "restore")) markUnfinished(dataDir, "restore");
+      removeNodeFiles(dataDir);
+      throw error;
+    }
   });
 }
 
@@ -86,7 +90,7 @@ export async function writeStorage(
 
 function removeNodeFiles(dataDir: string): void {
   for (const entry of readdirSync(dataDir, { withFileTypes: true })) {
-    const isKept = entry.name === "lock.db" || entry.name === MARKERS.restore;
-    if (entry.isFile() && isNodeFileName(entry.name) && !isKept) rmSync(join(dataDir, entry.name));
+    if (entry.isFile() && isNodeFileName(entry.name) && !KEPT_FILES.includes(entry.name))
+      rmSync(join(dataDir, entry.name));
   }
 }

@@ -42,7 +42,7 @@ test("deleting the active WAL segment is a fatal error", async () => {
   expect((await fatal).message).toContain("expected its log-0000000001, found none");
 });
 
-test("a failed initialization removes only the node's files that it created", async () => {
+test("a failed initialization removes only the node's files, and leaves its marker", async () => {
   const [config, log] = [createConfig(), createLog("silent", 1)];
   const create = (name: string): void => writeFileSync(join(config.dataDir, name), "1\n");
   create("addresses");
@@ -54,5 +54,10 @@ test("a failed initialization removes only the node's files that it created", as
     throw new Error("planted");
   };
   await expect(initializeDataDirectory(config, log, write, () => {})).rejects.toThrow("planted");
-  expect(readdirSync(config.dataDir).toSorted()).toEqual(["addresses", "documents.db", "lock.db"]);
+  expect(readdirSync(config.dataDir).toSorted()).toEqual([
+    "addresses",
+    "documents.db",
+    "lock.db",
+    "restoring",
+  ]);
 });
