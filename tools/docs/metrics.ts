@@ -10,6 +10,8 @@ const zeros = (): object => new Proxy({}, { get: () => 0 });
 const STAND_IN = {
   node: {
     status: () => ({
+      role: "leader",
+      progress: [{ nodeId: 2, matchIndex: 0 }],
       term: 0,
       commitIndex: 0,
       appliedIndex: 0,

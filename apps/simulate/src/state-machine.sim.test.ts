@@ -244,8 +244,8 @@ describe("a rolling upgrade", () => {
     reorder: true,
     cutsStopFlying: true,
   };
-  const upgradeTo = (spec: object): SimulationResult => {
-    const upgradeFrom = adaptModule({ default: first }, "old.ts");
+  const upgradeTo = (spec: object, oldExports = {}): SimulationResult => {
+    const upgradeFrom = adaptModule({ default: first, ...oldExports }, "old.ts");
     const machine = adaptModule({ default: defineStateMachine(spec as never) }, "new.ts");
     return simulate({
       seed: 1,
@@ -269,6 +269,13 @@ describe("a rolling upgrade", () => {
     const { violation, faults } = upgradeTo(next);
     expect(violation).toBeNull();
     expect(faults).toContainEqual([COMMAND_COUNTER_NAMES.upgraded, 1]);
+  });
+
+  test("an upgrade says so if the new release cannot generate the earlier one's commands", () => {
+    const fromState = { generateCommandFromState: () => undefined };
+    const isNoted = (spec: object): boolean =>
+      upgradeTo(spec, fromState).faults.some(([name]) => name.includes("generateCommandFromState"));
+    expect([next, { ...next, ...fromState }].map(isNoted)).toEqual([true, false]);
   });
 
   test.each([

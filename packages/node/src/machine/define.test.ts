@@ -411,3 +411,24 @@ test("freesSpace decides which commands a full disk accepts, and an error in it 
   const commands = [{ kind: "delete" }, { kind: "add" }, null].map((each) => encodeValue(each));
   expect(commands.map((bytes) => machine.freesSpace?.(bytes))).toEqual([true, false, false]);
 });
+
+test("a later version can keep generateCommandFromState by its name", () => {
+  const first = defineStateMachine({
+    name: "counter",
+    initial: () => ({ total: 0 }),
+    apply: (state, add: number) => (state.total += add),
+    generateCommandFromState: (state) => -state.total,
+  });
+  const second = defineStateMachine({
+    name: first.name,
+    version: 2,
+    previous: first,
+    initial: () => ({ total: 0, count: 0 }),
+    migrate: (state) => ({ ...state, count: 0 }),
+    apply: (state, add: number, context) => first.apply(state, add, context),
+    generateCommandFromState: first.generateCommandFromState,
+  });
+  expect(
+    second.generateCommandFromState?.({ total: 3, count: 1 }, new EntryContext(1).random),
+  ).toBe(-3);
+});

@@ -10,6 +10,7 @@ export type { DefinedStateMachine, StateMachineSpec } from "./spec.ts";
 export type { ApplyContext, SeededRandom } from "../apply-context.ts";
 export { readStateMachineModule } from "./module.ts";
 export type { StateMachineModule } from "./module.ts";
+export { MISSING_METHOD, isProgrammingError } from "./bugs.ts";
 export { findDifference } from "./difference.ts";
 export { formatValue } from "./display.ts";
 export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./encoding.ts";

@@ -1,6 +1,7 @@
 /** Interprets the exports of a module that provides a custom state machine. */
 import type { SeededRandom } from "../apply-context.ts";
 import type { StateMachine } from "../ports.ts";
+import { checksumOf } from "../replica/checksums.ts";
 import {
   isStateMachineDefinition,
   isStateMachineName,
@@ -17,6 +18,8 @@ export interface StateMachineModule {
   readonly name: string | undefined;
   /** The result of `defineStateMachine`, or null for a byte-level state machine. */
   readonly definition: StateMachineDefinition | null;
+  /** A hash of the source text that decides a definition's commands, or 0 for a byte-level state machine. */
+  readonly sourceHash: number;
   /**
    * Creates a replica in the initial state.
    *
@@ -26,10 +29,10 @@ export interface StateMachineModule {
   /** Returns an encoded random command. Null if the module has no `generateCommand`. */
   readonly generateCommand: Generate | null;
   /**
-   * Returns an encoded command that suits a replica's state, or null if the module's
-   * `generateCommandFromState` is missing or returns undefined.
+   * Returns an encoded command that suits a replica's state, or null if the module's function returns
+   * undefined. It is missing if the module has no such function.
    */
-  readonly generateCommandFromState: (
+  readonly generateCommandFromState?: (
     machine: StateMachine,
     random: SeededRandom,
   ) => Uint8Array | null;
@@ -66,23 +69,33 @@ export function readStateMachineModule(
     Reflect.get(definition ?? {}, "generateCommandFromState");
   return {
     ...machine,
-    generateCommandFromState(replica, random) {
-      if (typeof fromState !== "function") return null;
-      // The command may contain parts of the draft, so it is encoded while the draft is valid.
-      const generate = (state: object): Uint8Array | null => {
-        const command: unknown = fromState(state, random);
-        return command === undefined ? null : encode(command);
-      };
-      if (definition !== null) return (replica as DefinedReplica).readState(generate);
-      return generate({
-        query: (query: Uint8Array) => new Uint8Array(replica.query(query)),
-        rows: (rowsMax: number) => replica.rows(rowsMax).map(({ key, value }) => ({ key, value })),
-      });
-    },
+    sourceHash: definition === null ? 0 : checksumOf(sourceTextOf(definition)),
+    ...(typeof fromState === "function" && {
+      generateCommandFromState(replica, random) {
+        // The command may contain parts of the draft, so it is encoded while the draft is valid.
+        const generate = (state: object): Uint8Array | null => {
+          const command: unknown = fromState(state, random);
+          return command === undefined ? null : encode(command);
+        };
+        if (definition !== null) return (replica as DefinedReplica).readState(generate);
+        return generate({
+          query: (query: Uint8Array) => new Uint8Array(replica.query(query)),
+          rows: (rowsMax: number) =>
+            replica.rows(rowsMax).map(({ key, value }) => ({ key, value })),
+        });
+      },
+    }),
     generateCommand: encoding(functionOf("generateCommand") ?? definition?.generateCommand),
     generateQuery: encoding(functionOf("generateQuery")),
     invariant: (functionOf("invariant") ?? null) as Invariant | null,
   };
+}
+
+/** Includes the earlier versions, because a later `apply` often calls them. */
+function sourceTextOf(definition: StateMachineDefinition): string {
+  const previous: unknown = Reflect.get(definition, "previous");
+  const earlier = isStateMachineDefinition(previous) ? sourceTextOf(previous) : "";
+  return [earlier, definition.initial, definition.apply].join("\n");
 }
 
 function encodeBytes(value: unknown): Uint8Array {

@@ -79,24 +79,26 @@ export class PendingChecksums {
   }
 
   /**
-   * Drops the checksums that a checkpoint covers. Returns the first index that differs and the last
-   * rejection that it does not confirm, each 0 if there is none.
+   * Drops the checksums that a checkpoint covers. Returns the first index that differs, and the last
+   * rejection and the last success that it does not confirm, each 0 if there is none.
    */
   settle({ firstIndex, checksums }: ChecksumRange): {
     differingIndex: number;
     unconfirmedIndex: number;
+    unacceptedIndex: number;
   } {
     const covered = Math.max(0, firstIndex + checksums.length - this.#firstIndex);
-    let [differingIndex, unconfirmedIndex] = [0, 0];
+    let [differingIndex, unconfirmedIndex, unacceptedIndex] = [0, 0, 0];
     for (let at = 0; at < Math.min(covered, this.count); at += 1) {
       const index = this.#firstIndex + at;
       const own = this.#checksums[at]!;
       const recorded = checksums[index - firstIndex] ?? UNKNOWN_CHECKSUM;
       if (differ(own, recorded)) differingIndex ||= index;
       if (own === REJECTED_CHECKSUM && recorded !== own) unconfirmedIndex = index;
+      if (own > REJECTED_CHECKSUM && recorded <= REJECTED_CHECKSUM) unacceptedIndex = index;
     }
     this.#checksums = this.#checksums.slice(covered);
     this.#firstIndex += covered;
-    return { differingIndex, unconfirmedIndex };
+    return { differingIndex, unconfirmedIndex, unacceptedIndex };
   }
 }

@@ -33,6 +33,8 @@ export class ReplicaLeader {
   readonly term: Term;
   /** True if the next checkpoint is due at once and at any cost, because the node is stopping. */
   isHurried = false;
+  /** True while a majority of the voters reports this node's source text, and no voter reports another. */
+  sharesSource = false;
   readonly #id: NodeId;
   readonly #host: LeaderHost;
   #polls: Polls;
@@ -94,6 +96,7 @@ export class ReplicaLeader {
   step(hasProposals: boolean): void {
     const { node, replica } = this.#host;
     this.#updateClock();
+    this.#compareSources();
     if (!this.#isBusy && this.#isDue("failure")) {
       if (this.#poll.appliedIndex === 0) this.#catchUp();
       // An empty cluster waits for its first proposal, so that its directories accept any state machine.
@@ -236,6 +239,15 @@ export class ReplicaLeader {
       wake();
     }
     return this.#offsetMs === null ? null : wallMs + this.#offsetMs;
+  }
+
+  #compareSources(): void {
+    const { node, replica } = this.#host;
+    const configuration = node.configuration();
+    const reporting = votersOf(configuration).filter((id) => this.#polls.resultOf(id) !== null);
+    this.sharesSource =
+      isQuorum(configuration, [this.#id, ...reporting]) &&
+      reporting.every((id) => this.#polls.resultOf(id)!.report.sourceHash === replica.sourceHash);
   }
 
   #updateClock(): void {

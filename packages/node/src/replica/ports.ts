@@ -30,6 +30,7 @@ export interface Report {
   readonly acknowledged: IndexRange | null;
   readonly isUnverifiable: boolean;
   readonly isAheadOfLog: boolean;
+  readonly sourceHash: number;
 }
 
 export interface StateRequest {

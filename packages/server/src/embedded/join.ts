@@ -1,4 +1,5 @@
-/** Adds a new node to a running cluster, given the address of any member. */
+/** Adds a new node to a running cluster, given the addresses of any members. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type {
   DescMessage,
@@ -7,7 +8,7 @@ import type {
   MessageShape,
 } from "@bufbuild/protobuf";
 import { Status } from "@raftarium/protocol/rpc";
-import { RETRY_MS } from "@raftarium/node";
+import { RETRY_MS, isSameAddress, type NodeId } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { NodeConfig } from "../config/load.ts";
@@ -17,7 +18,8 @@ import type { RunningServer } from "../start.ts";
 
 const CONNECT_MS = 2000;
 
-const withoutScheme = (url: string): string => url.replace(/^\w+:\/\//, "");
+/** The address of each member. */
+type Addresses = Map<NodeId, string>;
 
 /**
  * Resolves once the cluster lists this node as a member, which it may have done before.
@@ -25,74 +27,173 @@ const withoutScheme = (url: string): string => url.replace(/^\w+:\/\//, "");
  * @throws RaftError if the cluster refuses, or does not respond within `timing.requestTimeoutMs`
  */
 export async function joinAsLearner(
-  { id, cluster, peers, listen, timing }: NodeConfig,
+  config: NodeConfig,
   { address, node, transport }: RunningServer,
-  contact: string,
+  contactAddresses: readonly string[],
 ): Promise<void> {
-  const action = `join the cluster at ${contact}`;
+  const { id, peers, listen, timing } = config;
   const configured = peers.find((peer) => peer.id === id)?.address ?? listen;
-  const endpoints = (configured === listen ? address : configured).split(",");
+  const ownAddress = configured === listen ? address : configured;
   const deadlineMs = performance.now() + timing.requestTimeoutMs;
-  const refusal = (reason: string) =>
-    new RaftError("refused", "failed", `cannot ${action}: ${reason}`);
-  let problem = "";
+  const contacts = contactAddresses.map((each) => new Contact(each, config, transport, deadlineMs));
+  let isDoubtful = false;
+  while (performance.now() < deadlineMs) {
+    const found = await findFirstResponse(contacts);
+    if (found === null) break;
+    const { contact, members } = found;
+    // The node must be able to send requests to the leader before it has received the membership.
+    if (node.configuration().voters.length === 0) transport.setPeers(members);
+    const listed = members.get(id);
+    const endpoints = ownAddress.split(",");
+    if (listed?.split(",").some((each) => endpoints.includes(each)) === true) return;
+    const conflict =
+      listed === undefined
+        ? describeAddressConflict(members, id, ownAddress)
+        : `expected an unused id, found node ${id} at ${listed}; choose an id that no member has had`;
+    if (conflict !== null) throw contact.createRefusal(conflict);
+    if (await contact.addLearner(endpoints)) return;
+    isDoubtful = true;
+    await sleep(RETRY_MS);
+  }
+  const problems = contacts.map((each) => `at ${each.address}: ${each.problem}`).join("; ");
+  throw new RaftError(
+    isDoubtful ? "timeout" : "no-leader",
+    isDoubtful ? "unknown" : "failed",
+    `cannot join the cluster ${problems}`,
+  );
+}
+
+/** Names the member that has the address of the new node `id`, and the remedy. Returns null if none has. */
+export function describeAddressConflict(
+  members: Iterable<readonly [NodeId, string]>,
+  id: NodeId,
+  address: string,
+): string | null {
+  const [owner, taken] =
+    [...members].find(([other, each]) => other !== id && isSameAddress(address, each)) ?? [];
+  if (owner === undefined) return null;
+  return (
+    `expected an unused address, found node ${owner} at ${taken}; if node ${id} replaces it, first ` +
+    `call removeMember(${owner}) on a member or run \`raftarium client member remove ${owner}\`, ` +
+    "and otherwise choose another address"
+  );
+}
+
+/**
+ * Asks all contacts at once, because any of them may be down, cut off or this node itself. Returns null
+ * at the deadline.
+ *
+ * @throws RaftError if no contact lists the members, and one has refused
+ */
+async function findFirstResponse(
+  contacts: readonly Contact[],
+): Promise<{ contact: Contact; members: Addresses } | null> {
+  const search = new AbortController();
+  try {
+    return await Promise.any(
+      contacts.map(async (contact) => ({
+        contact,
+        members: await contact.listMembers(search.signal),
+      })),
+    );
+  } catch (error) {
+    const refusal: unknown = (error as AggregateError).errors.find((each) => each !== NO_RESPONSE);
+    if (refusal === undefined) return null;
+    throw refusal as Error;
+  } finally {
+    search.abort();
+    for (const contact of contacts) contact.disconnect();
+  }
+}
+
+const NO_RESPONSE = new Error("it did not respond");
+
+/** One of the addresses in `join`. */
+class Contact {
+  readonly address: string;
+  /** The last temporary failure. */
+  problem = NO_RESPONSE.message;
+  readonly #config: NodeConfig;
+  readonly #transport: RunningServer["transport"];
+  readonly #deadlineMs: number;
+  #connection: PeerConnection | undefined;
+
+  constructor(
+    address: string,
+    config: NodeConfig,
+    transport: RunningServer["transport"],
+    deadlineMs: number,
+  ) {
+    this.address = address;
+    this.#config = config;
+    this.#transport = transport;
+    this.#deadlineMs = deadlineMs;
+  }
+
+  /** Retries until the deadline or until `signal` is aborted, and then throws `NO_RESPONSE`. */
+  async listMembers(signal: AbortSignal): Promise<Addresses> {
+    const { cluster } = this.#config;
+    while (!signal.aborted && performance.now() < this.#deadlineMs) {
+      const list = await this.#call(Cluster.method.memberList, { linearizable: true });
+      if (list === null) await sleep(RETRY_MS);
+      else if (list.header?.clusterId === clusterIdOf(cluster)) {
+        return new Map(list.members.map(({ ID, peerURLs }) => [Number(ID), toAddress(peerURLs)]));
+      } else {
+        throw this.createRefusal(
+          `expected the cluster "${cluster}", found another; set the option cluster`,
+        );
+      }
+    }
+    throw NO_RESPONSE;
+  }
+
+  /** Returns false if the outcome is unknown. */
+  async addLearner(endpoints: readonly string[]): Promise<boolean> {
+    const peerURLs = endpoints.map((endpoint) => `http://${endpoint}`);
+    return (await this.#call(Cluster.method.memberAdd, { peerURLs, isLearner: true })) !== null;
+  }
+
+  /** Ends the call in progress. */
+  disconnect(): void {
+    this.#connection?.destroy();
+  }
+
+  createRefusal(reason: string): RaftError {
+    const message = `cannot join the cluster at ${this.address}: ${reason}`;
+    return new RaftError("refused", "failed", message);
+  }
 
   /** Returns null after a temporary failure. */
-  async function call<I extends DescMessage, O extends DescMessage>(
+  async #call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     message: MessageInitShape<I>,
   ): Promise<MessageShape<O> | null> {
-    const secure = transport.secureFor(id);
-    const connection = new PeerConnection(contact, {
+    const { id } = this.#config;
+    const connection = new PeerConnection(this.address, {
       connectMs: CONNECT_MS,
       silenceMs: undefined,
-      secure,
+      secure: this.#transport.secureFor(id),
     });
+    this.#connection = connection;
     const request = {
       path: `/${Cluster.typeName}/${method.name}`,
       message: toBinary(method.input, create(method.input, message)),
       headers: { [MEMBER_ID_HEADER]: String(id) },
-      timeoutMs: Math.max(1, Math.ceil(deadlineMs - performance.now())),
+      timeoutMs: Math.max(1, Math.ceil(this.#deadlineMs - performance.now())),
     };
     const result = await new Promise<PeerResult>((resolve) =>
       connection.whenReady(() => connection.call(request, resolve)),
     );
     connection.destroy();
     if (result.kind === "response") return fromBinary(method.output, result.message);
-    problem =
-      result.kind === "error" ? withoutEtcdPrefix(result.error.details) : "it did not respond";
-    if (result.kind === "error" && result.error.code !== Status.UNAVAILABLE) throw refusal(problem);
+    this.problem =
+      result.kind === "error" ? withoutEtcdPrefix(result.error.details) : NO_RESPONSE.message;
+    if (result.kind === "error" && result.error.code !== Status.UNAVAILABLE)
+      throw this.createRefusal(this.problem);
     return null;
   }
+}
 
-  let isDoubtful = false;
-  while (performance.now() < deadlineMs) {
-    const list = await call(Cluster.method.memberList, { linearizable: true });
-    if (list !== null) {
-      if (list.header?.clusterId !== clusterIdOf(cluster)) {
-        throw refusal(`expected the cluster "${cluster}", found another; set the option cluster`);
-      }
-      // The node must be able to send requests to the leader before it has received the membership.
-      if (node.configuration().voters.length === 0) {
-        const addressOf = (urls: string[]): string => urls.map(withoutScheme).join();
-        transport.setPeers(
-          new Map(list.members.map(({ ID, peerURLs }) => [Number(ID), addressOf(peerURLs)])),
-        );
-      }
-      const urls = list.members.find(({ ID }) => ID === BigInt(id))?.peerURLs;
-      if (urls?.some((url) => endpoints.includes(withoutScheme(url))) === true) return;
-      if (urls !== undefined)
-        throw refusal(`expected an unused id, found node ${id} at ${urls.join()}`);
-      const peerURLs = endpoints.map((endpoint) => `http://${endpoint}`);
-      if ((await call(Cluster.method.memberAdd, { peerURLs, isLearner: true })) !== null) return;
-      isDoubtful = true;
-    }
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-  }
-  const outcome = isDoubtful ? "unknown" : "failed";
-  throw new RaftError(
-    isDoubtful ? "timeout" : "no-leader",
-    outcome,
-    `cannot ${action}: ${problem}`,
-  );
+function toAddress(urls: readonly string[]): string {
+  return urls.map((url) => url.replace(/^\w+:\/\//, "")).join();
 }

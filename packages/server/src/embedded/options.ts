@@ -23,10 +23,10 @@ export interface ResolvedOptions {
   /** Null for the key-value store. */
   readonly custom: CustomMachine | null;
   readonly log: Log;
-  /** Reports an exception in the host program's code, with its stack. */
-  readonly reportError: (message: string, error: unknown) => void;
-  /** The member through which this node joins by itself, or null. */
-  readonly contact: string | null;
+  /** Shows a logged exception of the host program's code as a process warning, if there is no logger. */
+  readonly warnOfException: (message: string, error: unknown) => void;
+  /** The members through which this node joins by itself, or null. */
+  readonly contacts: readonly string[] | null;
   readonly forceMove: boolean;
 }
 
@@ -41,9 +41,9 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     throw new TypeError(`forceMove: expected true or false, got ${formatValue(forceMove)}`);
   }
   const path = typeof stateMachine === "string" ? stateMachine : "kv";
-  const contact = contactOf(settings["join"]);
+  const contacts = readContacts(settings["join"]);
   const { id, listen, peers = [{ id, address: listen }] } = settings;
-  const joining = contact === null ? {} : { join: true, peers };
+  const joining = contacts === null ? {} : { join: true, peers };
   const loaded = validateConfig({ ...settings, ...joining, cluster, stateMachine: path }, SOURCE);
   const { config, warnings } = checkCertificates(loaded);
   const log = logTo(logger, config);
@@ -64,23 +64,26 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     },
     custom,
     log,
-    reportError(message, error) {
-      if (logger !== undefined) return log.error({ err: error }, message);
-      if (config.log.level === "silent") return;
+    warnOfException(message, error) {
+      if (logger !== undefined || config.log.level === "silent") return;
       const warning = { code: "RAFTARIUM_EXCEPTION", detail: inspect(error) };
       process.emitWarning(`node ${config.id}: ${message}`, warning);
     },
-    contact,
+    contacts,
     forceMove,
   };
 }
 
 type Fields = Record<string, unknown>;
 
-function contactOf(join: unknown): string | null {
-  if (typeof join !== "string") return null;
-  if (isAddress(join)) return join;
-  throw new TypeError(`join: expected true or a member's host:port, got ${formatValue(join)}`);
+function readContacts(join: unknown): string[] | null {
+  if (typeof join !== "string" && !Array.isArray(join)) return null;
+  const contacts: unknown[] = [...new Set([join].flat())];
+  if (contacts.length > 0 && contacts.every((each) => typeof each === "string" && isAddress(each)))
+    return contacts as string[];
+  throw new TypeError(
+    `join: expected true, a member's host:port or a list of them, got ${formatValue(join)}`,
+  );
 }
 
 /**
@@ -110,7 +113,7 @@ function readMachine(given: unknown): CustomMachine {
     { default: isDefined ? given : create.bind(given) },
     `"${name}"`,
   );
-  return { create: module.create, name, isDefined };
+  return { create: module.create, name, isDefined, sourceHash: module.sourceHash };
 }
 
 const LEVELS = ["trace", "debug", "info", "warn", "error", "silent"];

@@ -27,7 +27,10 @@ export interface MetricSources {
         readonly machine: Pick<KvMachine, "alarms" | "stats" | "usage">;
         readonly limits: KvLimits;
       }
-    | { readonly kind: "custom"; readonly replica: Pick<Replica, "verifier" | "state"> };
+    | {
+        readonly kind: "custom";
+        readonly replica: Pick<Replica, "verifier" | "state" | "exceptions">;
+      };
 }
 
 /** Adds a gauge whose value is read at each scrape. */
@@ -39,6 +42,25 @@ export function addGauge(registry: Registry, name: string, help: string, read: (
     registers: [registry],
     collect() {
       this.set(read());
+    },
+  });
+}
+
+/** Adds a metric with one label, whose samples are read at each scrape. */
+export function addLabeled(
+  registry: Registry,
+  Kind: typeof Gauge | typeof Counter,
+  { name, help, label }: { readonly name: string; readonly help: string; readonly label: string },
+  read: () => Iterable<readonly [labelValue: string | number, value: number]>,
+): void {
+  const metric: Gauge | Counter = new Kind({
+    name,
+    help,
+    labelNames: [label],
+    registers: [registry],
+    collect() {
+      metric.reset();
+      for (const [labelValue, value] of read()) metric.inc({ [label]: labelValue }, value);
     },
   });
 }

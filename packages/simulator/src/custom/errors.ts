@@ -1,5 +1,6 @@
 /** Classifies the errors of a user's code where they are caught. */
 import type { Violation } from "@raftarium/checker";
+import { MISSING_METHOD, isProgrammingError } from "@raftarium/node/machine";
 import { formatThrownValue, type MachineError } from "./machine.ts";
 
 /** A violation by a user's state machine. */
@@ -7,22 +8,6 @@ export interface MachineViolation extends Violation, Pick<MachineError, "exhaust
   /** The message of the invariant or the exception, without the command that caused it. */
   readonly detail?: string;
 }
-
-/** A built-in method of Map or Set refuses a proxy, so it works only if the drafts implement it. */
-const MISSING_METHOD =
-  /^TypeError: Method (?:get )?(?:Map|Set)\.prototype\.\S+ called on incompatible receiver/;
-
-/** V8 gives its errors no code, so these patterns follow its wording closely. */
-const PROGRAMMING_ERRORS = [
-  /^ReferenceError: (?:\S+ is not defined|Cannot access '.*' before initialization$|Must call super)/,
-  /^TypeError: Cannot (?:(?:read|set) (?:propert|private member)|destructure |mix BigInt|use 'in'|create property '|assign to read only)/,
-  /^TypeError: Cannot convert .* to (?:object|primitive value|a (?:BigInt|number|string))$/,
-  /^TypeError: .* is not (?:a function|iterable|a constructor)(?:$| \(cannot read| or its return value)/,
-  /^TypeError: (?:Assignment to constant variable|Reduce of empty array)/,
-  /^RangeError: (?:Invalid (?:(?:array|array buffer|string) length|time value$|time zone specified)|Maximum call stack|Division by zero$|.* to a BigInt)/,
-  /^TypeError: .*(?:use plain data instead|the state cannot hold|got a promise|deeper or a circular one)/,
-  MISSING_METHOD,
-];
 
 /** The complete messages of the RangeErrors with which V8 reports that a value is too large. */
 const ENGINE_LIMITS = new Set([
@@ -55,11 +40,6 @@ export function classifyError(error: unknown): MachineError {
 
 export function formatMachineError({ text, location }: MachineError): string {
   return location === undefined ? text : `${text} (at ${location})`;
-}
-
-/** @param text an error's name and message */
-export function isProgrammingError(text: string): boolean {
-  return PROGRAMMING_ERRORS.some((pattern) => pattern.test(text));
 }
 
 /** Returns the remedy for a programming error in `apply`. */

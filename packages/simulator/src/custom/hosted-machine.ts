@@ -41,7 +41,11 @@ export interface ClientChecks {
 export interface MachineScenario {
   /** Schedules the operator's actions. */
   start(run: RunContext, hosts: ReplicaHosts): void;
-  createMachine(host: CustomMachineHost): { machine: StateMachine; isDefined: boolean };
+  createMachine(host: CustomMachineHost): {
+    machine: StateMachine;
+    isDefined: boolean;
+    sourceHash?: number;
+  };
   onStarted(process: ReplicaProcess): void;
   /** Checks what clients are told, if the scenario knows what its commands do. */
   readonly checks?: ClientChecks;
@@ -77,8 +81,13 @@ export class ReplicaHosts {
 
   readonly host = (host: CustomMachineHost): HostedMachine => {
     const { nodeId, disk, recovered } = host;
-    const { machine, isDefined } = this.scenario.createMachine(host);
-    const replica = new Replica(machine, { nodeId, isDefined, monotonicMs: this.#nowMs });
+    const { machine, isDefined, sourceHash = 0 } = this.scenario.createMachine(host);
+    const replica = new Replica(machine, {
+      nodeId,
+      isDefined,
+      sourceHash,
+      monotonicMs: this.#nowMs,
+    });
     const files = this.#divergedIndexes;
     const record = {
       read: () => files.get(disk) ?? null,

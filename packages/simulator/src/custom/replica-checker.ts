@@ -89,6 +89,12 @@ export class ReplicaChecker {
     this.#ports = ports;
     this.#rng = createRng(ports.seed, HOSTS_LABEL);
     this.#reference = this.createReplica(custom.upgradeFrom ?? custom);
+    if (custom.upgradeFrom?.generateCommandFromState && !custom.generateCommandFromState) {
+      ports.counts.add(
+        `${COMMAND_COUNTER_NAMES.unchecked}the new release with the commands of the earlier one's ` +
+          "generateCommandFromState; give the new release that function too",
+      );
+    }
     this.guard(
       null,
       () => "in its initial state",

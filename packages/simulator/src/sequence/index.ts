@@ -2,7 +2,7 @@
  * Tests a user's state machine with a sequence of commands, without a cluster. A cluster's run spends
  * its time on Raft and applies about 30 commands, which is too few for most bugs of an application.
  */
-export { exhaustionOf, isProgrammingError, locationOf } from "../custom/errors.ts";
+export { exhaustionOf, locationOf } from "../custom/errors.ts";
 export { generateSequence } from "./generate.ts";
 export { compareWithPlain } from "./plain-comparison.ts";
 export { reduceSequence } from "./reduce.ts";
