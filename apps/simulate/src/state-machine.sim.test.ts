@@ -61,6 +61,9 @@ function bank(after: (state: Bank, transfer: Transfer) => unknown = () => null):
   return { default: definition };
 }
 
+/** References that a module has saved keep the host's clock and random numbers. */
+const saved = { Date, now: Date.now, random: Math.random };
+
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /** Defines a byte-level state machine that sums and counts commands. `change` overrides methods. */
@@ -99,6 +102,10 @@ describe("a correct state machine", () => {
   test.each([
     ["a definition", bank()],
     ["a definition that uses UTC", bank(() => new Date("2030-01-01T00:00Z").getUTCHours())],
+    [
+      "a definition that reads the clock",
+      bank((state) => (state.note = [new Date(), Math.random()])),
+    ],
     ["a byte-level machine", tally()],
     [
       "a machine whose query reads the clock",
@@ -117,10 +124,10 @@ describe("a planted bug", () => {
   const FIRST = String.raw`^replicas first differ at command \d+ \(log index \d+\), `;
 
   test.each([
-    ["Date.now()", () => Date.now()],
-    ["Date.now()", () => Math.floor(Date.now() / 3_600_000)],
-    ["new Date()", () => new Date()],
-    ["Math.random()", () => Math.random() < 0.1],
+    ["Date.now()", () => saved.now()],
+    ["Date.now()", () => Math.floor(saved.now() / 3_600_000)],
+    ["new Date()", () => new saved.Date()],
+    ["Math.random()", () => saved.random() < 0.1],
     ["performance.now()", () => performance.now()],
   ])("%s in one kind of command is reported at such a command, reproducibly", (call, read) => {
     const exports = bank((state, { amount }) => void (amount === 7 && (state.note = read())));
@@ -132,7 +139,7 @@ describe("a planted bug", () => {
   });
 
   test.each([
-    ["Date.now()", () => Date.now() > 0],
+    ["Date.now()", () => saved.now() > 0],
     ["getDate(), which depends on the time zone", () => new Date(0).getDate()],
     ["new Date() with a local time", () => new Date("2030-01-01T10:00")],
   ])("%s is reported although the replicas agree", (call, read) => {
@@ -285,7 +292,7 @@ describe("a rolling upgrade", () => {
     ["resets a field", { ...next, migrate: first.initial }, "to keep the data in sum"],
     [
       "reads the clock in migrate",
-      { ...next, migrate: (state: object) => ({ ...state, atMs: Date.now() }) },
+      { ...next, migrate: (state: object) => ({ ...state, atMs: saved.now() }) },
       "it calls Date.now()",
     ],
     ["throws in migrate", { ...next, migrate: () => JSON.parse("") }, "at the switch to version 2"],

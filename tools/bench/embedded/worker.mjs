@@ -31,6 +31,7 @@ function createByteCounter() {
       const end = () => (total = Number(Buffer.concat(chunks).toString()));
       return { write: (chunk) => chunks.push(chunk), end };
     },
+    stateHash: () => total,
     describe: (command) => `${command.length} bytes`,
     rows: () => [],
   };

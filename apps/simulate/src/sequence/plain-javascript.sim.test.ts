@@ -40,21 +40,6 @@ const copyRoles: Apply = ({ users }) => {
 test.each<[string, Apply]>([
   ['state.users.get("ann").roles is Set {} on a node, but Set {"admin"} on plain data', copyRoles],
   [
-    "result[1] is undefined on a node, but 2 on plain data",
-    ({ jobs }) => {
-      const iterator = jobs.values();
-      const [one] = iterator;
-      return [one, iterator.next().value];
-    },
-  ],
-  [
-    "state.list is [3, undefined, 2] on a node, but [3, 2] on plain data",
-    (state) => {
-      Reflect.deleteProperty(state.list, 1);
-      state.list = state.list.filter(() => true);
-    },
-  ],
-  [
     'the result is the error "no Map" on a node, but undefined on plain data',
     ({ users }) => {
       if (!types.isMap(users)) throw new Error("no Map");
@@ -72,11 +57,7 @@ test.each<[string, Apply]>([
 
 test.each<[string, Apply]>([
   ["uses its context", (state, _, context) => (state.note = [context, context.random.fraction()])],
-  [
-    "stores values that are converted",
-    (state) =>
-      (state.note = [Buffer.from("a"), /(?<a>a)/.exec("a"), Array(2), new Date(Number.NaN)]),
-  ],
+  ["reads the clock", (state) => (state.note = [new Date(), Math.random(), new Date(Number.NaN)])],
   ["creates a cycle", (state) => void (state.note = { state })],
   ["calls structuredClone", (state) => (state.users = structuredClone(state.users))],
   [
@@ -118,6 +99,12 @@ test("the invariant gets plain data, and its changes are discarded", () => {
   expect(run(adapt({ invariant: ({ list }: State) => list.pop() === 2 })).violation).toBeNull();
 });
 
+test.each<[string, Apply]>([
+  ["cannot store state.note", (state) => void (state.note = Buffer.from("a"))],
+])("a command that a node rejects with '%s' is a violation", (text, apply) => {
+  expect(run(adapt({ apply })).violation).toContain(text);
+});
+
 const MISSING_METHOD_ADVICE = "proxies that do not support this call";
 
 test("a built-in method that refuses a draft is a violation", () => {
@@ -144,7 +131,7 @@ test.each(["users", "jobs"] as const)(
   },
 );
 
-test("Temporal.Now reads the virtual clock, and each of its methods is a violation", ({ skip }) => {
+test("Temporal.Now reads the virtual clock, and only its time zone is a violation", ({ skip }) => {
   skip(!("Temporal" in globalThis), "Temporal needs Node.js 26");
   const { Now } = Reflect.get(globalThis, "Temporal") as {
     Now: Record<string, (zone: string) => object>;
@@ -152,7 +139,8 @@ test("Temporal.Now reads the virtual clock, and each of its methods is a violati
   const host = { nowMs: () => 0, random: () => 0, readLocale() {} };
   for (const name of Object.getOwnPropertyNames(Now)) {
     const read = (): object => Now[name]!("Asia/Tokyo");
-    expect(run(adapt({ apply: () => void read() })).violation).toContain(`Temporal.Now.${name}()`);
+    const { violation } = run(adapt({ apply: () => void read() }));
+    expect(violation !== null, name).toBe(name === "timeZoneId");
     expect(runOnVirtualHost(host, read).constructor).toBe(read().constructor);
   }
   const time = runOnVirtualHost(host, () => Now["plainDateTimeISO"]!("Asia/Tokyo"));

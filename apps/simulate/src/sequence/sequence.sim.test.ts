@@ -94,7 +94,7 @@ test("a reduction keeps the index, the time and the random numbers of each comma
 
 test.each([
   ["a programming error", () => (null as unknown as List).items, "no crash of its own"],
-  ["a call of the host's clock", () => Date.now() > 0, "determinism"],
+  ["a call of the host's clock", () => performance.now() > 0, "determinism"],
 ])("%s in a rare command is reduced to that command", (_name, bug, invariant) => {
   const machine = adapt({ ...list, apply: (_: List, item: number) => item === 77 && bug() });
   expect(reduce(machine)).toMatchObject({ invariant, steps: [{ description: "77" }] });

@@ -56,6 +56,17 @@ export class ArrayWrites {
     else this.#sparse.delete(position);
   }
 
+  /** Returns each written position with its new value, or with the position of its moved item. */
+  list(): unknown[] {
+    const writes: unknown[] = [];
+    for (let slot = 1; slot <= this.#lastSlot; slot += 1) {
+      const [position, source] = [this.#positions[slot]!, this.#sources[slot]!];
+      if (this.#slotOf(position) === slot)
+        writes.push(position, source < 0 ? [this.valueFrom(source)] : source);
+    }
+    return writes;
+  }
+
   /** Adopts the new values in order, and returns a function that makes the writes. */
   prepare(base: unknown[], adopt: (value: unknown) => unknown): () => void {
     // oxlint-disable-next-line unicorn/no-new-array -- Growing a long array is several times slower.

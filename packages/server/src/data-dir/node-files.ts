@@ -9,6 +9,7 @@ const NODE_FILES: readonly string[] = [
   "identity",
   "incarnation",
   "incarnation.copy",
+  "initial-fields",
   "lock.db",
   "recovering",
   "restored",

@@ -1,6 +1,6 @@
 /** Tests embedded nodes and test clusters on real sockets and disks. */
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
@@ -493,7 +493,7 @@ describe("a test cluster", () => {
   });
 });
 
-test("under a fake Date, a command's date is stored, and one that apply creates is rejected with the remedy", async () => {
+test("under a fake Date, the dates of a command and of apply are stored", async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
   onTestFinished(() => void vi.useRealTimers());
   const stateMachine = defineStateMachine({
@@ -503,9 +503,9 @@ test("under a fake Date, a command's date is stored, and one that apply creates 
   });
   await using node = await startNode({ ...singleNodeOptions(), stateMachine });
   await node.propose(new Date(5));
-  await expect(node.propose(null)).rejects.toThrow("mock only Date.now");
+  await node.propose(null);
   await node.snapshot();
-  expect((await node.query()).map(Number)).toEqual([5]);
+  expect((await node.query()).map(Number)).toEqual([5, expect.any(Number)]);
 });
 
 test.each([
@@ -520,6 +520,8 @@ test.each([
     await first.propose({ add: 1 });
     if (hasSnapshot) await first.snapshot();
     await first.stop();
+    // Like a restored backup, this directory has no record of its fields.
+    rmSync(join(options.dataDir, "initial-fields"), { force: true });
     await using _ = await startNode({
       ...options,
       stateMachine: defineStateMachine({ ...counter, ...edit }),

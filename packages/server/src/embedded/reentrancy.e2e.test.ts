@@ -73,12 +73,3 @@ test("a query from apply has the effect that it had in 0.4.0, until every member
   expect(await leader.query()).toEqual([95, 35]);
   expect(warn).not.toHaveBeenCalled();
 });
-
-test("a single node warns of a clock in apply at the first command, but not of calls to the node", async () => {
-  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  const stateMachine = bank((): unknown => [node.status(), node.query(), Date.now()]);
-  await using node: BankNode = await startNode({ ...singleNodeOptions(), stateMachine });
-  await node.propose(1);
-  const expected: unknown = expect.stringContaining(`Date.now() at ${import.meta.filename}`);
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([expected]);
-});
