@@ -11,12 +11,18 @@ import { OUTPUT_VARIATIONS, type PrintedEvent } from "./variations.ts";
 export const SECONDS_PER_SEED = 5;
 const MUTANT_SECONDS = 20;
 
-function alarmIn(runs: readonly Run[]): string | null {
-  const verdict = verdictOf(runs);
+/** These variations omit evidence that a pass needs, but must not cause a finding or a doubt. */
+const WITHOUT_EVIDENCE = new Set(["no messages are printed", "one node prints nothing"]);
+
+function alarmIn(runs: readonly Run[], mayLackEvidence = false): string | null {
+  const verdict = verdictOf(
+    mayLackEvidence ? runs.map((run) => ({ ...run, evidence: "sufficient" })) : runs,
+  );
   if (verdict === "no violation") return null;
   const [finding] = runs.flatMap(({ findings }) => findings);
   const [skipped] = runs.flatMap((run) => run.skipped);
-  return `${verdict}: ${finding === undefined ? skipped?.reason : spansToText(finding.sentence)}`;
+  const reason = skipped?.reason ?? runs.flatMap(({ missing }) => missing).join(", ");
+  return `${verdict}: ${finding === undefined ? reason : spansToText(finding.sentence)}`;
 }
 
 /**
@@ -37,7 +43,7 @@ export function falseAlarms(seed: number, variations: readonly string[]): readon
     const reader = createReader();
     for (const event of OUTPUT_VARIATIONS[name]!(events)) reader.read(`${JSON.stringify(event)}\n`);
     reader.end();
-    const alarm = alarmIn(reader.runs());
+    const alarm = alarmIn(reader.runs(), WITHOUT_EVIDENCE.has(name));
     return alarm === null ? [] : [`if ${name}, ${alarm}`];
   });
   return [alarmIn(runs) ?? [], varied].flat();

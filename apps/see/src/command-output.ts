@@ -18,14 +18,14 @@ const CHUNK_BYTES = 64 * 1024;
 const POLL_MS = 50;
 
 /**
- * Runs a command until it ends or `signal` aborts.
+ * Runs a command until it ends or `signal` aborts. Returns true if it has failed by itself.
  *
  * The output passes through a file. A full pipe would stall nodes that hold their locks, and would
  * interleave the long lines of several processes.
  *
  * @throws UnreadableInputError if the command cannot be started.
  */
-export async function streamCommandOutput(options: CommandOptions): Promise<void> {
+export async function streamCommandOutput(options: CommandOptions): Promise<boolean> {
   const { command, env, file, signal, onChunk } = options;
   const [program = "", ...args] = command;
   const output = await open(file, "ax+");
@@ -57,6 +57,7 @@ export async function streamCommandOutput(options: CommandOptions): Promise<void
       else if (hasEnded) break;
       else await setTimeout(POLL_MS);
     }
+    return !signal.aborted && child.exitCode !== 0;
   } finally {
     if (child.exitCode === null && child.signalCode === null) kill();
     await output.close();

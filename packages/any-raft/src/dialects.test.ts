@@ -139,7 +139,7 @@ test("a commit index is not compared with a log that was never printed", () => {
     state(0, { role: "leader", term: 1, commit: 3 }),
     state(1, { role: "leader", term: 2, commit: 4 }),
   );
-  expect(verdictOf(runsOf(text))).toBe("no violation");
+  expect(runsOf(text)).toMatchObject([{ findings: [], skipped: [] }]);
 });
 
 test("equal commands match regardless of key order and memory addresses", () => {

@@ -1,4 +1,6 @@
 /** Summarizes the results of the checks: the verdict, and the most important finding. */
+import { formatList } from "@raftarium/observer";
+import { ALL_LOGS } from "./checks/missing-output.ts";
 import type { Finding, Run } from "./run.ts";
 
 /**
@@ -20,7 +22,7 @@ export function findingAt(run: Run, atUs: number, name: string | null): Finding 
   return (name === null ? mainFinding({ findings }) : findings[0]) ?? mainFinding(run);
 }
 
-/** Returns the note that qualifies a pass, or an empty string if the run's output is complete. */
+/** Returns the note that qualifies a verdict, or an empty string if the run's output is complete. */
 export function formatMissingOutput({ missing }: Run): string {
   if (missing.length === 0) return "";
   return `Some rules were not checked, because the output lacks ${missing.join(", and ")}.`;
@@ -38,9 +40,37 @@ export function endingLabelOf({ isLeaderWaiting = false }: Run): string {
 
 export type Verdict = "violation" | "inconclusive" | "no violation";
 
-/** Returns the verdict on a set of runs. They pass only if all of their events were checked. */
-export function verdictOf(runs: readonly Run[]): Verdict {
+/**
+ * Returns the verdict on a set of runs that have ended.
+ *
+ * @param hasFailed true if the program has failed, possibly outside all runs.
+ */
+export function verdictOf(runs: readonly Run[], hasFailed = false): Verdict {
   if (runs.some((run) => mainFinding(run)?.kind === "promise")) return "violation";
-  const isComplete = runs.every(({ skipped }) => skipped.length === 0);
-  return isComplete && runs.some(({ isChecked }) => isChecked) ? "no violation" : "inconclusive";
+  return explainInconclusive(runs, hasFailed) === null ? "no violation" : "inconclusive";
+}
+
+/** Returns why runs without a violation do not pass, or null if they do. */
+export function explainInconclusive(runs: readonly Run[], hasFailed: boolean): string | null {
+  const but = (reason: string): string => `no violation was found, but ${reason}`;
+  if (runs.some(({ skipped }) => skipped.length > 0))
+    return but("part of the output could not be checked");
+  if (!runs.some(({ isChecked }) => isChecked))
+    return "no node printed a state event, so nothing was checked";
+  if (hasFailed || runs.some(({ outcome }) => outcome === "failed")) return but("a test failed");
+  if (runs.some(({ findings }) => findings.some(({ name }) => name === "panic")))
+    return but("the program panicked");
+  const kinds = new Set(runs.map(({ evidence }) => evidence));
+  if (kinds.has("sufficient") && !kinds.has("lacking")) return null;
+  return but("a pass needs logs, messages and the state of every node");
+}
+
+/** Says what was in order in runs without a violation, or returns null if that is not known. */
+export function formatCheckedParts(runs: readonly Run[]): string | null {
+  const withState = runs.filter(({ nodes, isChecked }) => isChecked && nodes.length > 0);
+  if (withState.length === 0 || runs.some(({ skipped }) => skipped.length > 0)) return null;
+  const parts = ["elections"];
+  if (withState.some(({ missing }) => !missing.includes(ALL_LOGS))) parts.push("logs");
+  if (withState.some(({ known }) => known.messages)) parts.push("messages");
+  return `The printed ${formatList(parts)} are in order: they break none of Raft's safety rules.`;
 }

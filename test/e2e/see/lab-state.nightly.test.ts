@@ -104,6 +104,10 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
       "appends to j.records[:n]",
       "n := j.used; s := append(j.records[:n], r); j.records, j.used = s, n+1",
     ],
+    [
+      "appends to j.records[head:j.used]",
+      "head := 0; s := j.records[head:j.used]; j.records = append(s, r); j.used++",
+    ],
     ["overwrites j.records[j.used]", "j.put(r)"],
   ])("if Start %s, only violations that depend on the log need a binding", (action, add) => {
     const lab = editedLab(COUNTED_LOG, `${PUT}func (j *journal) add(r record) { ${add} }\n`);
@@ -137,6 +141,23 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(code).toBe(0);
     expect(check(lab, "DoubleVote").out).toContain("voted for node 0 in term 1, then for node 2.");
     expect(check(lab, "BlindVote").out).toContain("vote for a less up-to-date log");
+  });
+
+  test("a winner that raises its term is a violation", () => {
+    const lab = editedLab([
+      ["\t\trf.mode = ruling", "rf.era, rf.mode = rf.era+1, ruling; rf.save()"],
+    ]);
+    const { code, out } = check(lab, "Correct");
+    expect(out).toContain("election without a majority");
+    expect(code).toBe(1);
+  });
+
+  test("a command that fails after its tests have passed is inconclusive", () => {
+    const lab = editedLab([]);
+    writeFileSync(join(lab, "Makefile"), "all:\n\tgo test -v -run Correct\n\tfalse\n");
+    const { code, out } = see(lab, ["--", "make"]);
+    expect(out).toMatch(/TestCorrect passed The printed .* but a test failed $/);
+    expect(code).toBe(2);
   });
 
   test("a helper that only copies a range of the log does not put its end in doubt", () => {

@@ -47,7 +47,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(out).toContain("whether your Raft applies entries on applyCh in order, keeps");
     expect(out).toContain("the output lacks the entries sent on applyCh");
     expect(out).toContain(`panicked at ${lineOf("unlock", EXPORT)} `);
-    expect(code).toBe(0);
+    expect(code).toBe(2);
   });
 
   test("in the layout of 2026, go test rebuilds the lab's server, and its panic names the node", () => {
@@ -71,6 +71,6 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     );
     const { code, out } = see(cwd, ["--", "go", "test"]);
     expect(out).toContain(`Node 1 panicked at ${lineOf("panic")} `);
-    expect(code).toBe(0);
+    expect(code).toBe(2);
   });
 });

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createReader, verdictOf } from "@raftarium/any-raft";
+import { createReader } from "@raftarium/any-raft";
 import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { skipIfMissing } from "../../support/requirements.ts";
@@ -272,6 +272,6 @@ test.for(Object.entries(TWO_TESTS))(
     reader.end();
     const runs = reader.runs();
     expect(runs.map(({ name }) => name.slice(-3).toLowerCase()).toSorted()).toEqual(["one", "two"]);
-    expect(verdictOf(runs)).toBe("no violation");
+    expect(runs.flatMap(({ findings, skipped }) => [...findings, ...skipped])).toEqual([]);
   },
 );

@@ -33,9 +33,12 @@ test("see --check copies its input to stdout, and its exit code reports whether 
   const good = await see(GOOD, "--check");
   expect(good.out.startsWith(GOOD)).toBe(true);
   expect(good.out).toMatch(
-    /TestGood +passed\n.* lacks all log entries, and all messages\.\nno violation was found\n$/,
+    /TestGood +passed\nThe printed elections are in order.*\n.* lacks all log entries, and all messages\.\ninconclusive: .*\n$/,
   );
-  expect(good.code).toBe(0);
+  expect(good.code).toBe(2);
+  const single = `${JSON.stringify({ raft: "start", node: 0, peers: 1 })}\n${leaderEvent(0, 1).replace("}", ',"log":[]}')}`;
+  expect(await see(single, "--check")).toMatchObject({ code: 0 });
+  expect(await see(`${single}FAIL\traft\t0.1s\n`, "--check")).toMatchObject({ code: 2 });
   const bad = await see(GOOD + BAD, "--check");
   expect(bad.out).toMatch(/TestBad +failed +election safety at 0.000 s\n +Nodes 0 and 1 both lead/);
   expect(bad.out).not.toContain("no violation");

@@ -179,6 +179,25 @@ func (f *flow) record(node ast.Node) {
 	}
 }
 
+// within returns the flow in a function and its callees, where append passes on its first argument.
+func (f *flow) within(decl *ast.FuncDecl, depth int) *flow {
+	local := emptyFlow(f.lab)
+	for _, callee := range f.funcs {
+		for _, result := range objectsOf(f.signature(callee).Results()) {
+			local.inputs[result] = append(local.inputs[result], f.inputs[result]...)
+		}
+	}
+	f.inspectCalls(decl, depth, func(node ast.Node) {
+		local.record(node)
+		if assignment, ok := node.(*ast.AssignStmt); ok {
+			if call, ok := assignment.Rhs[0].(*ast.CallExpr); ok && types.ExprString(call.Fun) == "append" {
+				local.assign([]types.Object{f.objectOf(assignment.Lhs[0])}, call.Args[:1])
+			}
+		}
+	})
+	return local
+}
+
 // sources returns the objects whose values can reach the targets without passing a boundary.
 func (f *flow) sources(targets ...types.Object) objectSet {
 	found := objectSet{}

@@ -50,5 +50,8 @@ function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run)
     const failure = run.isLeaderWaiting === true ? "" : ", and the failure is not explained";
     return `No Raft invariant was violated${where}${failure}. ${run.ending}`;
   }
+  if (run?.isOver === true && run.evidence !== "sufficient") {
+    return `No Raft invariant was violated${where}, but the result is inconclusive.`;
+  }
   return `No Raft invariant was violated${where}${isReading ? " so far" : ""}.`;
 }

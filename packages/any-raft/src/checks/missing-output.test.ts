@@ -1,5 +1,6 @@
-/** Tests that a pass names the output that it lacks. */
+/** Tests that a verdict names the output that it lacks, and which gaps prevent a pass. */
 import { expect, test } from "vitest";
+import { createReader } from "../reader.ts";
 import { PrintedCluster, runsOf } from "../testing/cluster.ts";
 import { verdictOf } from "../verdict.ts";
 
@@ -11,19 +12,62 @@ function completeRun(): PrintedCluster {
 }
 
 test.each([
-  [/"message"/, "all messages"],
-  [/CandidateId|VoteGranted/, "all RequestVote messages"],
-  [/Entries|Success/, "all AppendEntries messages"],
-  [/"got".*VoteGranted/, "the received replies of RequestVote"],
-  [/"node":[12]/, "the state of nodes 1 and 2"],
-])("a run without the lines that match %s passes, and lacks %s", (omitted, missing) => {
+  [/"message"/, "all messages", "inconclusive"],
+  [/CandidateId|VoteGranted/, "all RequestVote messages", "no violation"],
+  [/Entries|Success/, "all AppendEntries messages", "no violation"],
+  [/"got".*VoteGranted/, "the received replies of RequestVote", "no violation"],
+  [/"node":[12]/, "the state of nodes 1 and 2", "inconclusive"],
+])("a run without the lines that match %s lacks %s: %s", (omitted, missing, verdict) => {
   const runs = runsOf(
     completeRun()
       .lines.filter((line) => !omitted.test(line))
       .join("\n"),
   );
   expect(runs[0]?.missing).toEqual([missing]);
-  expect(verdictOf(runs)).toBe("no violation");
+  expect(verdictOf(runs)).toBe(verdict);
+  expect(verdictOf([...completeRun().runs, ...runs])).toBe(verdict);
+});
+
+test.each([
+  ["elections", true, "no violation"],
+  ["elections", false, "inconclusive"],
+  ["commands", true, "inconclusive"],
+])("a run of %s without logs, where tracing is %s, has the verdict %s", (work, traced, verdict) => {
+  const elections = new PrintedCluster();
+  elections.elect(0, 1, [1, 2]);
+  const { text } = work === "elections" ? elections : completeRun();
+  const runs = runsOf(
+    text.replaceAll(/,"from":1,"log":.*\]/g, "").replaceAll('"peers"', `"traced":${traced},$&`),
+  );
+  expect(runs[0]?.missing).toContain("all log entries");
+  expect(verdictOf(runs)).toBe(verdict);
+});
+
+test("a run without a leader or messages neither supports nor prevents a pass", () => {
+  const { runs } = new PrintedCluster();
+  expect(verdictOf(runs)).toBe("inconclusive");
+  expect(verdictOf([...runs, ...completeRun().runs])).toBe("no violation");
+});
+
+test.each([
+  ["--- PASS: TestOne (0.01s)\nok  \tlab/raft\t0.1s", "no violation"],
+  ["--- FAIL: TestOne (0.01s)", "inconclusive"],
+  ["--- PASS: TestOne (0.01s)\n--- FAIL: TestWithoutNodes (0.01s)", "inconclusive"],
+  ["--- PASS: TestOne (0.01s)\nFAIL\tlab/raft\t0.1s", "inconclusive"],
+  ["--- PASS: TestOne (0.01s)\nFAIL\tlab/kv [build failed]", "inconclusive"],
+  ["panic: no entry\n\ngoroutine 7 [running]:", "inconclusive"],
+])("a complete run that is followed by %j has the verdict %s", (ending, verdict) => {
+  const reader = createReader();
+  reader.read(`=== RUN   TestOne\n${completeRun().text}${ending}\n`);
+  reader.end();
+  expect(verdictOf(reader.runs(), reader.hasFailedTest())).toBe(verdict);
+});
+
+test("a replaced byte makes a run inconclusive only if it is inside an event", () => {
+  const { text } = completeRun();
+  expect(verdictOf(runsOf(text.replaceAll('{"raft"', "M\ufffdr 4 $&")))).toBe("no violation");
+  const runs = runsOf(text.replaceAll('"x"', '"m\ufffdller"'));
+  expect(runs[0]?.skipped).toMatchObject([{ reason: expect.stringContaining("not UTF-8") }]);
 });
 
 test("a complete run and a cluster of one node lack nothing", () => {

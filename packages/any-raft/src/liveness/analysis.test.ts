@@ -363,19 +363,18 @@ lab/raft.(*Raft).AppendEntries(0x1)
   });
 
   test.each([
-    ["lab/raft.raftariumDescribe(0x1)", "nil map", "inconclusive"],
-    ["lab/raft.(*raftariumNode).handle.func2()", "nil map", "inconclusive"],
-    ["lab/raft.raftariumDescribe(0x1)", "stack overflow", "no violation"],
+    ["lab/raft.raftariumDescribe(0x1)", "nil map", true],
+    ["lab/raft.(*raftariumNode).handle.func2()", "nil map", true],
+    ["lab/raft.raftariumDescribe(0x1)", "stack overflow", false],
     [
       "lab/labrpc.(*ClientEnd).Call(0x0)\n\t/labrpc.go:9\nlab/raft.raftariumEnd.Call()",
       "nil",
-      "no violation",
+      false,
     ],
-  ])("is our defect only if it arises in the tracer's own logic: %#", (call, message, verdict) => {
+  ])("is our defect only if it arises in the tracer's own logic: %#", (call, message, isOurs) => {
     const end = `panic: ${message}${stack.replace("lab/raft.raftariumLock.Unlock(...)", call)}`;
     const run = runOf(new PrintedCluster().text, end);
-    expect(verdictOf([run])).toBe(verdict);
-    expect(run.findings).toHaveLength(verdict === "inconclusive" ? 0 : 1);
+    expect([run.skipped.length, run.findings.length]).toEqual(isOurs ? [1, 0] : [0, 1]);
   });
 
   test.each([

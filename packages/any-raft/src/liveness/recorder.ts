@@ -129,6 +129,7 @@ export class ProgressRecorder {
     const { raft, index, command, heldUs, lateUs, applies } = event;
     const records = this.#recordsOf(node, atUs);
     this.hasTime ||= "us" in event;
+    this.isTraced ||= raft === "tick" || event["traced"] === true;
     const { holds } = records;
     records.stopUs = node.isStopped ? Math.min(records.stopUs, atUs) : Infinity;
     // A test that fails because of a pause may end before the tracer can report that pause.
@@ -146,7 +147,6 @@ export class ProgressRecorder {
       if (raft === "blocked") this.#remember(holds, { fromUs, toUs: Infinity, event });
       else if (open !== undefined) holds.push({ ...open, toUs: atUs });
     } else if (raft === "tick") {
-      this.isTraced = true;
       this.tracesApplies ||= applies === true;
       this.hasService ||= event["service"] === true;
       if (!node.isStopped) records.backlog = nextBacklog(records.backlog, event, atUs);

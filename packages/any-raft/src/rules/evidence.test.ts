@@ -306,3 +306,15 @@ test("a vote is not attributed to a concurrent request of an earlier term", () =
   for (const VoteGranted of [false, true]) cluster.send(1, 2, { Term: 4, VoteGranted });
   expect(cluster.runs[0]?.findings).toEqual([]);
 });
+
+test.each([
+  [true, ["election without a majority"]],
+  [false, []],
+])("a winner that raises its term, where tracing is %s, has the findings %j", (traced, names) => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  cluster.lines.pop();
+  cluster.state(0, { role: "Leader", term: 2 });
+  const [run] = runsOf(cluster.text.replaceAll('"peers"', `"traced":${traced},$&`));
+  expect(run?.findings.map(({ name }) => name)).toEqual(names);
+});

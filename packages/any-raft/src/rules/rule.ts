@@ -14,6 +14,8 @@ export interface RuleContext {
   readonly timeline: RunTimeline;
   /** The time of the current event on the run's clock, which never goes back. */
   readonly nowUs: () => number;
+  /** Returns true if the lab tracer prints every state, so that no election can be missing. */
+  readonly isTraced: () => boolean;
 }
 
 export interface BrokenRule extends Omit<Finding, "atUs" | "line" | "kind" | "source"> {

@@ -101,7 +101,7 @@ test("a cluster that is stopped before its first election may restart with empty
   cluster.state(0, { role: "Candidate", term: 1, vote: 0 });
   for (const node of [0, 1, 2]) cluster.print("stop", node, {});
   for (const node of [0, 1, 2]) cluster.start(node);
-  expect(resultOf(...cluster.lines)).toBe("no violation; 1");
+  expect(cluster.runs).toMatchObject([{ findings: [], skipped: [] }]);
 });
 
 /** Returns the lines of `linesOf` as the lab's tracer prints them. */
@@ -139,6 +139,7 @@ test.each([
 
 test.each(["10m0s", "1.5s"])("only a lab's nodes may outlive a timeout of %s", (timeout) => {
   const end = [`panic: test timed out after ${timeout}`, ...requestsToFirstCluster()];
-  expect(resultOf("=== RUN   TestOne", ...tracedLinesOf(0, false), ...end)).toBe("no violation; 1");
+  const traced = runsOf(["=== RUN   TestOne", ...tracedLinesOf(0, false), ...end].join("\n"));
+  expect(traced).toMatchObject([{ findings: [], skipped: [] }]);
   expect(resultOf("=== RUN   TestOne", ...linesOf(0), ...end)).toContain("a run that has ended");
 });

@@ -17,6 +17,8 @@ export type TestMarker =
   | { readonly does: "end"; readonly name: string | null; readonly outcome: Outcome }
   /** MIT's tester has passed a test. Its nodes keep running until Go ends that test. */
   | { readonly does: "passed" }
+  /** Go reports that a package has failed, which also ends an announced test. */
+  | { readonly does: "package failed" }
   /** A word such as `ok`, which is an outcome only if the start of a test was announced. */
   | { readonly does: "result"; readonly outcome: Outcome };
 
@@ -35,7 +37,11 @@ const RULES: readonly Rule[] = [
   { substring: "--- ", does: "end", pattern: /^\s*--- (PASS|FAIL|SKIP): (?<name>\S+)/ },
   { substring: "panic: test timed out", does: "end", pattern: /^(panic): test timed out/ },
   // After log.Fatal or a panic in another goroutine, only the package has a result.
-  { substring: "FAIL\t", does: "result", pattern: /^(FAIL)\t\S+\t[\d.]+s$/ },
+  {
+    substring: "FAIL\t",
+    does: "package failed",
+    pattern: /^FAIL\t\S+(?:\t[\d.]+s| \[\w+ failed\])$/,
+  },
   // Lines printed by the test harness of the MIT 6.5840 course.
   { substring: "Test (", does: "name", pattern: /^Test (\([^)]*\): .*?) ?\.\.\.$/ },
   { substring: "... Passed", does: "passed", pattern: /^\s*\.\.\. (Passed)/ },
@@ -99,7 +105,7 @@ export function parseTestMarker(text: string): TestMarker | null {
   const { does, pattern } = rule;
   const found = pattern.exec(line);
   const { name } = found?.groups ?? {};
-  if (does === "passed") return { does };
+  if (does === "passed" || does === "package failed") return { does };
   if (does !== "end" && does !== "result") return { does, name: found?.[1] ?? "" };
   const captures = (found ?? []).slice(1).filter((group) => group !== undefined && group !== name);
   const outcome = FAILED.test(captures[0] ?? "") ? "failed" : "passed";
