@@ -86,7 +86,7 @@ describe("verdicts", () => {
     expect(exitCode).toBe(2);
     expect(output).toMatch(/^Unknown: no order was found for 2000 operations on x/);
     // For check-history, a timeout without a unit is in seconds.
-    expect((await check(lines(...many), "--timeout", "60")).exitCode).toBe(0);
+    expect((await check(lines(...many), "--timeout", "60")).output).toContain("no read or");
   });
 
   test("timestamps too large for a double are shown relative to the first one", async () => {
@@ -150,29 +150,34 @@ describe("missing evidence", () => {
   test.each([
     ["only writes", lines(put(1, "1", 10, 20))],
     ["only failures", stale.replaceAll('"ok"', '"fail"')],
-    ["a misspelled return", stale.replaceAll('"return"', '"end"')],
-  ])("a history with %s passes, and says that nothing was checked", async (_what, input) => {
+  ])("a history with %s is Unknown, because nothing was checked", async (_what, input) => {
     const htmlFile = join(directory, "vacuous.html");
     const { exitCode, output } = await check(input, "--html", htmlFile);
-    expect(exitCode).toBe(0);
+    expect(exitCode).toBe(2);
     expect(output).toContain("nothing was checked");
     expect(await readFile(htmlFile, "utf8")).toContain("completed, so nothing was checked.");
     expect((await check(input, "--output", "json")).output).toContain("nothing was checked");
   });
 
-  test("a pass names an outcome without a return, and a complete history has no note", async () => {
-    const { exitCode, output } = await check(stale.replace('"return":60,', ""));
-    expect(exitCode).toBe(0);
-    expect(output).toContain('(not checked: the "outcome" of line 4, because');
+  test.each(["ok", "fail"])("the outcome %s without a return is refused", async (outcome) => {
+    const input = stale.replace('"return":60,"outcome":"ok"', `"end":60,"outcome":"${outcome}"`);
+    const { exitCode, output } = await check(input, "--output", "json");
+    expect(exitCode).toBe(64);
+    expect(output).toMatch(/expected ..return.. with the outcome.*"line": ?4/s);
+  });
+
+  test("a complete history has no note", async () => {
     expect(JSON.parse((await check(good, "--output", "json")).output)).not.toHaveProperty("notes");
   });
 
   test("an unsupported Jepsen transaction makes a pass Unknown only if it completed a read", async () => {
     const withTxn = (type: string, value: string) =>
-      check(`0 :invoke :read nil\n1 :invoke :txn ${value}\n1 :${type} :txn ${value}\n`);
+      check(
+        `0 :invoke :read nil\n0 :ok :read nil\n1 :invoke :txn ${value}\n1 :${type} :txn ${value}\n`,
+      );
     const { exitCode, output } = await withTxn("ok", "[[:r 1 5] [:inc 2 1]]");
     expect(exitCode).toBe(2);
-    expect(output).toMatch(/^Unknown: the operation on line 2 reads .* not supported\.\n/);
+    expect(output).toMatch(/^Unknown: the operation on line 3 reads .* not supported\.\n/);
     expect((await withTxn("info", "[[:r 1 5] [:inc 2 1]]")).exitCode).toBe(0);
     expect((await withTxn("ok", "[[:inc 2 1]]")).exitCode).toBe(0);
   });

@@ -29,11 +29,11 @@ describe("valid history files", () => {
     expect(timesNote).toBe("");
   });
 
-  test("an operation without a return time has an unknown outcome, whatever the line says", () => {
-    for (const outcome of ['"ok"', '"unknown"', '"fail"']) {
-      const line = `{"client":1,"op":"put","key":"x","value":"1","call":1,"outcome":${outcome}}`;
-      expect(parseHistory(line).history).toMatchObject([{ return: null, outcome: "unknown" }]);
-    }
+  test("an operation without a return time must have an unknown outcome", () => {
+    const parse = (outcome: string) =>
+      parseHistory(`{"client":1,"op":"put","key":"x","value":"1","call":1,"outcome":"${outcome}"}`);
+    expect(parse("unknown").history).toMatchObject([{ return: null, outcome: "unknown" }]);
+    for (const outcome of ["ok", "fail"]) expect(() => parse(outcome)).toThrow('expected "return"');
     const bare =
       '{"client":1,"op":"cas","key":"x","expected":"1","value":"2","call":1,"return":null}';
     expect(parseHistory(bare).history).toMatchObject([

@@ -6,7 +6,7 @@
  * `op` is one of: put; get, whose `value` is null if the key was absent; delete; cas, with
  * `expected`, `value` and `swapped`; txn, with `compare`, `writes` and `reads` (lists of
  * `{"key","value"}`) and `succeeded`. Times are integer nanoseconds. An operation without `return`
- * has an unknown outcome.
+ * must have an unknown outcome.
  *
  * A line can also describe a fault. Without `until`, the fault lasts to the end:
  *
@@ -66,8 +66,6 @@ interface ParsedLine {
   readonly call: bigint;
   readonly return: bigint | null;
   readonly outcome: Outcome;
-  /** True if the line states an outcome that does not count, because `return` is missing. */
-  readonly isOutcomeOverridden: boolean;
 }
 
 /**
@@ -92,14 +90,6 @@ export function parseHistory(text: string): ParsedHistory {
     else if (isAnnotation && fields.has("note")) notes.push(fields.text("note"));
     else if (isAnnotation && fields.has("doubt")) doubts.push(fields.text("doubt"));
     else parsed.push(operationOf(fields, line));
-  }
-  const overridden = parsed.filter(({ isOutcomeOverridden }) => isOutcomeOverridden);
-  if (overridden.length > 0) {
-    const more = overridden.length === 1 ? "" : ` and ${overridden.length - 1} more`;
-    notes.push(
-      `not checked: the "outcome" of line ${overridden[0]!.line}${more}, because an operation ` +
-        'without "return" has an unknown outcome',
-    );
   }
   const times = createTimeMapping([
     ...parsed.flatMap(({ call, return: returned }) =>
@@ -138,8 +128,8 @@ export function formatHistory(
 
 function fieldsOf({ client, action, call, return: returned, outcome }: Operation): object {
   const { kind: op, ...rest } = action;
-  const end = returned === null ? {} : { return: returned };
-  return { client, op, ...rest, call, ...end, outcome };
+  const end = returned === null ? { outcome: "unknown" } : { return: returned, outcome };
+  return { client, op, ...rest, call, ...end };
 }
 
 function faultOf(fields: LineFields): ParsedFault {
@@ -167,11 +157,14 @@ function operationOf(fields: LineFields, line: number): ParsedLine {
     fields.reject(`expected "return" at or after "call", got ${returned} before ${call}`);
   }
   const isOpen = returned === null;
-  const written = isOpen && !fields.has("outcome") ? "unknown" : fields.outcome();
-  const outcome = isOpen ? "unknown" : written;
+  const outcome = isOpen && !fields.has("outcome") ? "unknown" : fields.outcome();
+  if (isOpen && outcome !== "unknown") {
+    fields.reject(
+      `expected "return" with the outcome "${outcome}", got none; add the time of the response, or write "outcome":"unknown"`,
+    );
+  }
   const action = actionOf(fields, outcome === "ok");
-  const isOutcomeOverridden = outcome !== written;
-  return { line, client, action, call, return: returned, outcome, isOutcomeOverridden };
+  return { line, client, action, call, return: returned, outcome };
 }
 
 /** Parses an action. Result fields are required only if `isKnown`, that is, the outcome is ok. */

@@ -29,7 +29,7 @@ The file has one operation per line:
   {"client":3,"op":"cas","key":"x","expected":"1","value":"2","swapped":false,
    "call":14,"return":15,"outcome":"ok"}
 Times are in nanoseconds, from a single clock. "outcome" is ok, fail (no effect) or unknown.
-An operation without "return" is unknown. A --timeout without a unit is in seconds (default: 30).
+Only an unknown outcome may lack "return". A --timeout without a unit is in seconds (default: 30).
 A line may also describe a fault, which the report shows as a band ("until" defaults to the end):
   {"fault":"cut off","nodes":[1,2],"from":10,"until":20}
 
@@ -41,5 +41,5 @@ Example:
 Exit codes:
   0   Ok: the history is linearizable
   1   Illegal: the history is not linearizable
-  2   Unknown: the search reached its limit, or the history is incomplete
+  2   Unknown: the search reached its limit, the history is incomplete, or no read completed
   64  invalid input`;
