@@ -14,7 +14,7 @@ const MUTANT_SECONDS = 20;
 /** These variations omit evidence that a pass needs, but must not cause a finding or a doubt. */
 const WITHOUT_EVIDENCE = new Set(["no messages are printed", "one node prints nothing"]);
 
-function alarmIn(runs: readonly Run[], mayLackEvidence = false): string | null {
+function alarmIn(runs: readonly Run[], mayLackEvidence: boolean): string | null {
   const verdict = verdictOf(
     mayLackEvidence ? runs.map((run) => ({ ...run, evidence: "sufficient" })) : runs,
   );
@@ -39,14 +39,22 @@ export function falseAlarms(seed: number, variations: readonly string[]): readon
   // A node that continues from an old copy of its directory has really lost data.
   if (simulation.faults.some(([kind]) => kind === "copy replaced its original")) return [];
   const events = lines.map((line) => JSON.parse(line) as PrintedEvent);
+  // A member that the simulator never starts has no state, which a pass needs.
+  const hasAbsentMember = hasUnstartedPeer(events);
   const varied = variations.flatMap((name) => {
     const reader = createReader();
     for (const event of OUTPUT_VARIATIONS[name]!(events)) reader.read(`${JSON.stringify(event)}\n`);
     reader.end();
-    const alarm = alarmIn(reader.runs(), WITHOUT_EVIDENCE.has(name));
+    const alarm = alarmIn(reader.runs(), hasAbsentMember || WITHOUT_EVIDENCE.has(name));
     return alarm === null ? [] : [`if ${name}, ${alarm}`];
   });
-  return [alarmIn(runs) ?? [], varied].flat();
+  return [alarmIn(runs, hasAbsentMember) ?? [], varied].flat();
+}
+
+function hasUnstartedPeer(events: readonly PrintedEvent[]): boolean {
+  const starts = events.filter(({ raft }) => raft === "start");
+  const peerIds = starts.flatMap((event) => event["peers"] as readonly number[]);
+  return peerIds.some((id) => !starts.some(({ node }) => node === id));
 }
 
 export interface Detection {

@@ -43,6 +43,22 @@ test.each([
   expect(verdictOf(runs)).toBe(verdict);
 });
 
+test("a pass needs the state of an added node only once a message from it has arrived", () => {
+  const cluster = completeRun();
+  cluster.print("members", 0, { peers: [0, 1, 2, 3] });
+  expect(cluster.runs[0]?.missing).toEqual(["the state of node 3"]);
+  expect(verdictOf(cluster.runs)).toBe("no violation");
+  cluster.print("got", 0, { from: 3, message: { Term: 1, Success: false } });
+  expect(verdictOf(cluster.runs)).toBe("inconclusive");
+});
+
+test("a pass needs the state of a founding node that nobody has heard from", () => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1]);
+  const lines = cluster.lines.filter((line) => !line.includes('"node":2'));
+  expect(verdictOf(runsOf(lines.join("\n")))).toBe("inconclusive");
+});
+
 test("a run without a leader or messages neither supports nor prevents a pass", () => {
   const { runs } = new PrintedCluster();
   expect(verdictOf(runs)).toBe("inconclusive");
