@@ -64,7 +64,6 @@ async function runLoop(
       nowUs: () => 0,
       signal,
       onSpawned: () => calls.push("load"),
-      onDecided: () => {},
       onScenarioEnded: () => savedCounts.push(results.rows.length),
     },
     results,
@@ -82,10 +81,9 @@ test("the results are published after each scenario", async () => {
   expect((await runLoop(Infinity)).savedCounts).toEqual([1, 2, 3, 4]);
 });
 
-test("an instance that does not connect is noted once", async () => {
-  expect((await runLoop(Infinity, 1)).notes).toEqual([]);
-  expect((await runLoop(Infinity, 2)).notes).toEqual([
-    expect.stringContaining("1 of 2 instances connected"),
+test("an instance that does not connect is one problem", async () => {
+  expect((await runLoop(Infinity, 2)).problems).toMatchObject([
+    { message: expect.stringContaining("1 of 2 instances connected") },
   ]);
 });
 
@@ -107,12 +105,6 @@ test("the note of a failed restart is reported", async () => {
 
 test("a note that several scenarios return is reported once", async () => {
   expect((await runLoop(Infinity, 1, { note: "A note." })).notes).toEqual(["A note."]);
-});
-
-test("a finding that its scenario allows is allowed without --allow", async () => {
-  const findings = [{ allowed: true }, {}] as never;
-  const { rows } = await runLoop(Infinity, 1, { findings });
-  expect(rows[0]!.findings).toMatchObject([{ allowed: true }, { allowed: false }]);
 });
 
 test.each([
@@ -139,16 +131,16 @@ test("further nodes are visited after the last scenario, and each visit amends i
   expect(rows.map(({ status }) => status)).toEqual(["warn", "warn", "warn", "warn"]);
 });
 
-test("a failed restart after a visit is a note, and leaves the drill conclusive", async () => {
-  const { rows, problems, notes } = await runLoop(3, 1, { visitFurtherNodes });
+test("a failed restart after a visit is a problem", async () => {
+  const { rows, problems } = await runLoop(3, 1, { visitFurtherNodes });
   expect(rows.map(({ status }) => status)).toEqual(["warn", "ok", "ok", "ok"]);
-  expect([problems, notes]).toEqual([[], [PROBE_NOTE, expect.stringContaining("did not restart")]]);
+  expect(problems).toMatchObject([{ message: expect.stringContaining("After a restart") }]);
 });
 
-test("an error during a visit is a note, unless the drill was interrupted", async () => {
+test("an error during a visit is a problem, unless the drill was interrupted", async () => {
   const extra = { visitFurtherNodes: () => Promise.reject(new Error("spawn failed")) };
-  const { problems, notes } = await runLoop(Infinity, 1, extra);
-  expect([problems, notes]).toEqual([[], [expect.stringContaining("spawn failed")]]);
+  const { problems } = await runLoop(Infinity, 1, extra);
+  expect(problems).toMatchObject([{ message: expect.stringContaining("spawn failed") }]);
   await expect(runLoop(Infinity, 1, extra, undefined, AbortSignal.abort())).rejects.toThrow(
     "spawn",
   );

@@ -235,13 +235,11 @@ async function drillProgram(
         onSpawned() {
           if (options.load !== undefined) loads.push(startLoadCommand(expand(options.load), hooks));
         },
-        onDecided() {
-          results.problems.push(...loads.flatMap((load) => load.problem() ?? []));
-          results.notes.push(...loads.flatMap((load) => load.note() ?? []));
-        },
       },
       results,
     );
+    results.problems.push(...loads.flatMap((load) => load.problem() ?? []));
+    results.notes.push(...loads.flatMap((load) => load.note() ?? []));
   } finally {
     drill.close();
   }

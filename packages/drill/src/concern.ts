@@ -34,6 +34,7 @@ export const SEVERITIES = {
   "stale-on-isolated-node": "warning",
   "stuck-on-frozen-node": "warning",
   "calls-hang-on-frozen-node": "warning",
+  "writes-lost-on-frozen-node": "warning",
   "write-without-lock": "warning",
   "write-repeated": "warning",
   exited: "warning",

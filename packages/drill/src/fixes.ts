@@ -166,6 +166,13 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
   },
   "stuck-on-frozen-node": FROZEN_NODE_FIX,
   "calls-hang-on-frozen-node": FROZEN_NODE_FIX,
+  "writes-lost-on-frozen-node": {
+    impact:
+      "One unresponsive node costs the program many writes, although the cluster still works.",
+    general:
+      "Stop using a node after a call to it has timed out, and send the write to another node if repeating it is safe.",
+    protocol: "Try the node again only after it has answered a health check.",
+  },
   "write-without-lock": {
     impact: "A former holder of the lock can overwrite the work of the current one.",
     general:

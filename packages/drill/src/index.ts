@@ -25,3 +25,4 @@ export { createLiveFindings } from "./live.ts";
 export { busyLoopPauseUsMax } from "./loops.ts";
 export { exitDefect } from "./process.ts";
 export type { WatchedRange } from "./watches.ts";
+export { findWriteShortfall, type WriteSample, type WriteShortfall } from "./write-rate.ts";

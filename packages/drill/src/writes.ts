@@ -3,11 +3,13 @@ import { dropOldest, type ClientEventOf } from "@raftarium/observer";
 import { SECOND_US, formatUsAsSeconds, type Defect, type Moment } from "./concern.ts";
 import { rangeContainsKey, keyText, rangesOverlap, parentKeyPatternOf, rangeText } from "./keys.ts";
 import type { KeyRegistration } from "./lease-records.ts";
+import type { WriteSample } from "./write-rate.ts";
 
 type Write = ClientEventOf<"write">;
 
 const DIGESTS_MAX = 512;
 const PATTERNS_MAX = 256;
+const TIMES_MAX = 4096;
 /** An identical request counts as a retry if it follows the lost response within this time. */
 const RETRY_US_MAX = 30 * SECOND_US;
 /**
@@ -28,6 +30,7 @@ export class WriteTracker {
   transactionAtUs = -Infinity;
   /** The time of the last write whose response was lost. */
   lostAtUs = -Infinity;
+  readonly #timesUs: number[] = [];
   readonly #digests = new Set<string>();
   /** For each pattern of written keys, the locks that the client held at every such write. */
   readonly #guards = new Map<string, ReadonlySet<string>>();
@@ -43,6 +46,7 @@ export class WriteTracker {
   /** @param registrations the client's leased keys before this write. */
   wrote(write: Write, registrations: readonly KeyRegistration[], now: Moment): void {
     this.writeCount += 1;
+    if (this.#timesUs.push(now.atUs) > TIMES_MAX) this.#timesUs.shift();
     // Writes to leased keys register the client or acquire a lock, and are safe to repeat.
     const isData =
       write.changes.length > 0 &&
@@ -71,6 +75,13 @@ export class WriteTracker {
   /** Records that writes or lease calls were not reported. */
   gap(now: Moment): void {
     this.#gapAtUs = now.atUs;
+  }
+
+  /** Returns the writes of a period, or null if some of them are not known. */
+  sample(fromUs: number, toUs: number): WriteSample | null {
+    const timesUs = this.#timesUs.filter((atUs) => atUs >= fromUs && atUs < toUs);
+    if (this.#gapAtUs >= fromUs || timesUs.length === TIMES_MAX) return null;
+    return { durationUs: toUs - fromUs, timesUs };
   }
 
   advance(now: Moment): void {

@@ -17,19 +17,22 @@ const READER = `
   }, 1000);`;
 
 test.each([
-  [600_000, /its node freezes .* \(allowed\) the program's calls kept waiting/],
-  [3000, /its node freezes .* ok\b/],
-])("a strict drill of a program whose reads time out after %i ms passes", async (ms, row) => {
-  const options = [
-    "--strict",
-    "--only",
-    "frozen-node",
-    "--recording",
-    join(tmpdir(), "run.jsonl.gz"),
-  ];
-  const program = [process.execPath, "--eval", READER, String(ms)];
-  const drill = startChildProcess(process.execPath, [MAIN, ...options, "--", ...program]);
-  onTestFinished(() => stopChildProcess(drill));
-  expect(await drill.ended, drill.output()).toBe(0);
-  expect(drill.output()).toMatch(row);
-});
+  [600_000, 1, /its node freezes .* the program's calls kept waiting/],
+  [3000, 0, /its node freezes .* ok\b/],
+])(
+  "a strict drill of a program whose reads time out after %i ms exits with %i",
+  async (ms, exitCode, row) => {
+    const options = [
+      "--strict",
+      "--only",
+      "frozen-node",
+      "--recording",
+      join(tmpdir(), "run.jsonl.gz"),
+    ];
+    const program = [process.execPath, "--eval", READER, String(ms)];
+    const drill = startChildProcess(process.execPath, [MAIN, ...options, "--", ...program]);
+    onTestFinished(() => stopChildProcess(drill));
+    expect(await drill.ended, drill.output()).toBe(exitCode);
+    expect(drill.output()).toMatch(row);
+  },
+);

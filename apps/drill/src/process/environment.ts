@@ -8,6 +8,9 @@ import type { UserCredentials } from "../scenarios/scenario.ts";
 
 const EXECUTABLE = "an executable";
 const MISSING = "no such file";
+/** Matches the variables with which our client and etcdctl find a cluster and log in to it. */
+const CLUSTER_VARIABLE =
+  /^(?:RAFTARIUM|ETCDCTL)_(?:ENDPOINTS?|DISCOVERY_SRV(?:_NAME)?|USER|PASSWORD|AUTH_JWT_TOKEN|CACERT|CERT|KEY)$/;
 
 /** The addresses and credentials with which a command uses the cluster. */
 export interface ClusterAccess {
@@ -25,7 +28,10 @@ export function environmentFor(
   inherited: NodeJS.ProcessEnv = process.env,
 ): NodeJS.ProcessEnv {
   // The operator key would give the program permissions that it does not have in production.
-  const { [OPERATOR_VARIABLE]: _, ...env } = inherited;
+  // The others describe the user's own cluster, and could take precedence over the drill's.
+  const isKept = (name: string): boolean =>
+    name !== OPERATOR_VARIABLE && !CLUSTER_VARIABLE.test(name);
+  const env = Object.fromEntries(Object.entries(inherited).filter(([name]) => isKept(name)));
   return {
     // Python buffers output to a pipe, which would give its lines the wrong timestamps.
     PYTHONUNBUFFERED: "1",

@@ -159,10 +159,16 @@ test("a --load command that succeeds only once gets a note when most of its runs
   expect([load.problem(), working.note()]).toEqual([null, null]);
 });
 
-test("a command's environment has the endpoints, no operator key and no proxy for loopback", () => {
+test("a command's environment has the endpoints, nothing of another cluster, and no proxy for loopback", () => {
   const endpoints = ["127.0.0.1:1", "127.0.0.1:2"];
+  const removed = [
+    OPERATOR_VARIABLE,
+    "RAFTARIUM_ENDPOINTS",
+    "RAFTARIUM_USER",
+    "ETCDCTL_DISCOVERY_SRV",
+  ];
   const inherited = {
-    [OPERATOR_VARIABLE]: "key",
+    ...Object.fromEntries(removed.map((name) => [name, "other"])),
     ETCD_ENDPOINTS: "other",
     HTTPS_PROXY: "p",
     NO_PROXY: "a",
@@ -173,7 +179,7 @@ test("a command's environment has the endpoints, no operator key and no proxy fo
     ETCDCTL_ENDPOINTS: "127.0.0.1:1,127.0.0.1:2",
     no_proxy: "a,127.0.0.1",
   });
-  expect(env).not.toHaveProperty(OPERATOR_VARIABLE);
+  for (const name of removed) expect(env).not.toHaveProperty(name);
   expect(expandPlaceholders("--a={endpoints} --b={urls}", { endpoints })).toBe(
     "--a=127.0.0.1:1,127.0.0.1:2 --b=http://127.0.0.1:1,http://127.0.0.1:2",
   );

@@ -10,7 +10,7 @@ export interface ReportedLine {
 }
 
 export interface ReportedFinding extends Omit<DrillFinding, "atUs"> {
-  /** True if `--allow` or its scenario accepts the finding, so that it does not fail the drill. */
+  /** True if `--allow` accepts the finding, so that it does not fail the drill. */
   readonly allowed: boolean;
   readonly scenario: string;
   /** The 1-based number of the scenario's repetition. */

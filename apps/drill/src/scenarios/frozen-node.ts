@@ -1,6 +1,7 @@
-/** The scenario in which a node stops responding, and the check of the calls that waited for it. */
+/** The scenario in which a node stops responding, and the checks of the calls that went to it. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { SECOND_US, formatUsAsSeconds, type ClientModel } from "@raftarium/drill";
+import { SECOND_US, findWriteShortfall, formatUsAsSeconds } from "@raftarium/drill";
+import type { ClientModel, WriteSample, WriteShortfall } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { RESUME_US, requireActivity, requireNodes, usedNodeIds } from "./cluster-failures.ts";
 import type { ScenarioRun, ScenarioScript } from "./run.ts";
@@ -13,6 +14,8 @@ const KEEPALIVE_US = 30 * SECOND_US;
 const FIRST_CALL_US_MAX = 10 * SECOND_US;
 /** Fewer calls may be waiting by coincidence. */
 const BACKLOG_MIN = 3;
+/** The rate of writes is measured over this time. */
+const SAMPLE_US = 10 * SECOND_US;
 const CALLS_HANG = "calls-hang-on-frozen-node";
 
 export const FROZEN_NODE_SCENARIO: ScenarioScript = {
@@ -29,6 +32,10 @@ export const FROZEN_NODE_SCENARIO: ScenarioScript = {
 
 async function freeze(run: ScenarioRun, nodeId: number): Promise<void> {
   const callers = run.models.filter((each) => each.isPoller || each.requests.isRegular(nowUs()));
+  // A longer freeze could cost the program a lease, which other scenarios test.
+  const isExtendable = (): boolean =>
+    run.models.every(({ leases }) => leases.leases().length === 0);
+  const steady = isExtendable() ? await sampleSteadyWrites(run) : new Map();
   run.beginFault();
   await run.cluster.pause(nodeId);
   const pausedUs = nowUs();
@@ -37,14 +44,17 @@ async function freeze(run: ScenarioRun, nodeId: number): Promise<void> {
   await run.probe();
   await run.settle(() => run.has("stuck-on-frozen-node"), run.recoveryUs + RESUME_US);
   const checksCalls = callers.length > 0 && !run.isDecided;
-  // A longer freeze could cost the program a lease, which other scenarios test.
-  if (checksCalls && run.models.every(({ leases }) => leases.leases().length === 0)) {
+  if (checksCalls && isExtendable()) {
     const leftUs = Math.min(KEEPALIVE_US, pausedUs + KEEPALIVE_US + SECOND_US - nowUs());
     // A program that exits only now has given up on a call that hung.
     await run.hold("waiting for the program to leave the frozen node", leftUs, CALLS_HANG);
   }
   const frozenUs = nowUs() - pausedUs;
   const limits = new Map(callers.map((model) => [model, backlogLimit(model, nodeId, frozenUs)]));
+  // A keepalive may have moved the calls only just now, so a shortfall must last beyond it.
+  if (!run.isDecided && findShortfall(steady) !== null)
+    await run.hold("counting the program's writes", SAMPLE_US, CALLS_HANG);
+  const shortfall = findShortfall(steady);
   await run.cluster.resume(nodeId).catch((error: unknown) => {
     // The node reads its backlog before it confirms its settings, which are resent anyway.
     if (ConnectError.from(error).code !== Code.DeadlineExceeded) throw error;
@@ -52,6 +62,45 @@ async function freeze(run: ScenarioRun, nodeId: number): Promise<void> {
   await run.recover();
   if (checksCalls && !run.isDecided)
     await checkBacklog(run, { nodeId, pausedUs, frozenUs, limits });
+  if (shortfall === null || run.isDecided) return;
+  const { expectedCount, completedCount } = shortfall;
+  run.report({
+    kind: "writes-lost-on-frozen-node",
+    summary: `the program completed ${Math.round((100 * completedCount) / expectedCount)}% of its usual writes while node ${nodeId} was frozen`,
+    evidence: [
+      `Node ${nodeId} had not responded for ${formatUsAsSeconds(frozenUs)}, while the other nodes had a leader.`,
+      `In the next ${formatUsAsSeconds(SAMPLE_US)}, the program completed ${completedCount} writes instead of about ${expectedCount}.`,
+    ],
+    atUs: pausedUs,
+    waitedUs: frozenUs,
+  });
+}
+
+/** The writes of each process before the freeze, or null if the nodes did not report all of them. */
+type SteadyWrites = ReadonlyMap<ClientModel, WriteSample | null>;
+
+const sampleLatestWrites = ({ writes }: ClientModel): WriteSample | null =>
+  writes.sample(nowUs() - SAMPLE_US, nowUs());
+
+/** Measures the processes that write regularly. An earlier period could include another fault. */
+async function sampleSteadyWrites(run: ScenarioRun): Promise<SteadyWrites> {
+  const writers = run.models.filter(({ polls }) =>
+    polls.some(({ kind, isExpected }) => kind === "write" && isExpected),
+  );
+  if (writers.length > 0) await run.hold("measuring the program's rate of writes", SAMPLE_US);
+  const steady = new Map(writers.map((model) => [model, sampleLatestWrites(model)]));
+  if ([...steady.values()].includes(null))
+    run.remark = "the program writes too fast to tell whether it loses writes at the frozen node";
+  return steady;
+}
+
+function findShortfall(steady: SteadyWrites): WriteShortfall | null {
+  return findWriteShortfall(
+    [...steady].flatMap(([model, before]) => {
+      const latest = sampleLatestWrites(model);
+      return before && latest ? [[before, latest] as const] : [];
+    }),
+  );
 }
 
 interface Freeze {

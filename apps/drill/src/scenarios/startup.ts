@@ -115,12 +115,13 @@ async function learn(
     const quietUs = models.some(({ hasStreams }) => hasStreams) ? QUIET_US : POLLER_QUIET_US;
     const isSteady =
       clockUs - changedUs >= quietUs &&
-      (isLate || models.length >= program.rootPids().length) &&
       models.some((model) => model.needsCluster(atUs)) &&
       !models.some(({ polls }) => polls.some((poll) => poll.isEmerging(atUs))) &&
       !models.some((model) => awaitsRenewal(model, atUs));
-    if (isSteady || clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX) {
-      const connectedCount = subject.connectedInstanceCount();
+    const isOverdue = clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX;
+    const connectedCount = subject.connectedInstanceCount();
+    const hasAllInstances = (connectedCount ?? models.length) >= program.rootPids().length;
+    if ((isSteady || isOverdue) && (hasAllInstances || isLate)) {
       return { state: "steady", profile: usageProfileOf(models), connectedCount };
     }
     progress("learning the program's watches, leases and locks");
