@@ -50,9 +50,10 @@ export function verdictOf(runs: readonly Run[], hasFailed = false): Verdict {
   return explainInconclusive(runs, hasFailed) === null ? "no violation" : "inconclusive";
 }
 
+const but = (reason: string): string => `no violation was found, but ${reason}`;
+
 /** Returns why runs without a violation do not pass, or null if they do. */
 export function explainInconclusive(runs: readonly Run[], hasFailed: boolean): string | null {
-  const but = (reason: string): string => `no violation was found, but ${reason}`;
   if (runs.some(({ skipped }) => skipped.length > 0))
     return but("part of the output could not be checked");
   if (!runs.some(({ isChecked }) => isChecked))

@@ -29,9 +29,11 @@ export function environmentFor(
 ): NodeJS.ProcessEnv {
   // The operator key would give the program permissions that it does not have in production.
   // The others describe the user's own cluster, and could take precedence over the drill's.
-  const isKept = (name: string): boolean =>
-    name !== OPERATOR_VARIABLE && !CLUSTER_VARIABLE.test(name);
-  const env = Object.fromEntries(Object.entries(inherited).filter(([name]) => isKept(name)));
+  const env = Object.fromEntries(
+    Object.entries(inherited).filter(
+      ([name]) => name !== OPERATOR_VARIABLE && !CLUSTER_VARIABLE.test(name),
+    ),
+  );
   return {
     // Python buffers output to a pipe, which would give its lines the wrong timestamps.
     PYTHONUNBUFFERED: "1",
