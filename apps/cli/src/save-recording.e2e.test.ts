@@ -1,6 +1,6 @@
 /** Tests `raft-client --recording FILE`. */
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
-import { mkdtempSync, readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -28,6 +28,15 @@ test("--recording saves the playground's recording byte for byte", async () => {
   const { exitCode, output } = await runCli(["--playground", url, "--recording", file]);
   expect([exitCode, output]).toEqual([EXIT_CODE.ok, expect.stringContaining(`${file} saved`)]);
   expect([...readFileSync(file)]).toEqual([0x1f, 0x8b, 7]);
+});
+
+test("a recording is private, also if it replaces a readable file", async () => {
+  const [fresh, replaced] = [join(directory, "fresh.gz"), join(directory, "replaced.gz")];
+  writeFileSync(replaced, "old", { mode: 0o644 });
+  for (const file of [fresh, replaced]) {
+    await runCli(["--playground", url, "--recording", file]);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+  }
 });
 
 test("--recording follows a redirect to another origin without the token", async () => {

@@ -1,11 +1,12 @@
 /** Saves a drill's recording, and serves it in the web UI so that the report's links open. */
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { basename, join } from "node:path";
 import type { ClientFinding } from "@raftarium/observer";
 import { RecordingError, openRecording, recordingFile } from "@raftarium/recording/file";
+import { TooLongError, readFileUpTo } from "@raftarium/system/bounded-files";
 import { UsageError } from "@raftarium/system/command-line";
+import { writePrivateFile } from "@raftarium/system/output-path";
 import type { WebUi } from "@raftarium/app-playground/gateway";
 import { listenOnLocalhost, type HttpListener } from "@raftarium/app-playground/http/localhost";
 import { checkOrigin } from "@raftarium/app-playground/http/origin-guard";
@@ -82,7 +83,7 @@ export function latestRecording(directory: string): string {
 export async function saveRecording(stream: ObservationStream, path: string): Promise<void> {
   await stream.caughtUp();
   const chunks = await stream.packed(stream.recordedCount());
-  await writeFile(path, await recordingFile(chunks, stream.begunUs));
+  writePrivateFile(path, await recordingFile(chunks, stream.begunUs));
 }
 
 export interface LoadedRecording {
@@ -93,10 +94,11 @@ export interface LoadedRecording {
 /** @throws UsageError if the file is unreadable or is no recording. */
 export async function loadRecording(path: string): Promise<LoadedRecording> {
   try {
-    const bytes = new Uint8Array(await readFile(path));
+    const bytes = new Uint8Array(readFileUpTo(path));
     return { bytes, begunUs: (await openRecording(bytes)).begunUs ?? 0 };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
+    if (error instanceof TooLongError) throw new UsageError(`cannot open ${path}: ${message}`);
     const got = code === "ENOENT" ? "no such file" : code === "EISDIR" ? "a directory" : message;
     const reason = `cannot open ${path}: expected a recording, got ${got}`;
     throw new UsageError(error instanceof RecordingError ? message : reason, { cause: error });

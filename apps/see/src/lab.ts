@@ -1,7 +1,8 @@
 /** Finds a solution of MIT's Raft lab, and prepares the Go overlay that instruments it. */
 import { execFile } from "node:child_process";
-import { readFile, readdir } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { basename, delimiter, join, relative } from "node:path";
+import { readFileUpTo } from "@raftarium/system/bounded-files";
 import { UnreadableInputError } from "./input.ts";
 
 /** Maps a name from Figure 2 of the Raft paper to its expression in the student's solution. */
@@ -56,6 +57,8 @@ const DAEMONS: Readonly<Record<string, RegExp>> = {
 };
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
+const SOURCE_BYTES_MAX = 4 * 1024 * 1024;
+
 async function goFilesIn(folder: string, pattern = /(?<!_test)\.go$/): Promise<readonly string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   return entries
@@ -63,14 +66,21 @@ async function goFilesIn(folder: string, pattern = /(?<!_test)\.go$/): Promise<r
     .map(({ name }) => join(folder, name));
 }
 
-async function readAll(files: readonly string[]): Promise<string> {
-  const texts = await Promise.all(files.map((file) => readFile(file, "utf8").catch(() => "")));
+/** Skips a file that is unreadable or too large to be source code. */
+function readAll(files: readonly string[]): string {
+  const texts = files.map((file) => {
+    try {
+      return readFileUpTo(file, SOURCE_BYTES_MAX).toString();
+    } catch {
+      return "";
+    }
+  });
   return texts.join("\n");
 }
 
 /** Returns the folders in which a later lab in the current folder may have its Raft package. */
 async function neighborFolders(): Promise<readonly string[]> {
-  const imported = RAFT_IMPORT.exec(await readAll(await goFilesIn(".", /\.go$/)))?.[1];
+  const imported = RAFT_IMPORT.exec(readAll(await goFilesIn(".", /\.go$/)))?.[1];
   if (imported === undefined) return [];
   const names = imported === "raft" ? ["raft"] : ["raft1", "raft"];
   return ["..", "../.."].flatMap((parent) => names.map((name) => join(parent, name)));
@@ -79,7 +89,7 @@ async function neighborFolders(): Promise<readonly string[]> {
 async function findPackage(): Promise<{ readonly folder: string; readonly source: string }> {
   for (const path of [...PACKAGE_FOLDERS, ...(await neighborFolders())]) {
     const folder = join(process.cwd(), path);
-    const source = await readAll(await goFilesIn(folder));
+    const source = readAll(await goFilesIn(folder));
     if (/^func Make\(/m.test(source) && source.includes('labrpc"')) return { folder, source };
   }
   throw new UnreadableInputError(

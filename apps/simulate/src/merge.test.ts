@@ -1,5 +1,5 @@
 /** Tests merging the results of shards with `--merge`. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROBES } from "@raftarium/simulator";
@@ -164,6 +164,14 @@ test.each([
 test("--merge names a file that it cannot read", async () => {
   expect(await main(["--merge", directory])).toBe(64);
   expect(stderr).toContain(`cannot merge ${directory}: expected a readable file`);
+});
+
+test("--merge refuses a file that is too large", async () => {
+  const file = join(directory, "large.json");
+  writeFileSync(file, "");
+  truncateSync(file, 129 * 1024 * 1024);
+  expect(await main(["--merge", file])).toBe(64);
+  expect(stderr).toContain(`cannot merge ${file}: expected at most 128 MiB`);
 });
 
 test("--merge reports the seeds that exceeded a budget", async () => {

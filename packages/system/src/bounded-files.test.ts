@@ -3,12 +3,25 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readCertificates, readSmallFile, limitStream } from "./bounded-files.ts";
+import {
+  readCertificates,
+  readFileStart,
+  readSmallFile,
+  readSmallText,
+  limitStream,
+} from "./bounded-files.ts";
 
 test("an endless device is rejected", ({ skip }) => {
   skip(process.platform === "win32", "Windows has no /dev/zero");
   expect(() => readSmallFile("/dev/zero")).toThrow("expected at most 256 KiB, got more");
   expect(() => readCertificates("/dev/zero")).toThrow("expected at most 4 MiB, got more");
+});
+
+test("a large file is named in the error of readSmallText, and its start can still be read", () => {
+  const file = join(mkdtempSync(join(tmpdir(), "raftarium-record-")), "founders");
+  writeFileSync(file, "ab".repeat(200_000));
+  expect(() => readSmallText(file)).toThrow(`cannot read ${file}: expected at most 256 KiB`);
+  expect(readFileStart(file, 3).toString()).toBe("aba");
 });
 
 test("readSmallFile reads an empty device and reports a missing file", () => {

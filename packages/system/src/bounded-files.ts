@@ -2,8 +2,8 @@
  * Reads user-specified files and streams with a size limit, because a path may name a huge file or
  * an endless device by mistake.
  */
-import { closeSync, openSync, readSync } from "node:fs";
-import { textOfFile } from "@raftarium/protocol/file-text";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { TEXT_BYTES_MAX, textOfFile } from "@raftarium/protocol/file-text";
 
 const CHUNK_BYTES = 64 * 1024;
 /**
@@ -31,15 +31,16 @@ export class TooLongError extends Error {
  *
  * @throws TooLongError if the file is larger, or a file system error if it is unreadable.
  */
-export function readFileUpTo(file: string, bytesMax: number): Buffer {
+export function readFileUpTo(file: string, bytesMax: number = TEXT_BYTES_MAX): Buffer {
   const descriptor = openSync(file, "r");
   try {
+    if (fstatSync(descriptor).size > bytesMax) throw new TooLongError(bytesMax);
     const chunks: Buffer[] = [];
+    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
     for (let length = 0; length <= bytesMax;) {
-      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
       const count = readSync(descriptor, chunk);
       if (count === 0) return Buffer.concat(chunks);
-      chunks.push(chunk.subarray(0, count));
+      chunks.push(Buffer.copyBytesFrom(chunk, 0, count));
       length += count;
     }
     throw new TooLongError(bytesMax);
@@ -48,9 +49,30 @@ export function readFileUpTo(file: string, bytesMax: number): Buffer {
   }
 }
 
+/** Returns the first `length` bytes of a regular file, or all of a shorter one. */
+export function readFileStart(file: string, length: number): Buffer {
+  const descriptor = openSync(file, "r");
+  try {
+    const start = Buffer.alloc(length);
+    return start.subarray(0, readSync(descriptor, start));
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 /** Reads a configuration, key or token file. Throws the same errors as `readFileUpTo`. */
 export function readSmallFile(file: string): Buffer {
   return readFileUpTo(file, SMALL_BYTES_MAX);
+}
+
+/** Reads a small file that Raftarium wrote, such as a record in a data directory. Errors name it. */
+export function readSmallText(file: string): string {
+  try {
+    return readSmallFile(file).toString();
+  } catch (cause) {
+    if (!(cause instanceof TooLongError)) throw cause;
+    throw new Error(`cannot read ${file}: ${cause.message}; restore that file`, { cause });
+  }
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Finds the live process that owns a PID file. */
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
+import { readSmallText } from "./bounded-files.ts";
 import { readProcess, processStartMs } from "./process-table.ts";
 
 /**
@@ -16,7 +17,7 @@ export async function readPidFileOwner(file: string): Promise<number | null> {
   let pid: number;
   let writtenMs: number;
   try {
-    pid = Number(readFileSync(file, "utf8"));
+    pid = Number(readSmallText(file));
     writtenMs = statSync(file).mtimeMs;
   } catch {
     return null;

@@ -3,6 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import module, { type LoadHookSync, type ResolveHookSync } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
+const MODULE_BYTES_MAX = 128 * 1024 * 1024;
 const TYPESCRIPT_URL = /^file:[^?]*\.m?ts(\?|$)/;
 /** Matches `import` and `export` statements, except those that type stripping removes. */
 const ES_MODULE_SYNTAX = /^\s*(?:import|export)(?!\s+(?:type|interface)\b)[\s{*"']/m;
@@ -24,6 +25,8 @@ export async function importUserModule(
     const found = stats === undefined ? "no such file" : "a directory";
     throw new Error(`expected a module at ${file}, found ${found}`);
   }
+  if (stats.size > MODULE_BYTES_MAX)
+    throw new Error(`expected a module of at most 128 MiB at ${file}, found a larger file`);
   const url = `${pathToFileURL(file).href}${instance === 0 ? "" : `?instance=${instance}`}`;
   // Node.js has synchronous hooks since 22.15.
   const hooks = "registerHooks" in module ? module.registerHooks({ resolve, load }) : null;

@@ -3,7 +3,7 @@
  * Running nodes provide a state dump, and the files of all nodes are read from their data
  * directories.
  */
-import { readdir, readFile } from "node:fs/promises";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -33,6 +33,8 @@ export interface ClusterCopyOptions {
 const MB = 1_000_000;
 /** The size limit for a copy, because the browser must hold and simulate all of it. */
 const BYTES_MAX = 50 * MB;
+/** A file may be larger than `BYTES_MAX`, because its preallocated zeros do not count. */
+const FILE_BYTES_MAX = 4 * BYTES_MAX;
 /**
  * How long to retry copying the cluster. Retries are needed because requests sent before the freeze
  * can still change its state for a while.
@@ -122,9 +124,7 @@ async function copyNodes(
     const files = await readFiles(directory);
     if (files === null) return null;
     bytes += files.reduce((sum, { data }) => sum + data.length, 0);
-    if (bytes > BYTES_MAX) {
-      throw copyError(`expected at most ${BYTES_MAX / MB} MB on the nodes' disks, found more`);
-    }
+    if (bytes > BYTES_MAX) throw tooLargeError();
     nodes.push({
       nodeId: BigInt(nodeId),
       incarnation: BigInt(incarnation),
@@ -137,6 +137,9 @@ async function copyNodes(
   return nodes;
 }
 
+const tooLargeError = (): Error =>
+  copyError(`expected at most ${BYTES_MAX / MB} MB on the nodes' disks, found more`);
+
 interface FileCopy {
   readonly path: string;
   readonly size: bigint;
@@ -148,7 +151,9 @@ async function readFiles(directory: string): Promise<FileCopy[] | null> {
   // A missing data directory counts as empty.
   const names = await readdir(directory).catch(() => []);
   for (const path of names.filter((each) => STORAGE_FILE.test(each)).toSorted()) {
-    const all = await readFile(join(directory, path)).catch(() => null);
+    const file = join(directory, path);
+    if (((await stat(file).catch(() => null))?.size ?? 0) > FILE_BYTES_MAX) throw tooLargeError();
+    const all = await readFile(file).catch(() => null);
     if (all === null) return null;
     // WAL segments are preallocated, so trim the trailing zeros.
     const end = all.findLastIndex((byte) => byte !== 0) + 1;

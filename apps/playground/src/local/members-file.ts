@@ -2,8 +2,9 @@
  * Reads and writes members.json, which preserves the nodes' ids and addresses across restarts of
  * the playground.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { readSmallText } from "@raftarium/system/bounded-files";
 
 export interface NodeAddress {
   readonly id: number;
@@ -29,7 +30,7 @@ const FILE = "members.json";
 export function readMembers(directory: string): StoredMembership | null {
   const file = join(directory, FILE);
   if (!existsSync(file)) return null;
-  const members = parse(readFileSync(file, "utf8"));
+  const members = parse(readSmallText(file));
   if (members !== null) return members;
   throw new Error(
     `cannot use ${directory}: expected ${FILE} as the playground wrote it, but it is malformed; ` +

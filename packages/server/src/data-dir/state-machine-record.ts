@@ -1,7 +1,7 @@
 /** Records which state machine a data directory belongs to, and refuses to run another one on it. */
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { canShareState, type MachineIdentity } from "@raftarium/node";
+import { readSmallText } from "@raftarium/system/bounded-files";
 import type { NodeConfig } from "../config/load.ts";
 import { damagedFileError, exists, writeDurably } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
@@ -94,7 +94,7 @@ function adviceFor(owner: MachineIdentity): string {
 /** Returns the recorded state machine, or null if the file is missing. */
 function readRecord(file: string): MachineIdentity | null {
   if (!exists(file)) return null;
-  const text = readFileSync(file, "utf8").trim();
+  const text = readSmallText(file).trim();
   if (RECORD.test(text)) return text.replace(SWITCHED, "").replace(/^custom:$/, "custom");
   throw damagedFileError(file, text, "kv, custom or custom:NAME", "write the correct line into it");
 }

@@ -2,11 +2,11 @@
  * Reads a pod's StatefulSet from the Kubernetes API server, to learn whether the pod was scaled
  * down.
  */
-import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
 import { createIdentityCheck } from "@raftarium/grpc/tls";
 import type { StatefulSet } from "@raftarium/services/kubernetes";
+import { readCertificates } from "@raftarium/system/bounded-files";
 
 export interface ApiServer {
   readonly host: string;
@@ -28,7 +28,8 @@ export function inClusterApiServer({
 /** Resolves to the StatefulSet, or to null if it does not exist. Rejects if the request fails. */
 export function readStatefulSet(server: ApiServer, name: string): Promise<StatefulSet | null> {
   // Read the files for each request, because Kubernetes rotates the token.
-  const read = (file: string): string => readFileSync(join(server.account, file), "utf8").trim();
+  const read = (file: string): string =>
+    readCertificates(join(server.account, file)).toString().trim();
   return new Promise((resolve, reject) => {
     const path = `/apis/apps/v1/namespaces/${read("namespace")}/statefulsets/${name}`;
     const fail = (found: string): void =>

@@ -41,9 +41,10 @@ function Autopilot() {
 /** Reads a file of actions, with code that is loaded on first use. */
 async function readActions(file: File): Promise<ActionFile> {
   const { readActionFile } = await import("@raftarium/faults/action-file");
-  const { textOfFile } = await import("@raftarium/protocol/file-text");
+  const { TEXT_BYTES_MAX, textOfFile } = await import("@raftarium/protocol/file-text");
   try {
-    return readActionFile(textOfFile(new Uint8Array(await file.arrayBuffer())));
+    const start = await file.slice(0, TEXT_BYTES_MAX + 1).arrayBuffer();
+    return readActionFile(textOfFile(new Uint8Array(start)));
   } catch (error) {
     throw new Error(`Cannot read ${file.name}: ${(error as Error).message}`, { cause: error });
   }
