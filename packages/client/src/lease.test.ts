@@ -4,7 +4,7 @@ import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protoco
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Endpoint } from "./calls.ts";
 import { createRaftClient, type RaftClient } from "./client.ts";
-import { holdLease, lock } from "./lease.ts";
+import { campaign, holdLease, lock } from "./lease.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -86,6 +86,27 @@ test.each([
     expect(await lock(client, new Uint8Array(), { timeoutMs: 1 })).toMatchObject({ outcome });
   },
 );
+
+test.each([
+  ["lock", (client: RaftClient) => lock(client, "job")],
+  ["campaign", (client: RaftClient) => campaign(client, "job", "me")],
+])("the holder of a %s loses it at the first renewal after its key is deleted", async (_, take) => {
+  const value = { ID: 1n, TTL: 3n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
+  let readOutcome = "ok";
+  const call = async ({ localName }: { localName: string }) => ({
+    outcome: localName === "range" ? readOutcome : "ok",
+    value,
+  });
+  const held = await take({ call } as unknown as RaftClient);
+  await vi.advanceTimersByTimeAsync(5500);
+  // A failed read says nothing about the key.
+  [value.kvs, readOutcome] = [[], "failed"];
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(held).toMatchObject({ value: { lost: { aborted: false } } });
+  readOutcome = "ok";
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(held).toMatchObject({ value: { lost: { reason: { message: "its key was deleted" } } } });
+});
 
 test("a held lock reports the key and the create revision that a fenced write compares", async () => {
   const key = Uint8Array.of(1, 2);

@@ -1,7 +1,9 @@
 /** Tests strings in requests, and the rejection of malformed requests. */
+import { create } from "@bufbuild/protobuf";
 import { createRouterTransport } from "@connectrpc/connect";
 import { bytesOf } from "@raftarium/bytes";
 import { KV } from "@raftarium/protocol/etcd";
+import { KeyValueSchema } from "@raftarium/protocol/mvcc";
 import { expect, test, vi } from "vitest";
 import { createRaftClient, type RaftClient } from "./client.ts";
 import { campaign, holdLease, lock } from "./lease.ts";
@@ -30,6 +32,17 @@ test("strings are sent as UTF-8 at any depth, and a number may stand for a bigin
   });
 });
 
+const RECEIVED = create(KeyValueSchema, { key: bytesOf("a"), modRevision: 3n, lease: 7n });
+
+test("a received message can be passed back in a request of another type", async () => {
+  const { client, txn } = connect();
+  const value = untyped({ ...RECEIVED, value: "new", comment: undefined });
+  await client.txn({ success: [{ request: { case: "requestPut", value } }] });
+  expect(txn.mock.calls[0]![0]).toMatchObject({
+    success: [{ request: { value: { key: bytesOf("a"), value: bytesOf("new"), lease: 7n } } }],
+  });
+});
+
 test.each<[string, (client: RaftClient) => Promise<unknown>]>([
   ["PutRequest: expected an object", ({ put }) => put(untyped("key"))],
   ["PutRequest.value: expected a string", ({ put }) => put({ key: "a", value: untyped(5) })],
@@ -47,6 +60,15 @@ test.each<[string, (client: RaftClient) => Promise<unknown>]>([
     "success[0].request: expected { case",
     ({ txn }) => txn(untyped({ success: [{ request: { case: "put" } }] })),
   ],
+  [
+    "only the fields compare, success, failure, got compares",
+    ({ txn }) => txn(untyped({ compares: [] })),
+  ],
+  [
+    "compare[0]: expected only the fields",
+    ({ txn }) => txn(untyped({ compare: [{ range_end: "b" }] })),
+  ],
+  ["got leaseId", ({ put }) => put(untyped({ ...RECEIVED, leaseId: 7n }))],
   ["name: expected a string", (client) => lock(client, untyped(undefined))],
   ["value: expected a string", (client) => campaign(client, "job", untyped(1))],
   [
@@ -65,6 +87,7 @@ test.each<[string, (client: RaftClient) => Promise<unknown>]>([
 
 test.each([
   ["key", {}],
+  ["watch", { key: "a", prefix: true }],
   ["rangeEnd", { key: "a", rangeEnd: true }],
   ["fromRevision", { key: "a", fromRevision: Number.NaN }],
 ])("a watch with a malformed %s throws instead of retrying", async (field, options) => {

@@ -19,10 +19,12 @@ export type RequestOf<I extends DescMessage> =
 type Fields = Record<string, unknown>;
 
 class InvalidRequestError extends TypeError {
-  constructor(path: string, expected: string, found: unknown) {
+  constructor(path: string, expected: string, found: unknown, description?: string) {
     // A string or an object may hold a secret, so the message has only its type.
     const isShown = ["number", "bigint", "boolean"].includes(typeof found) || found === null;
-    super(`${path}: expected ${expected}, got ${isShown ? String(found) : typeof found}`);
+    super(
+      `${path}: expected ${expected}, got ${description ?? (isShown ? String(found) : typeof found)}`,
+    );
   }
 }
 
@@ -55,7 +57,7 @@ export function toInteger(value: unknown, path: string): bigint {
 }
 
 /**
- * Returns a copy that protobuf-es can encode. Like protobuf-es, it ignores unknown properties.
+ * Returns a copy that protobuf-es can encode.
  *
  * @throws InvalidRequestError
  */
@@ -77,7 +79,38 @@ export function toMessage<I extends DescMessage>(
     else if (!Array.isArray(value)) throw new InvalidRequestError(at, "an array", value);
     else message[localName] = value.map((item, index) => toValue(member, item, `${at}[${index}]`));
   }
+  rejectUnknownFields(schema, fields, path);
   return message as MessageInitShape<I>;
+}
+
+/**
+ * Dropping a misspelled field, such as `compares`, would change the request's meaning.
+ *
+ * @throws InvalidRequestError
+ */
+export function rejectUnknownFields(
+  schema: DescMessage,
+  given: object,
+  path: string,
+  names: readonly string[] = namesOf(schema),
+): void {
+  for (const [name, value] of Object.entries(withoutReceivedFields(schema, given as Fields))) {
+    if (value !== undefined && !names.includes(name))
+      throw new InvalidRequestError(path, `only the fields ${names.join(", ")}`, value, name);
+  }
+}
+
+const namesOf = ({ members }: DescMessage): string[] => members.map(({ localName }) => localName);
+
+/** A received message may serve as a request of another type, as in `put({ ...kv, value })`. */
+function withoutReceivedFields({ file }: DescMessage, fields: Fields): Fields {
+  if (fields["$typeName"] === undefined) return fields;
+  const received = [file, ...file.dependencies]
+    .flatMap(({ messages }) => messages)
+    .find(({ typeName }) => typeName === fields["$typeName"]);
+  if (received === undefined) return {};
+  const names = ["$typeName", "$unknown", ...namesOf(received)];
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
 }
 
 function toOneof({ localName, fields }: DescOneof, parent: Fields, path: string): unknown {

@@ -35,6 +35,8 @@ export interface GrantedLease<S extends Signal = Signal> {
   readonly id: bigint;
   /** Aborted when the lease may have ended. */
   readonly lost: S;
+  /** Aborts `lost` with this reason, which ends the renewals. */
+  readonly abandon: (reason: string) => void;
   readonly revoke: (settings?: CallSettings) => Coroutine<Outcome<void>>;
 }
 
@@ -60,6 +62,7 @@ export function* grantLease<S extends Signal>(
   const value: GrantedLease<S> = {
     id,
     lost: lostController.signal,
+    abandon: (reason) => lostController.abort(reason),
     *revoke(settings) {
       lostController.abort("the lease was revoked");
       const revoked = yield* call(leaseRevoke, { ID: id }, "repeatable", settings);
