@@ -1,9 +1,10 @@
-/** Tests that `raft-client` uses, refuses or warns about each argument. */
+/** Tests that `raft-client` uses or refuses each argument. */
 import { expect, test } from "vitest";
+import { runCli } from "./testing/run.ts";
 import { startFakeNodeCli, utf8Bytes } from "./testing/serve.ts";
 
 /** Runs a command against a node that accepts every request, and also returns those requests. */
-async function run(line: string, input = "", inputTerminal = false) {
+async function run(line: string, input: string | Uint8Array = "", inputTerminal = false) {
   const requests: unknown[] = [];
   const accept = (call: { request: unknown }, done: (error: null, response: object) => void) => {
     requests.push(call.request);
@@ -23,6 +24,9 @@ test.each([
   "del --prefix a c",
   "del --prefix --from-key a",
   "get --prefix a c",
+  "del apple date",
+  "del a --range",
+  "get a --count-only --keys-only",
 ])("%s exits with 64 and sends nothing, also in a transaction", async (line) => {
   expect(await run(line)).toMatchObject({ exitCode: 64, requests: [] });
   expect(await run("txn", `\n${line}`)).toMatchObject({ exitCode: 64, requests: [] });
@@ -35,6 +39,8 @@ test.each([
   ["watch a b c", "got 3 arguments"],
   ["put a 1 --value 2", "a value or --value"],
   ["put a --ignore-value --value 2", "no value together with --ignore-value"],
+  ["put a \uFFFD", "expected UTF-8 in argument"],
+  ["del m\uFFFDller", "expected UTF-8 in argument"],
 ])("%s is refused", async (line, text) => {
   expect(await run(line)).toMatchObject({
     exitCode: 64,
@@ -65,26 +71,48 @@ test("put prompts at a terminal only if it reads the value there", async () => {
 });
 
 test.each([
-  ["put a", "standard input is empty"],
-  ["put a \uFFFD", "the value contains U+FFFD"],
-  ["--action add --key a --value \uFFFD", "the value contains U+FFFD"],
-  ["put \uFFFD 1", "the key contains U+FFFD"],
-  ["del my key", "deleting all keys from 'my' up to 'key'"],
-  ["get a --rev 1 --rev 2", "--rev is repeated"],
-  ["get a --count-only --keys-only", "--keys-only is ignored"],
-  ["get a --recording run.gz", "--recording is ignored"],
-  ["get a --action delete", "--action is ignored"],
-  ["get a --user u:p --auth-jwt-token t", "--user is ignored"],
-  ["--action delete --key a --value 1", "--value is ignored"],
-  ["txn --then=get\ta\t--count-only", "txn prints the results"],
-])("%s runs with one warning", async (line, text) => {
+  ["put a", "put a ''"],
+  ["del apple date", "del apple"],
+  ["del apple date", "del --range apple date"],
+  ["get a --rev 1 --rev=2", "get a --rev=2"],
+  ["get a --count-only --keys-only --limit 3", "get a --count-only"],
+  ["get a --recording run.gz", "get a"],
+  ["get a --action delete", "get a"],
+  ["get a --user u:p --auth-jwt-token secret", "get a --auth-jwt-token TOKEN"],
+  ["--action delete --key a --value 1", "--action delete --key a"],
+  ["wipe 1", "--playground URL wipe 1"],
+  ["lock nightly ./job.sh --version 1.2", "lock nightly -- ./job.sh --version 1.2"],
+  ["lock --ttl 5 n job --output json", "lock --ttl 5 n -- job --output json"],
+  ["lock n git log -- path", "lock n -- git log -- path"],
+])("%s is refused with the suggestion %s", async (line, meant) => {
   const { exitCode, stderr, requests } = await run(line);
-  expect([exitCode, requests.length]).toEqual([0, 1]);
-  expect(stderr.match(/^warning: .*/gm)).toEqual([expect.stringContaining(text)]);
+  expect([exitCode, requests]).toEqual([64, []]);
+  const suggestions = stderr.replaceAll(/ --endpoints \S+/g, "").split("\n");
+  expect(suggestions).toContain(`Run: raft-client ${meant}`);
+});
+
+test("a command for nodes refuses --playground, also if the environment has endpoints", async () => {
+  const env = { RAFTARIUM_ENDPOINTS: "127.0.0.1:1" };
+  expect(await runCli(["--playground", "http://127.0.0.1:1", "del", "a"], { env })).toMatchObject({
+    exitCode: 64,
+    stderr: expect.stringContaining("Run: raft-client --endpoints HOST:PORT del a\n"),
+  });
+});
+
+test.each([
+  ["\nput name caf\xe9", "expected UTF-8"],
+  ["\nput a 1\n\n\nput b 2", "nothing after the third empty line"],
+])("txn refuses the input %j", async (input, text) => {
+  expect(await run("txn", Buffer.from(input, "latin1"))).toMatchObject({
+    exitCode: 64,
+    stderr: expect.stringContaining(text),
+    requests: [],
+  });
 });
 
 test.each([
   "del a c --range",
+  "txn --then=del\ta\tc\t--range",
   "--action add --key a --value 1",
   "put a --value=",
   "txn --if mod(a)=1 --if mod(b)=1",

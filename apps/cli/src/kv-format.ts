@@ -1,6 +1,7 @@
 /** Formats the responses of the KV service as text and as JSON. */
 import type { MessageShape } from "@bufbuild/protobuf";
 import type { KV } from "@raftarium/protocol/etcd";
+import type { DeleteRangeResponse, PutResponse } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { formatLeaseId, jsonField, type BytesFormatter } from "./text.ts";
 
@@ -27,4 +28,15 @@ export function keyValueJson(kv: KeyValue): object {
 
 export function keyValueText({ key, value }: KeyValue, format: BytesFormatter): string {
   return `${format(key)}=${format(value)}`;
+}
+
+export function putText({ prevKv }: PutResponse, format: BytesFormatter): string {
+  return prevKv === undefined ? "OK" : `OK, was ${format(prevKv.value)}`;
+}
+
+export function deleteText(
+  { deleted, prevKvs }: DeleteRangeResponse,
+  format: BytesFormatter,
+): string {
+  return [deleted, ...prevKvs.map((kv) => keyValueText(kv, format))].join("\n");
 }

@@ -2,6 +2,7 @@
 import { fileURLToPath } from "node:url";
 import type { AssetsFactory, PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { staticWebUi } from "@raftarium/app-playground/web-ui/page";
+import { UsageError } from "@raftarium/system/command-line";
 import { DATA_DIR } from "./directories.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
@@ -12,7 +13,7 @@ export const packagedAssets: PlaygroundAssets = {
   page: async () => staticWebUi(built("page")),
 };
 
-export const createPackagedAssets: AssetsFactory = ({ dev, report }) => {
-  if (dev) report("warning: --dev is ignored, because it needs a clone of the repository");
+export const createPackagedAssets: AssetsFactory = ({ dev }) => {
+  if (dev) throw new UsageError("error: --dev needs a clone of the repository; omit it");
   return packagedAssets;
 };

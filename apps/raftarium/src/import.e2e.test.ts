@@ -1,4 +1,4 @@
-/** Tests the checks and warnings of `import` between real clusters, which have one id by default. */
+/** Tests the checks of `import` between real clusters, which have one id by default. */
 import { runCli, type CliRunResult } from "@raftarium/app-cli/testing/run";
 import type { Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
@@ -126,20 +126,20 @@ test("a full target, which grants no lease, is told from the source by its clust
   expect(run).toMatchObject({ exitCode: 0, output: expect.stringContaining("deleted 1 key") });
 });
 
-test("an import warns only if the source has authentication and the target has none", async () => {
+test("an import is refused only if the source has authentication and the target has none", async () => {
   const [source, target] = [await startStore(["a"]), await startStore([])];
-  const warns = async (): Promise<boolean> => {
+  const isRefused = async (): Promise<boolean> => {
     const users = ["--from-user", "root:r", "--user", "root:r"];
     const run = await importOnce(source.address, target.address, "--replace", ...users);
-    expect(run).toMatchObject({ exitCode: 0 });
-    return run.stderr.includes("has authentication");
+    expect(run.exitCode).toBe(run.stderr.includes("expected authentication") ? 64 : 0);
+    return run.exitCode === 64;
   };
-  expect(await warns()).toBe(false);
+  expect(await isRefused()).toBe(false);
   for (const { client } of [source, target]) {
     await valueOf(client.call(Auth.method.userAdd, { name: "root", password: "r" }, "write"));
     await valueOf(client.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write"));
     await valueOf(client.call(Auth.method.authEnable, {}, "write"));
-    expect(await warns()).toBe(client === source.client);
+    expect(await isRefused()).toBe(client === source.client);
   }
 });
 

@@ -8,6 +8,8 @@ export function suggestCommand(name: string, args: readonly string[]): string {
     let word = arg.replace(/([?&#]token=)[^&]+/, "$1TOKEN");
     if (/^--[\w-]*password(=|$)/.test(option))
       word = word.replace(/^(--[\w-]+=|(?!--)).*/s, "$1PASSWORD");
+    if (/^--[\w-]*token(=|$)/.test(option))
+      word = word.replace(/^(--[\w-]+=|(?!--)).*/s, "$1TOKEN");
     if (/^--[\w-]*user(=|$)/.test(option)) word = word.replace(/:.*/s, ":PASSWORD");
     return /^[\w./:,=@-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
   });

@@ -192,7 +192,6 @@ etcdTest(
     const reverseImport = startImport(ours, theirs, "--once");
     expect(await reverseImport.ended, reverseImport.output()).toBe(0);
     expect(await stored(theirs)).toEqual(await stored(ours));
-    expect(reverseImport.output()).not.toContain("has authentication");
 
     const selfImport = startImport(theirs, theirs, "--once");
     expect(await selfImport.ended, selfImport.output()).toBe(1);
@@ -208,7 +207,7 @@ etcdTest(
     }
     await callUnary(theirs, Auth.method.authEnable, {});
     const readOnlyImport = startImport(theirs, ours, "--once", "--from-user", "reader:secret");
-    expect(await readOnlyImport.ended, readOnlyImport.output()).toBe(0);
-    expect(readOnlyImport.output()).toContain("has authentication");
+    expect(await readOnlyImport.ended, readOnlyImport.output()).toBe(64);
+    expect(readOnlyImport.output()).toContain("expected authentication");
   },
 );

@@ -141,9 +141,9 @@ test("snapshot save does not replace a named pipe", async () => {
   expect([saved.exitCode, statSync(pipe).isFIFO()]).toEqual([64, true]);
 });
 
-test("snapshot save - warns that it writes a file of that name", async () => {
+test("snapshot save - is refused", async () => {
   const saved = await runCli(["--endpoints", await startNode("removed"), "snapshot", "save", "-"]);
-  expect(saved.stderr).toContain("warning: this writes a file named '-'");
+  expect([saved.exitCode, saved.stderr]).toEqual([64, expect.stringContaining("save FILE")]);
 });
 
 test("snapshot save leaves no file after SIGTERM", async () => {

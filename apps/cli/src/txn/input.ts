@@ -4,6 +4,8 @@
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
+import { INPUT_WAIT_MS, type CliIo } from "../io.ts";
+import { utf8Of } from "../text.ts";
 import { parseCompare, parseOperation } from "./parser.ts";
 import { TxnSyntaxError } from "./tokenizer.ts";
 
@@ -25,14 +27,15 @@ const HEADINGS = [
 const IGNORED_LINE = /^(#|compares:$|(success|failure) requests \(.*\):$)/;
 
 /**
- * Reads lines until the third section or the input ends.
+ * Reads lines until the third section or the input ends. Without a prompt, it then waits briefly for
+ * further lines, which would be lost.
  *
- * @param prompt is called with the heading of the next section
+ * @param prompt is called with the heading of the next section, or is null if nobody is prompted
  * @throws TxnSyntaxError as soon as an invalid line is read
  */
 export async function readTransaction(
-  lines: AsyncIterable<string>,
-  prompt: (heading: string) => void,
+  io: Pick<CliIo, "readLines">,
+  prompt: ((heading: string) => void) | null,
 ): Promise<Transaction> {
   const transaction: Transaction = { compare: [], success: [], failure: [] };
   const sectionParsers = [
@@ -40,19 +43,31 @@ export async function readTransaction(
     (line: string) => transaction.success.push(parseOperation(line)),
     (line: string) => transaction.failure.push(parseOperation(line)),
   ];
+  const stop = new AbortController();
   let section = 0;
-  prompt(HEADINGS[0]);
-  for await (const line of lines) {
-    const content = line.trim();
+  prompt?.(HEADINGS[0]);
+  for await (const line of io.readLines(stop.signal)) {
+    const content = utf8Of(line)?.trim();
+    if (content === undefined)
+      throw new TxnSyntaxError(
+        'expected UTF-8, got other bytes; escape them, as in put name "caf\\xe9"',
+      );
     if (IGNORED_LINE.test(content)) continue;
     if (content !== "") {
-      sectionParsers[section]!(content);
+      const parse = sectionParsers[section];
+      if (parse === undefined)
+        throw new TxnSyntaxError(
+          `expected nothing after the third empty line, got '${content}'; separate the sections by one empty line`,
+        );
+      parse(content);
       continue;
     }
     section += 1;
     const heading = HEADINGS[section];
-    if (heading === undefined) break;
-    prompt(heading);
+    if (heading !== undefined) prompt?.(heading);
+    else if (prompt !== null) break;
+    // A program may keep the pipe open while it waits for the result.
+    else if (section === HEADINGS.length) setTimeout(() => stop.abort(), INPUT_WAIT_MS).unref();
   }
   if (Object.values(transaction).every((requests) => requests.length === 0)) {
     throw new TxnSyntaxError(

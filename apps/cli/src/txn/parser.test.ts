@@ -96,7 +96,7 @@ describe("operations", () => {
       case: "requestRange",
       value: { key: bytes("a"), rangeEnd: bytes("b"), limit: 3n, sortOrder: 2 },
     });
-    expect(parseOperation("del a c --prev-kv").request).toMatchObject({
+    expect(parseOperation("del a c --range --prev-kv").request).toMatchObject({
       case: "requestDeleteRange",
       value: { key: bytes("a"), rangeEnd: bytes("c"), prevKv: true },
     });
@@ -130,11 +130,17 @@ describe("operations", () => {
 });
 
 describe("from standard input", () => {
-  async function* linesOf(text: string): AsyncGenerator<string> {
-    yield* text.replace(/\n$/, "").split("\n");
+  async function* linesOf(text: string): AsyncGenerator<Uint8Array> {
+    yield* text
+      .replace(/\n$/, "")
+      .split("\n")
+      .map((line) => bytes(line));
   }
   async function counts(text: string): Promise<readonly number[]> {
-    const { compare, success, failure } = await readTransaction(linesOf(text), () => {});
+    const { compare, success, failure } = await readTransaction(
+      { readLines: () => linesOf(text) },
+      null,
+    );
     return [compare.length, success.length, failure.length];
   }
 

@@ -6,7 +6,7 @@ import {
   defineCommand,
   integerParser,
   parseArguments,
-  warn,
+  refuse,
 } from "@raftarium/system/command-line";
 import { NODES_MAX, SPEED_MAX, SPEED_MIN } from "@raftarium/faults";
 import { originOf } from "../http/origin-guard.ts";
@@ -169,7 +169,11 @@ export function parsePlaygroundOptions(
   }
   requireBothOrNeither(command, "--cert-file", "--key-file");
   const { dataDir = null, prefer = null, listen } = options;
-  if (dataDir === "") warn(command, "--data-dir is empty, so the nodes use the current directory");
+  if (dataDir === "") {
+    refuse(command, "expected a directory after --data-dir, got an empty name", (typed) =>
+      typed.map((arg) => arg.replace(/^(--data-dir=)?$/, "$1DIRECTORY")),
+    );
+  }
   const given = command.getOptionValueSource("port") === "cli" && { portGiven: true };
   const unchosen = command.getOptionValueSource("speed") === "default" && { isSpeedDefault: true };
   return { ...options, ...given, ...unchosen, dataDir, prefer, listen: externalAddress(listen) };
