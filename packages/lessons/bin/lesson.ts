@@ -35,7 +35,7 @@ function main(): number {
   const seeds = Number(values.seeds ?? 1);
   const seed = values.seed === undefined ? null : Number(values.seed);
   const isValid = Number.isSafeInteger(seeds) && Number.isSafeInteger(seed ?? 0);
-  if (values.help === true || !isValid || lessons.length === 0) {
+  if (values.help === true || !isValid || lessons.length === 0 || positionals.length > 1) {
     const names = LESSONS.map(({ name }) => name).join(", ");
     process.stdout.write(`${USAGE}\nLessons: ${names}\n`);
     return values.help === true ? 0 : 64;
