@@ -1,5 +1,6 @@
 # A playground and a separate three-node cluster. See Containers in docs/guides/deploy.md.
 # A node starts only after it has been bootstrapped once, so lost volumes never found a second cluster.
+# The nodes have no TLS, so publish their ports only on loopback.
 name: raftarium
 
 services:
@@ -13,6 +14,7 @@ services:
   node1:
     image: raftarium
     command: [node, --config, /etc/raftarium.yaml]
+    environment: { RAFTARIUM_INSECURE: "1" }
     configs: [{ source: node1, target: /etc/raftarium.yaml }]
     ports: ["127.0.0.1:7111:7101"]
     volumes: ["node1:/data"]
@@ -21,6 +23,7 @@ services:
   node2:
     image: raftarium
     command: [node, --config, /etc/raftarium.yaml]
+    environment: { RAFTARIUM_INSECURE: "1" }
     configs: [{ source: node2, target: /etc/raftarium.yaml }]
     ports: ["127.0.0.1:7112:7101"]
     volumes: ["node2:/data"]
@@ -29,6 +32,7 @@ services:
   node3:
     image: raftarium
     command: [node, --config, /etc/raftarium.yaml]
+    environment: { RAFTARIUM_INSECURE: "1" }
     configs: [{ source: node3, target: /etc/raftarium.yaml }]
     ports: ["127.0.0.1:7113:7101"]
     volumes: ["node3:/data"]

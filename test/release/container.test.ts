@@ -56,8 +56,13 @@ containerTest(
   },
 );
 
+interface Service {
+  readonly command?: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
 interface Compose {
-  readonly services: Readonly<Record<string, { readonly command?: readonly string[] }>>;
+  readonly services: Readonly<Record<string, Service>>;
   readonly configs: Readonly<Record<string, { readonly content: string }>>;
 }
 
@@ -79,9 +84,9 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
       image.volume(join(directory, name)),
       { source, target: "/etc/raftarium.yaml" },
     ];
-    const command = compose.services[name]?.command ?? [];
-    await outputOf(image.start(namespace, [...command, "--bootstrap"], mounts));
-    return image.start(namespace, command, mounts);
+    const { command = [], environment } = compose.services[name] ?? {};
+    await outputOf(image.start(namespace, [...command, "--bootstrap"], mounts, environment));
+    return image.start(namespace, command, mounts, environment);
   });
   const nodes = await Promise.all(starts);
   for (const node of nodes) {

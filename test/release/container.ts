@@ -87,8 +87,14 @@ export class Image {
     namespace: Namespace,
     args = this.config.Cmd,
     mounts: readonly Mount[] = [],
+    environment: Readonly<Record<string, string>> = {},
   ): RunningProcess {
-    return this.execute(namespace, [...this.config.Entrypoint, ...args], mounts);
+    const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+    return this.execute(
+      namespace,
+      ["env", ...variables, ...this.config.Entrypoint, ...args],
+      mounts,
+    );
   }
 
   /** Runs an arbitrary command in the image as PID 1, as a container engine would. */

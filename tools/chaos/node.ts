@@ -135,6 +135,7 @@ export class ChaosNode {
         cluster: "chaos",
         id: this.nodeId,
         listen: this.address,
+        insecure: true,
         dataDir: join(this.#disk, "data"),
         limits: LIMITS,
         jwt: { signMethod: "HS256", privKeyFile, ttlMs: TOKEN_TTL_MS },

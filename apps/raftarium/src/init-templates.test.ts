@@ -15,7 +15,7 @@ test.each(NAMES)("the generated dataDir is inside the directory named %s", (name
     exists: () => false,
   };
   const { config, warnings } = parseConfig(
-    localConfig(2, resolve(`/${name}`), 7101),
+    localConfig(2, "c", resolve(`/${name}`), 7101),
     "node2.yaml",
     environment,
   );
@@ -24,18 +24,26 @@ test.each(NAMES)("the generated dataDir is inside the directory named %s", (name
 });
 
 test.each([
-  { tls: false, hosts: ["pi1", "10.0.0.2", "[fd00::3]"], listen: "[::]:7101" },
-  { tls: true, hosts: ["a", "b.example"], listen: "0.0.0.0:7101" },
+  { security: "insecure" as const, hosts: ["pi1", "10.0.0.2", "[fd00::3]"], listen: "[::]:7101" },
+  { security: "own" as const, hosts: ["a", "b.example"], listen: "0.0.0.0:7101" },
 ])(
-  "each of $hosts gets a valid configuration with its own id and the token (TLS: $tls)",
-  ({ tls, hosts, listen }) => {
-    const options = { hosts, tls, port: 7101, control: true, token: "shown-by-who-may-watch" };
+  "each of $hosts gets a valid configuration with its own id and the token ($security)",
+  ({ security, hosts, listen }) => {
+    const options = {
+      cluster: "c",
+      hosts,
+      security,
+      manualBootstrap: false,
+      port: 7101,
+      control: true,
+      token: "shown-by-who-may-watch",
+    };
     const files = hosts.map((host) => parseConfig(hostConfig(host, options), `${host}.yaml`));
     expect(files.flatMap(({ warnings }) => warnings)).toEqual([]);
     expect(files.map(({ config }) => config.id)).toEqual(hosts.map((_, at) => at + 1));
     const { config } = files.at(-1)!;
     expect(config).toMatchObject({ listen, attach: { token: options.token, control: true } });
-    expect(config.tls?.certFile).toBe(tls ? "b.example.crt" : undefined);
+    expect(config.tls?.certFile).toBe(security === "own" ? "b.example.crt" : undefined);
     expect(config.peers.map(({ address }) => address)).toEqual(hosts.map((host) => `${host}:7101`));
   },
 );

@@ -3,9 +3,9 @@
  * several hosts.
  */
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { lstatSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import { isAddress } from "@raftarium/server/base/address";
 import { bootstrapAll } from "@raftarium/server/commands/bootstrap";
 import { loadConfig } from "@raftarium/server/config/load";
@@ -19,7 +19,14 @@ import {
   runCommand,
   shellQuote,
 } from "@raftarium/system/command-line";
-import { localConfig, hostConfig, LOCAL_NODE_IDS, type HostsOptions } from "./init-templates.ts";
+import { issueCertificates, listCertificateFiles } from "./init-certificates.ts";
+import {
+  localConfig,
+  hostConfig,
+  LOCAL_NODE_IDS,
+  type HostsOptions,
+  type Security,
+} from "./init-templates.ts";
 
 const DEFAULT_PORT = 7101;
 
@@ -27,6 +34,7 @@ interface ParsedFlags {
   readonly port: number;
   readonly hosts?: string;
   readonly tls?: true;
+  readonly insecure?: true;
   readonly control?: true;
   readonly manualBootstrap?: true;
 }
@@ -34,7 +42,7 @@ interface ParsedFlags {
 /** Defines the arguments and options of `raftarium init`. */
 export function createInitCommand(): Command {
   return defineCommand("raftarium init")
-    .description("Generate configuration files for three local nodes, or for several hosts.")
+    .description("Create a cluster of three local nodes, or generate the files for several hosts.")
     .argument("[dir]", "directory for the files; existing files are never overwritten", ".")
     .option(
       "--port <port>",
@@ -44,12 +52,18 @@ export function createInitCommand(): Command {
     )
     .option(
       "--hosts <list>",
-      "configure one node on each of these hosts (A,B,C), all on the same port, and generate a " +
-        "token for attaching the web UI",
+      "configure one node on each of these hosts (A,B,C), all on the same port, and generate " +
+        "certificates and a token for attaching the web UI",
     )
     .option(
       "--tls",
-      "with --hosts: enable TLS using A.crt, A.key and ca.crt (docs/guides/tls-and-auth.md)",
+      "with --hosts: use your own A.crt, A.key and ca.crt (docs/guides/tls-and-auth.md)",
+    )
+    .addOption(
+      new Option(
+        "--insecure",
+        "with --hosts: use no TLS, so that anyone who reaches a node can read and change all data",
+      ).conflicts("tls"),
     )
     .option(
       "--control",
@@ -61,20 +75,26 @@ export function createInitCommand(): Command {
     );
 }
 
-interface Instructions {
-  /** The name of the `raftarium` command. */
-  readonly commandName: string;
+interface LocalOptions {
+  readonly cluster: string;
+  readonly port: number;
   readonly manualBootstrap: boolean;
 }
 
-/** Writes the files and returns their relative paths. Throws if any of them already exists. */
+/**
+ * Writes the files and returns their relative paths. Throws if any of them already exists.
+ *
+ * @param reserved the names of other files that the caller will create
+ */
 function write(
   directory: string,
   files: ReadonlyMap<string, string>,
+  reserved: readonly string[],
   mode = 0o666,
 ): readonly string[] {
-  const paths = [...files.keys()].map((name) => join(directory, name));
-  const existing = paths.filter((path) => existsSync(path));
+  const existing = [...files.keys(), ...reserved]
+    .map((name) => join(directory, name))
+    .filter((path) => lstatSync(path, { throwIfNoEntry: false }) !== undefined);
   if (existing.length > 0) {
     throw new Error(
       `cannot write the configuration: expected none in ${directory}, found ${existing.join(", ")}; ` +
@@ -83,23 +103,24 @@ function write(
   }
   mkdirSync(directory, { recursive: true });
   for (const [name, text] of files) writeFileSync(join(directory, name), text, { mode });
-  return paths.map((path) => relative(process.cwd(), path));
+  return [...files.keys()].map((name) => relative(process.cwd(), join(directory, name)));
 }
 
+/** Writes the files of three local nodes, founds their cluster, and returns the instructions to print. */
 async function initLocal(
   directory: string,
-  port: number,
-  instructions: Instructions,
+  { cluster, port, manualBootstrap }: LocalOptions,
+  commandName: string,
 ): Promise<string> {
-  const { commandName, manualBootstrap } = instructions;
   const files = LOCAL_NODE_IDS.map(
-    (id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const,
+    (id) => [`node${id}.yaml`, localConfig(id, cluster, directory, port)] as const,
   );
-  const paths = write(directory, new Map(files));
+  const dataDirs = LOCAL_NODE_IDS.map((id) => `node-${id}`);
+  const paths = write(directory, new Map(files), manualBootstrap ? [] : dataDirs);
   if (!manualBootstrap) await bootstrapAll(paths.map((path) => loadConfig(path).config));
   const founding = manualBootstrap
     ? `Found the cluster once:\n  ${commandName} node --bootstrap ${paths.map(shellQuote).join(" ")}`
-    : "Founded the cluster in the nodes' data directories.";
+    : `Founded the cluster ${cluster} in the nodes' data directories.`;
   // The client tries the default ports by itself, so only other ports need `--endpoints`.
   const endpointsFlag = port === DEFAULT_PORT ? "" : `--endpoints 127.0.0.1:${port} `;
   const commands = paths.map((path) => `${commandName} node --config ${shellQuote(path)}`);
@@ -116,24 +137,37 @@ Then, in another terminal:
 `;
 }
 
-/**
- * Writes a configuration file for each host and the token file, and returns the instructions to
- * print.
- */
-function initHosts(directory: string, options: HostsOptions, instructions: Instructions): string {
-  const { commandName } = instructions;
-  const { hosts, port, tls, token } = options;
+/** Writes each host's files and the token file, and returns the instructions to print. */
+function initHosts(directory: string, options: HostsOptions, commandName: string): string {
+  const { cluster, hosts, port, security, token } = options;
+  const issued = security === "issued" ? listCertificateFiles(hosts) : [];
+  if (new Set(issued.map((name) => name.toLowerCase())).size < issued.length) {
+    throw new Error(
+      "expected --hosts to differ from each other and from 'ca' and 'client', which name " +
+        `certificates, got ${hosts.join()}; use full host names or IP addresses`,
+    );
+  }
   const files = hosts.map((host) => [`${host}.yaml`, hostConfig(host, options)] as const);
   // Only the owner may read the files, because all of them contain the token.
-  const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), 0o600);
-  const tlsFlags = tls ? " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key" : "";
-  const tlsFilesText = tls
-    ? `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key)`
-    : "";
-  const commands = hosts.map((host) => `${host}: ${commandName} node --config ${host}.yaml`);
-  return `Wrote ${paths.join(", ")}.
+  const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), issued, 0o600);
+  if (security === "issued") issueCertificates(directory, cluster, hosts);
+  const pathOf = (name: string): string => shellQuote(relative(".", join(directory, name)));
+  const withCertificate = `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key).`;
+  const [copying, tlsFlags] = {
+    issued: [
+      `${withCertificate}\nKeep ca.key off these hosts. It renews the certificates, which expire in two years\n(docs/guides/tls-and-auth.md).`,
+      ` --cacert ${pathOf("ca.crt")} --cert ${pathOf("client.crt")} --key ${pathOf("client.key")}`,
+    ],
+    own: [withCertificate, " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key"],
+    insecure: [". Without TLS, anyone who reaches a node can read and change all data.", ""],
+  }[security];
+  const commands = hosts.map(
+    (host) => `${host}: ${commandName} node --config ${shellQuote(`${host}.yaml`)}`,
+  );
+  const endpoint = shellQuote(`${hosts[0]}:${port}`);
+  return `Wrote ${[...paths, ...issued.map(pathOf)].join(", ")}.
 
-Copy each file to its host${tlsFilesText}.
+Copy each configuration file to its host${copying}
 
 Found the cluster once, in the directory in which each node will run:
   ${commands.map((line) => `${line} --bootstrap`).join("\n  ")}
@@ -141,9 +175,9 @@ Found the cluster once, in the directory in which each node will run:
 Start each node:
   ${commands.join("\n  ")}
 
-Then, from any host:
-  ${commandName} client --endpoints ${hosts[0]}:${port}${tlsFlags} status
-  ${commandName} attach ${hosts[0]}:${port}${tlsFlags} --token-file ${shellQuote(paths.at(-1) ?? "")}
+Then, from this directory:
+  ${commandName} client --endpoints ${endpoint}${tlsFlags} status
+  ${commandName} attach ${endpoint}${tlsFlags} --token-file ${pathOf("watch.token")}
 `;
 }
 
@@ -165,19 +199,24 @@ export function init(args: readonly string[], commandName: string): Promise<numb
       port,
       hosts,
       tls = false,
+      insecure = false,
       control = false,
       manualBootstrap = false,
     } = parseArguments<ParsedFlags>(command, args);
-    if (hosts === undefined && (tls || control)) {
-      command.error("error: expected --tls and --control together with --hosts, got them alone");
+    if (hosts === undefined && (tls || insecure || control)) {
+      command.error(
+        "error: expected --tls, --insecure and --control together with --hosts, got them alone",
+      );
     }
     const directory = resolve(command.args[0] ?? ".");
-    const instructions = { commandName, manualBootstrap };
+    // A name of its own keeps the nodes out of any other cluster at the same addresses.
+    const common = { cluster: `cluster-${randomBytes(4).toString("hex")}`, port, manualBootstrap };
     const generate = async (): Promise<string> => {
-      if (hosts === undefined) return initLocal(directory, port, instructions);
+      if (hosts === undefined) return initLocal(directory, common, commandName);
       const token = randomBytes(16).toString("hex");
-      const options = { hosts: parseHosts(hosts, port), port, tls, control, token };
-      return initHosts(directory, options, instructions);
+      const security: Security = insecure ? "insecure" : tls ? "own" : "issued";
+      const options = { ...common, hosts: parseHosts(hosts, port), security, control, token };
+      return initHosts(directory, options, commandName);
     };
     try {
       printLine(process.stdout, (await generate()).trimEnd());

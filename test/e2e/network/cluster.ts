@@ -44,7 +44,10 @@ export async function startNetworkCluster(
     });
     const cluster = await startCluster(
       count,
-      settings,
+      (id: number) => ({
+        insecure: true,
+        ...(typeof settings === "function" ? (settings as (id: number) => object)(id) : settings),
+      }),
       directory,
       endpoints.map(({ address, socketPath, inside }) => ({
         address,

@@ -1,4 +1,4 @@
-/** Issues short-lived X.509 certificates (RFC 5280) for drills and tests. */
+/** Issues X.509 certificates (RFC 5280) for `raftarium init`, drills and tests. */
 import { createHash, createPublicKey, randomBytes, sign, X509Certificate } from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -23,11 +23,13 @@ export interface CertificateProfile {
   readonly hosts?: readonly string[];
   /** The purposes of extendedKeyUsage. */
   readonly usages?: readonly ("serverAuth" | "clientAuth")[];
-  /** The start of the validity period, which lasts 30 days. The default is the current time. */
+  /** The start of the validity period. The default is the current time. */
   readonly notBefore?: Date;
+  /** The length of the validity period. The default is 30. */
+  readonly days?: number;
 }
 
-const VALIDITY_MS = 30 * 24 * 60 * 60 * 1000;
+const DAY_MS = 24 * 60 * 60 * 1000;
 const COMMON_NAME = "2.5.4.3";
 const SHA256_WITH_RSA = { algorithm: "1.2.840.113549.1.1.11", parameters: null };
 const ECDSA_WITH_SHA256 = { algorithm: "1.2.840.10045.4.3.2" };
@@ -40,7 +42,7 @@ export function issueCertificate(
   issuer: Subject,
   profile: CertificateProfile,
 ): CertificateKeyPair {
-  const { notBefore = new Date() } = profile;
+  const { notBefore = new Date(), days = 30 } = profile;
   const signatureAlgorithm = new x509.AlgorithmIdentifier(
     issuer.privateKey.asymmetricKeyType === "rsa" ? SHA256_WITH_RSA : ECDSA_WITH_SHA256,
   );
@@ -52,7 +54,7 @@ export function issueCertificate(
     issuer: nameOf(issuer),
     validity: new x509.Validity({
       notBefore,
-      notAfter: new Date(notBefore.getTime() + VALIDITY_MS),
+      notAfter: new Date(notBefore.getTime() + days * DAY_MS),
     }),
     subject: nameOf(subject),
     subjectPublicKeyInfo: AsnConvert.parse(publicKeyOf(subject), x509.SubjectPublicKeyInfo),

@@ -1,8 +1,9 @@
 /** Tests the parsing and validation of configuration files, and the output of `--check`. */
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
 import { describeConfig } from "./report.ts";
 import { ConfigError, loadConfig, parseConfig } from "./load.ts";
 
@@ -23,6 +24,56 @@ function errorsIn(source: string): string {
   }
   return "none";
 }
+
+describe("safe defaults", () => {
+  const alone = good.replace(/, \{ id: 2.*\}/, "");
+
+  test.each([
+    ["several voters", good, false],
+    ["several voters with bootstrap: true", `${good}bootstrap: true`, true],
+    ["a sole voter", alone, true],
+    ["a sole voter with bootstrap: false", `${alone}bootstrap: false`, false],
+    ["a joining node", `${alone}join: true`, false],
+  ])("whether an empty directory founds a cluster: %s", (_, source, founds) => {
+    expect(parseConfig(source, "node.yaml").config.bootstrap).toBe(founds);
+  });
+
+  test.each(["0.0.0.0", "[::]", "10.0.0.1", "pi1"])(
+    "listening on %s needs TLS or consent",
+    (host) => {
+      const source = good.replace(/listen: .*/, `listen: "${host}:7101"`);
+      const parseWith = (RAFTARIUM_INSECURE: string | undefined, more = "") => {
+        const context = { home: null, variables: { RAFTARIUM_INSECURE }, exists: () => true };
+        return parseConfig(source + more, "node.yaml", context).config;
+      };
+      for (const value of [undefined, "", "0"])
+        expect(() => parseWith(value)).toThrow("listen: expected a loopback address");
+      expect(parseWith("1").insecure).toBe(true);
+      expect(parseWith(undefined, "insecure: true").insecure).toBe(true);
+      const tls = "tls: { certFile: a, keyFile: b, trustedCaFile: c }";
+      expect(parseWith(undefined, tls).insecure).toBe(false);
+    },
+  );
+
+  test.each(["replace-this-by-your-own", "replace-with-a-long-random-string"])(
+    "the published token %s is rejected",
+    (token) => {
+      expect(errorsIn(`${good}attach: { token: ${token} }`)).toContain("token: expected a secret");
+    },
+  );
+
+  test("the Kubernetes manifest requires certificates, and has no Secret", () => {
+    const file = new URL("../../../../container/kubernetes.yaml", import.meta.url);
+    const objects = parseAllDocuments(readFileSync(file, "utf8"));
+    expect(objects.map((object) => object.get("kind"))).not.toContain("Secret");
+    const map = objects.find((object) => object.get("kind") === "ConfigMap")!;
+    const source = `${String(map.getIn(["data", "node.yaml"]))}id: 1`;
+    expect(parseConfig(source, "node.yaml").config).toMatchObject({
+      tls: { trustedCaFile: "/etc/tls/ca.crt", allowPlain: false },
+      peerTls: { trustedCaFile: "/etc/tls/ca.crt" },
+    });
+  });
+});
 
 describe("configuration schema", () => {
   test("omitted settings get their defaults", () => {
@@ -292,7 +343,9 @@ describe("hand-written files", () => {
   });
 
   test("listening on all interfaces produces no warning", () => {
-    expect(read(good.replace("listen: 127.0.0.1", "listen: 0.0.0.0")).warnings).toEqual([]);
+    expect(
+      read(good.replace("listen: 127.0.0.1", "insecure: true\nlisten: 0.0.0.0")).warnings,
+    ).toEqual([]);
   });
 });
 

@@ -12,12 +12,7 @@ import { readFounders } from "../data-dir/founders.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
 import { connectToMembers } from "./membership-client.ts";
 import { readPodMembership, writePodMembership } from "./pod.ts";
-import {
-  clearForFirstJoin,
-  clearForRejoin,
-  rejectReservedNames,
-  warnAboutOtherFiles,
-} from "./volume.ts";
+import { clearForFirstJoin, clearForRejoin, rejectReservedNames } from "./volume.ts";
 
 /** Describes this pod. Kubernetes sets a pod's name as the host name of each of its containers. */
 export function ownPod({ peers }: NodeConfig): Pod {
@@ -68,10 +63,6 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
   const isBlankVolume = await hasBlankLog(config, log);
   const plan = planOf(config, isBlankVolume);
   const isRejoin = plan.kind === "join" && !isBlankVolume && (await wasMember(config, log));
-  // Once a custom state machine has run, the other files may be its own.
-  const mayHaveDatabase =
-    plan.kind === "resume" && config.stateMachine !== "kv" && hasStartedBefore(dataDir);
-  if (!isRejoin && !mayHaveDatabase) warnAboutOtherFiles(dataDir, log);
   if (!isRejoin && plan.kind !== "resume") rejectReservedNames(dataDir);
   const others = peers
     .map(({ address }) => address)
@@ -94,7 +85,7 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
     const joined = await members.join(pod.address, isFounded);
     if (joined !== null) {
       log.info({ nodeId: joined.id, address: pod.address }, "joining the cluster");
-      if (isRejoin) clearForRejoin(dataDir, log);
+      if (isRejoin) clearForRejoin(config, log);
       else clearForFirstJoin(dataDir, log);
       writePodMembership(dataDir, joined);
     }

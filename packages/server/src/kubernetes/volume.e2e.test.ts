@@ -16,7 +16,7 @@ import { writePodMembership } from "./pod.ts";
 import { resolvePodSettings } from "./startup.ts";
 
 /** Prepares a pod whose volume has a user's directory, and a peer that adds it as member 4. */
-async function createPod() {
+async function createPod(stateMachine = "kv") {
   const server = new Server();
   addService(server, Cluster, {
     memberList: (_call, done) => done(null, {}),
@@ -38,10 +38,9 @@ async function createPod() {
   ];
   const file = { cluster: "db", id: 2, listen: "127.0.0.1:7101", dataDir, peers, bootstrap: true };
   const { config } = validateConfig(file, "node.yaml");
-  const log = { debug() {}, info() {}, warn: vi.fn(), error() {}, fatal() {} };
+  const log = { debug() {}, info() {}, warn() {}, error() {}, fatal() {} };
   return {
     dataDir,
-    log,
     async runAsFounder(term: number): Promise<void> {
       const data = await openDataDirectory(config, log, null);
       loadFounders(config, data.storage.recovered);
@@ -55,25 +54,20 @@ async function createPod() {
     },
     /** Returns the names that remain in the volume. */
     async join(): Promise<string[]> {
-      expect((await resolvePodSettings({ ...config, bootstrap: false }, log)).id).toBe(4);
+      expect(
+        (await resolvePodSettings({ ...config, stateMachine, bootstrap: false }, log)).id,
+      ).toBe(4);
       return readdirSync(dataDir).toSorted();
     },
   };
 }
 
-test("a first join keeps the user's files, and warns about a rejoin", async () => {
+test("a first join keeps the user's files", async () => {
   const pod = await createPod();
   writeFileSync(join(pod.dataDir, "addresses"), "mine");
   await expect(pod.join()).rejects.toThrow("found addresses; move those away");
   renameSync(join(pod.dataDir, "addresses"), join(pod.dataDir, "addresses.txt"));
-  pod.log.warn.mockClear();
   expect(await pod.join()).toEqual(["addresses.txt", "backups", "lost+found", "member.json"]);
-  expect(pod.log.warn.mock.calls).toEqual([
-    [
-      { files: ["addresses.txt", "backups"] },
-      expect.stringContaining("will delete if it must rejoin"),
-    ],
-  ]);
 });
 
 test.each([false, true])(
@@ -86,15 +80,19 @@ test.each([false, true])(
   },
 );
 
-test("a rejoin empties the data directory, and logs what it deletes", async () => {
+test("a rejoin deletes only the node's own files", async () => {
   const pod = await createPod();
   await pod.runAsFounder(1);
   writePodMembership(pod.dataDir, { id: null });
-  expect(await pod.join()).toEqual(["lost+found", "member.json"]);
-  expect(pod.log.warn.mock.calls).toEqual([
-    [
-      { files: expect.arrayContaining(["backups", "identity"]) },
-      expect.stringContaining("deleting"),
-    ],
-  ]);
+  expect(await pod.join()).toEqual(["backups", "lost+found", "member.json"]);
+});
+
+test("a rejoin moves aside the files that may be a custom state machine's, and leaves earlier ones", async () => {
+  const pod = await createPod("machine.ts");
+  await pod.runAsFounder(1);
+  mkdirSync(join(pod.dataDir, "aside-earlier"));
+  writePodMembership(pod.dataDir, { id: null });
+  const [aside = "", ...others] = (await pod.join()).filter((name) => name !== "aside-earlier");
+  expect(others).toEqual(["lost+found", "member.json"]);
+  expect(readdirSync(join(pod.dataDir, aside))).toEqual(["backups"]);
 });

@@ -1,0 +1,53 @@
+/** Tests the command that founds several local nodes, and the refusal that prints it. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readFounders } from "@raftarium/server/data-dir/founders";
+import { startNode } from "@raftarium/server/embedded";
+import { expect, test } from "vitest";
+import { bootstrapFiles, describeFounding } from "./founding.ts";
+
+/** Writes the files of three nodes. No test lets them reach each other. */
+function createFiles(host = "127.0.0.1") {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-founding-"));
+  const peers = [1, 2, 3].map((id) => ({ id, address: `${host}:${id}` }));
+  const settings = peers.map(({ id }) => {
+    const dataDir = join(directory, `data${id}`);
+    return { cluster: "c", id, listen: "127.0.0.1:0", dataDir, peers };
+  });
+  const files = settings.map((each) => {
+    const file = join(directory, `node${each.id}.yaml`);
+    writeFileSync(file, JSON.stringify({ ...each, log: { level: "silent" } }));
+    return file;
+  });
+  return { settings, files };
+}
+
+test("an empty directory of several voters starts only after the bootstrap", async () => {
+  const { settings, files } = createFiles();
+  await expect(startNode(settings[1]!)).rejects.toThrow("pass bootstrap: true");
+  await bootstrapFiles(files);
+  await using node = await startNode(settings[1]!);
+  expect(node.status().members).toHaveLength(3);
+});
+
+test("no directory is bootstrapped if one of them has a member's data", async () => {
+  const { settings, files } = createFiles();
+  {
+    await using node = await startNode({ ...settings[2]!, peers: settings[2]!.peers.slice(2) });
+    await expect.poll(() => node.status().isLeader, { timeout: 60_000 }).toBe(true);
+  }
+  await expect(bootstrapFiles(files)).rejects.toThrow("found a member's data");
+  expect(readFounders(settings[0]!.dataDir)).toEqual({});
+});
+
+test("the refusal names the files of all voters only if they are local and belong together", () => {
+  const { settings, files } = createFiles();
+  expect(describeFounding(files[1]!)).toMatch(/ --bootstrap .*node1.*node2.*node3\.yaml'?$/);
+  const ownCommand = / --config .*node2\.yaml'? --bootstrap$/;
+  expect(describeFounding(createFiles("host").files[1]!)).toMatch(ownCommand);
+  writeFileSync(files[2]!, JSON.stringify({ ...settings[2], cluster: "other" }));
+  expect(describeFounding(files[1]!)).toMatch(ownCommand);
+  rmSync(files[2]!);
+  expect(describeFounding(files[1]!)).toMatch(ownCommand);
+});
