@@ -164,7 +164,7 @@ function initHosts(directory: string, options: HostsOptions, commandName: string
   const commands = hosts.map(
     (host) => `${host}: ${commandName} node --config ${shellQuote(`${host}.yaml`)}`,
   );
-  const endpoint = shellQuote(`${hosts[0]}:${port}`);
+  const endpoint = `${shellQuote(hosts[0]!)}:${port}`;
   return `Wrote ${[...paths, ...issued.map(pathOf)].join(", ")}.
 
 Copy each configuration file to its host${copying}

@@ -9,7 +9,7 @@ import { parseConfig, rejectCopiedFile, type LoadedConfig } from "./load.ts";
 function loadAtThirdAddress(keys: object): LoadedConfig {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-rules-"));
   const peers = [1, 2, 3].map((id) => ({ id, address: `host-${id}:7101` }));
-  const file = { cluster: "test", listen: "host-3:7101", dataDir, peers, ...keys };
+  const file = { cluster: "test", listen: "host-3:7101", insecure: true, dataDir, peers, ...keys };
   return parseConfig(JSON.stringify(file), "node.yaml");
 }
 
