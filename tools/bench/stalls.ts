@@ -18,6 +18,7 @@ import { freePorts } from "@raftarium/supervisor";
 import { retryOn, CONNECTION_FAILED, NOT_SERVING } from "../../test/e2e/processes/spawn.ts";
 import { PUTS_PER_TXN, VALUE_BYTES, fill } from "./fill.ts";
 import { appliedIndex } from "./node-stats.ts";
+import { scrapeWithNewStalls } from "./scrape.ts";
 
 const CALL_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 250;
@@ -260,7 +261,7 @@ class StallBenchmark {
 
 /** Reads a node's longest stall from its metrics port, as wall-clock and CPU milliseconds. */
 async function stallAt(port: number): Promise<readonly [number, number]> {
-  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  const text = await scrapeWithNewStalls(`127.0.0.1:${port}`);
   const read = (name: string): number =>
     1000 * Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
   return [read("stall_seconds"), read("stall_processor_seconds")];

@@ -13,6 +13,7 @@ import {
 } from "../../test/e2e/processes/cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { residentMb } from "../bench/node-stats.ts";
+import { scrapeWithNewStalls } from "../bench/scrape.ts";
 
 export async function startCappedCluster(
   count: number,
@@ -62,7 +63,7 @@ export async function takePeakCosts(members: readonly Member[]): Promise<NodeCos
 }
 
 async function takeCostOf({ address, process: running }: Member): Promise<NodeCost> {
-  const text = await (await fetch(`http://${address}/metrics`)).text();
+  const text = await scrapeWithNewStalls(address);
   const metric = (name: string): number =>
     Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
   const peakMb = residentMb(running!.pid, "VmHWM");

@@ -9,6 +9,7 @@ import { startCluster } from "../../../test/e2e/processes/cluster.ts";
 import { startEtcd } from "../etcd.ts";
 import { cpuTimeUs, residentMb } from "../node-stats.ts";
 import { WatchConnection, encodeCreations, type WatchedRange } from "./connection.ts";
+import { scrapeWithNewStalls } from "../scrape.ts";
 
 const WRITERS = 64;
 const PUTS_PER_ROUND = 6400;
@@ -196,7 +197,7 @@ async function withPrefixWatches<Result>(
 /** Returns the longest event loop stall since the last call. etcd has no such metric. */
 async function takeStall({ name, address }: Target): Promise<Figures> {
   if (name === "etcd") return {};
-  const text = await (await fetch(`http://${address}/metrics`)).text();
+  const text = await scrapeWithNewStalls(address);
   const seconds = /^raftarium_stall_processor_seconds\S* (\S+)/m.exec(text)?.[1];
   return { stallCpuMs: Number(seconds) * 1000 };
 }

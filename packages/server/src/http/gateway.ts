@@ -85,7 +85,10 @@ export class Gateway {
     const checkHealth = healthCheckOf(path);
     // As in etcd, only the metrics are served for every method.
     if (path === "/metrics") {
-      const { type, text } = await (await this.#options.metrics()).text();
+      const metrics = await this.#options.metrics();
+      // Benchmarks pass a Unix time in milliseconds, to get the stalls of one case.
+      const sinceMs = Number(query.get("stalls_since"));
+      const { type, text } = await metrics.text(sinceMs > 0 ? Date.now() - sinceMs : undefined);
       send(response, 200, type, text);
     } else if (checkHealth === null && path !== "/version") sendText(response, 404, NOT_FOUND_TEXT);
     else if (method !== "GET") {

@@ -6,6 +6,9 @@
 /** The sampling interval. A shorter stall may be missed. */
 const SAMPLE_INTERVAL_MS = 5;
 
+/** The gauges cover this period, which is Prometheus's default scrape interval. */
+export const STALL_WINDOW_MS = 60_000;
+
 export interface Stall {
   readonly seconds: number;
   /**
@@ -15,7 +18,20 @@ export interface Stall {
   readonly cpuSeconds: number;
 }
 
-const NONE: Stall = { seconds: 0, cpuSeconds: 0 };
+/** Finds the largest value since any point in time. */
+class RecentMaximum {
+  /** Each value exceeds all later ones, so the list stays short. */
+  readonly #samples: { readonly atMs: number; readonly value: number }[] = [];
+
+  add(atMs: number, value: number): void {
+    while ((this.#samples.at(-1)?.value ?? Infinity) <= value) this.#samples.pop();
+    this.#samples.push({ atMs, value });
+  }
+
+  since(startMs: number): number {
+    return this.#samples.find(({ atMs }) => atMs >= startMs)?.value ?? 0;
+  }
+}
 
 /**
  * Returns this thread's CPU time in microseconds. Before Node.js 23.9, it covers all threads of the
@@ -30,19 +46,19 @@ export class StallMonitor {
   readonly #timer: NodeJS.Timeout;
   #lastMs = performance.now();
   #lastCpuUs = cpuTimeUs();
-  #longest = NONE;
+  readonly #seconds = new RecentMaximum();
+  readonly #cpuSeconds = new RecentMaximum();
 
   constructor() {
     this.#timer = setInterval(() => this.#sample(), SAMPLE_INTERVAL_MS);
     this.#timer.unref();
   }
 
-  /** Returns the longest stall since the previous call. */
-  take(): Stall {
+  /** Returns the longest stall that has ended in the last `windowMs`. */
+  longest(windowMs: number): Stall {
     this.#sample();
-    const longest = this.#longest;
-    this.#longest = NONE;
-    return longest;
+    const startMs = this.#lastMs - windowMs;
+    return { seconds: this.#seconds.since(startMs), cpuSeconds: this.#cpuSeconds.since(startMs) };
   }
 
   stop(): void {
@@ -54,11 +70,8 @@ export class StallMonitor {
     const nowCpuUs = cpuTimeUs();
     const seconds = (nowMs - this.#lastMs - SAMPLE_INTERVAL_MS) / 1000;
     if (seconds > 0) {
-      const busySeconds = Math.min(seconds, (nowCpuUs - this.#lastCpuUs) / 1e6);
-      this.#longest = {
-        seconds: Math.max(seconds, this.#longest.seconds),
-        cpuSeconds: Math.max(busySeconds, this.#longest.cpuSeconds),
-      };
+      this.#seconds.add(nowMs, seconds);
+      this.#cpuSeconds.add(nowMs, Math.min(seconds, (nowCpuUs - this.#lastCpuUs) / 1e6));
     }
     this.#lastMs = nowMs;
     this.#lastCpuUs = nowCpuUs;
