@@ -15,6 +15,7 @@ import { NotFoundedError } from "@raftarium/server/data-dir/founders";
 import { exitOnSignalsDuringStartup } from "@raftarium/server/runtime/shutdown";
 import { createLog, type Log } from "@raftarium/server/base/logger";
 import { startProcess } from "@raftarium/server/process";
+import { loadJwtKeys } from "@raftarium/server/auth/jwt-keys";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
 import { parseNodeOptions, type NodeOptions } from "./options.ts";
 
@@ -38,6 +39,7 @@ async function main(): Promise<number | null> {
     if (pod === null) rejectCopiedFile(args.config, loaded.config);
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
+      if (loaded.config.jwt !== undefined) loadJwtKeys(loaded.config.jwt);
       if (args.restore !== undefined) {
         const { checkRestore } = await import("@raftarium/server/commands/restore");
         const { operator } = await import("./operator.ts");
