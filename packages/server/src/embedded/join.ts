@@ -11,7 +11,9 @@ import { Status } from "@raftarium/protocol/rpc";
 import { RETRY_MS, isSameAddress, type NodeId } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
+import type { PeerSecurity } from "@raftarium/transport";
 import type { NodeConfig } from "../config/load.ts";
+import { NOT_A_MEMBER, createClientSecurity } from "../net/tls-certificates.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
 import { clusterIdOf, RaftError, withoutEtcdPrefix, type PeerResult } from "@raftarium/services";
 import type { RunningServer } from "../start.ts";
@@ -117,6 +119,8 @@ class Contact {
   readonly #transport: RunningServer["transport"];
   readonly #deadlineMs: number;
   #connection: PeerConnection | undefined;
+  /** Set once the contact has refused this node as a peer, because it is not a member yet. */
+  #secureAsClient: PeerSecurity["secure"] | undefined;
 
   constructor(
     address: string,
@@ -172,7 +176,7 @@ class Contact {
     const connection = new PeerConnection(this.address, {
       connectMs: CONNECT_MS,
       silenceMs: undefined,
-      secure: this.#transport.secureFor(id),
+      secure: this.#secureAsClient ?? this.#transport.secureFor(id),
     });
     this.#connection = connection;
     const request = {
@@ -188,6 +192,10 @@ class Contact {
     if (result.kind === "response") return fromBinary(method.output, result.message);
     this.problem =
       result.kind === "error" ? withoutEtcdPrefix(result.error.details) : NO_RESPONSE.message;
+    if (this.#secureAsClient === undefined && this.problem.startsWith(NOT_A_MEMBER)) {
+      this.#secureAsClient = createClientSecurity(this.#config);
+      return null;
+    }
     if (result.kind === "error" && result.error.code !== Status.UNAVAILABLE)
       throw this.createRefusal(this.problem);
     return null;

@@ -1,5 +1,6 @@
 /** Loads and validates the node's TLS certificates: one for clients, and one for its peers. */
 import { X509Certificate } from "node:crypto";
+import { connect } from "node:tls";
 import { endpointsOf } from "@raftarium/node";
 import {
   CLIENT_AUTH,
@@ -8,12 +9,16 @@ import {
   TlsFileError,
   allowsUsage,
   coversHost,
+  createIdentityCheck,
   hasExtendedKeyUsage,
   type TlsFiles,
 } from "@raftarium/grpc/tls";
-import { splitAddress } from "../base/address.ts";
+import type { PeerSecurity } from "@raftarium/transport";
+import { isAddress, splitAddress } from "../base/address.ts";
 import { isSingleNodeCluster } from "../config/rules.ts";
 import type { LoadedConfig, NodeConfig } from "../config/load.ts";
+
+export const NOT_A_MEMBER = "expected a node's certificate that names a member's host";
 
 export interface NodeCertificates {
   readonly clients: CertificateFiles;
@@ -84,28 +89,45 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
 }
 
 /**
- * Decides whether a verified certificate belongs to a node. A node may act for any user, so a client's
- * certificate from the same CA must not pass.
+ * Returns the reason why a verified certificate is not a node's, or null if it is one. A node may act
+ * for any user, so a client's certificate from the same CA must not pass.
  *
  * @param own this node's files for connections between nodes
+ * @param memberAddresses the members that this node knows, besides those in `peers`
  */
-export function isNodeCertificate(
+export function checkNodeCertificate(
   certificate: X509Certificate,
   config: NodeConfig,
   own: CertificateFiles,
-): boolean {
-  if (hasExtendedKeyUsage(certificate)) {
-    return allowsUsage(certificate, SERVER_AUTH) && allowsUsage(certificate, CLIENT_AUTH);
+  memberAddresses: readonly string[],
+): string | null {
+  const subject = formatSubject(certificate);
+  const hasUsages = hasExtendedKeyUsage(certificate);
+  if (hasUsages && ![SERVER_AUTH, CLIENT_AUTH].every((usage) => allowsUsage(certificate, usage)))
+    return `expected a node's certificate (extendedKeyUsage=serverAuth,clientAuth), found one of ${subject} for other uses`;
+  const addresses = [...config.peers.map(({ address }) => address), ...memberAddresses];
+  if (addresses.flatMap(endpointsOf).some((address) => coversAddress(certificate, address)))
+    return null;
+  if (config.peerTls?.trustedCaFile === undefined) {
+    return (
+      `${NOT_A_MEMBER}, found one of ${subject} for ` +
+      `${certificate.subjectAltName ?? "no host"}; if it is a new or moved member's, run "member add" or ` +
+      '"member update" first, or add it to peers or set peerTls.trustedCaFile on the node that was dialed'
+    );
   }
   // Client certificates often lack extendedKeyUsage too, but only a node's certificate needs a DNS
-  // name or an IP address.
-  if (!/(^|, )(DNS|IP Address):/.test(certificate.subjectAltName ?? "")) return false;
-  if (!hasExtendedKeyUsage(certificateOf(own))) return true;
-  // This CA sets extendedKeyUsage on node certificates, so a certificate without it must name a
-  // configured peer. This also applies if peers have a separate CA file, because both files may
-  // contain the same CA.
-  const addresses = config.peers.flatMap(({ address }) => endpointsOf(address));
-  return addresses.some((address) => coversAddress(certificate, address));
+  // name or an IP address. If this CA sets the extension for nodes, that is not enough, because both
+  // CA files may contain the same CA.
+  const hasHost = /(^|, )(DNS|IP Address):/.test(certificate.subjectAltName ?? "");
+  if (hasUsages || (hasHost && !hasExtendedKeyUsage(certificateOf(own)))) return null;
+  return (
+    "expected a node's certificate, with extendedKeyUsage=serverAuth,clientAuth or with a peer's host in " +
+    `subjectAltName, found one of ${subject} with neither`
+  );
+}
+
+export function formatSubject({ subject }: X509Certificate): string {
+  return subject === "" ? "which has no name" : subject.replaceAll("\n", ", ");
 }
 
 /**
@@ -126,6 +148,18 @@ export function clientFilesOf({ tls }: Pick<NodeConfig, "tls">): TlsFiles | unde
   return isForClients ? tls : { trustedCaFile: tls.trustedCaFile };
 }
 
+/** Returns a function that connects to a node as its client, and not as its peer. */
+export function createClientSecurity(config: NodeConfig): PeerSecurity["secure"] {
+  const { context: secureContext } = new CertificateFiles(clientFilesOf(config) ?? {});
+  return (target) =>
+    connect({
+      ...target,
+      secureContext,
+      checkServerIdentity: createIdentityCheck(target.host),
+      ALPNProtocols: ["h2"],
+    });
+}
+
 function certificateOf(files: CertificateFiles): X509Certificate {
   return new X509Certificate(files.texts.cert as string);
 }
@@ -136,7 +170,8 @@ function describeUsage(certificate: X509Certificate): string {
 }
 
 function coversAddress(certificate: X509Certificate, address: string): boolean {
-  return coversHost(certificate, splitAddress(address).host);
+  // A member that listens on all interfaces may be logged without a host.
+  return isAddress(address) && coversHost(certificate, splitAddress(address).host);
 }
 
 /**
