@@ -41,7 +41,7 @@ async function createHosts() {
       dataDir: join(directory, `node-${id}`),
       tls: { ...authority.issue(`host-${host}`, profile), trustedCaFile: authority.file },
       timing: SLOW_HOST_TIMING,
-      logger: { debug: ignore, info: ignore, warn, error: warn },
+      logger: { info: ignore, warn, error: warn },
       ...options,
       stateMachine,
     });
