@@ -30,7 +30,7 @@ const IGNORED_LINE = /^(#|compares:$|(success|failure) requests \(.*\):$)/;
  * Reads lines until the third section or the input ends. Without a prompt, it then waits briefly for
  * further lines, which would be lost.
  *
- * @param prompt is called with the heading of the next section, or is null if nobody is prompted
+ * @param prompt is called with the heading of the next section, or is null without prompts
  * @throws TxnSyntaxError as soon as an invalid line is read
  */
 export async function readTransaction(
