@@ -51,9 +51,58 @@ const first = defineStateMachine({
 });
 
 /** Version 2 takes the time from the context, which is the same on every node and never decreases. */
-export default defineStateMachine({
+const second = defineStateMachine({
   ...first,
   version: 2,
   previous: first,
   apply: (state, command, context) => applyAt(state, command, context.timeMs),
+});
+
+function scheduleExpiry(context, id, dueMs) {
+  context.schedule(String(id), dueMs, { type: "expire", id });
+}
+
+/** Version 3 sets a timer for each running job, which returns it to the queue. */
+export default defineStateMachine({
+  ...second,
+  version: 3,
+  previous: second,
+  migrate(state, context) {
+    // A command of version 1 may have lacked its time, in which case the job expires at once.
+    for (const [id, { dueMs }] of state.running)
+      scheduleExpiry(context, id, Number.isFinite(dueMs) ? dueMs : 0);
+    return state;
+  },
+  apply(state, command, context) {
+    const { waiting, running } = state;
+    switch (command.type) {
+      case "add":
+        if (typeof command.id !== "string") throw new Error("expected the id to be a string");
+        return second.apply(state, command, context);
+      case "take": {
+        const [id, job] = waiting.entries().next().value ?? [];
+        if (job === undefined) return null;
+        const dueMs = context.timeMs + LEASE_MS;
+        waiting.delete(id);
+        running.set(id, { ...job, attempt: job.attempt + 1, dueMs });
+        scheduleExpiry(context, id, dueMs);
+        return { id, ...running.get(id) };
+      }
+      case "expire": {
+        const job = running.get(command.id);
+        if (running.delete(command.id)) waiting.set(command.id, job);
+        return null;
+      }
+      case "finish":
+        context.cancel(String(command.id));
+        // A slow worker may still finish a job that has expired.
+        if (waiting.get(command.id)?.attempt > 0) {
+          running.set(command.id, waiting.get(command.id));
+          waiting.delete(command.id);
+        }
+        return second.apply(state, command, context);
+      default:
+        throw new Error(`expected the type add, take or finish, got ${command.type}`);
+    }
+  },
 });

@@ -12,6 +12,7 @@ test.each([
   ["blind", ["--blind"], 29],
   ["blind node", ["--ordinary", "--bugs", join(import.meta.dirname, "blind-node.json")], 30],
   ["permission", ["--ordinary", "--bugs", join(import.meta.dirname, "permissions.json")], 10],
+  ["timer", ["--ordinary", "--bugs", join(import.meta.dirname, "timers.json")], 4],
 ])("the patches of the %s mutants still match the source", (_, args, count) => {
   const { chosen } = readOptions(args);
   expect(chosen).toHaveLength(count);

@@ -8,7 +8,7 @@ import type * as Server from "../../apps/raftarium/libraries/server.ts";
 
 type State = Record<string, unknown>;
 /** Release 0.2.0 passes only the index. */
-type Context = Partial<Server.ApplyContext>;
+type Context = Partial<Server.MigrationContext<Command>>;
 
 export interface Command {
   readonly name: string;
@@ -93,6 +93,15 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
   "spread context": (_state, _command, context) => ({ ...context }),
   "context as JSON": (_state, _command, context) => JSON.stringify(context),
   "members of the context": (_state, _command, context) => useContext(context),
+  // The commands that follow give the timers that are due the time to fire.
+  timers(_state, _command, { schedule, cancel }) {
+    const command = { name: "fired timer", argument: plainValues() };
+    schedule!("due", 0, command);
+    schedule!("rejected", 0.5, { name: "function", argument: null });
+    for (const key of ["é\ud800", "", "canceled", "é\ud800"]) schedule!(key, 1e15, command);
+    cancel!("canceled");
+  },
+  "fired timer": (_state, command, context) => [command, useContext(context)],
   dictionary: () => Object.assign(Object.create(null) as object, { a: 1 }),
   frozen: () => Object.freeze({ list: Object.freeze([1]) }),
   cycle() {
@@ -140,6 +149,13 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
 
 export const COMMAND_NAMES = Object.keys(VALUES);
 
+function migrateTimers({ timers, schedule, cancel }: Context): unknown[] {
+  const before = timers!();
+  cancel!("");
+  schedule!("migrated", 2e15, { name: "fired timer", argument: null });
+  return [before, timers!()];
+}
+
 /** Returns a definition whose query describes each entry of its state. Version 2 migrates from version 1. */
 export function defineValues(
   { defineStateMachine }: typeof Server,
@@ -168,6 +184,7 @@ export function defineValues(
           ...state,
           migrated: Object.keys(state).length,
           ...(context && { "context of migrate": [useContext(context), context] }),
+          ...(context?.timers && { "timers at migrate": migrateTimers(context) }),
         }),
       });
 }

@@ -8,15 +8,9 @@ import {
   COMMAND_COUNTER_NAMES,
   type SimulatedStateMachine,
 } from "@raftarium/simulator";
-import {
-  commandCountOf,
-  generateSequence,
-  reduceSequence,
-  replaySequence,
-  type SequenceFailure,
-  type SequenceOutcome,
-} from "@raftarium/simulator/sequence";
+import { commandCountOf, generateSequence, replaySequence } from "@raftarium/simulator/sequence";
 import { adaptModule } from "../state-machine.ts";
+import { firstFailure, reduceFailure } from "../testing/sequences.ts";
 import { installVirtualHost } from "../virtual-host.ts";
 
 installVirtualHost();
@@ -26,28 +20,11 @@ const adapt = (definition: object, onLoss?: (text: string) => void): SimulatedSt
 const run = (machine: SimulatedStateMachine, seed = 1) =>
   generateSequence(machine, seed, 1000, false);
 
-function firstFailure(
-  runSeed: (seed: number) => SequenceOutcome | SequenceFailure | null,
-): SequenceFailure {
-  for (let seed = 1; seed <= 20; seed += 1) {
-    const outcome = runSeed(seed);
-    if (outcome?.violation) return { ...outcome, violation: outcome.violation };
-  }
-  throw new Error("expected a seed to fail, but 20 seeds passed");
-}
-
-function reduce(
+const reduce = (
   machine: SimulatedStateMachine,
   failure = firstFailure((seed) => run(machine, seed)),
-  runsMax = 5000,
-) {
-  const search = reduceSequence(failure, runsMax);
-  let next = search.next();
-  while (next.done !== true)
-    next = search.next(replaySequence(machine, { ...failure, steps: next.value.steps }, false));
-  const { violation, transcript } = replaySequence(machine, next.value.failure, true);
-  return { ...next.value, ...violation!, ...transcript! };
-}
+  runsMax?: number,
+) => reduceFailure(machine, failure, runsMax);
 
 interface List {
   items: number[];

@@ -109,7 +109,7 @@ function encodeBytes(value: unknown): Uint8Array {
 /** The module may import an earlier release of the library, which lacks this release's rules. */
 function createDefined(definition: StateMachineDefinition): StateMachine {
   const machine = definition.create();
-  return "prepareTrial" in machine ? machine : createReplica(definition);
+  return "timers" in machine ? machine : createReplica(definition);
 }
 
 function readMachine(

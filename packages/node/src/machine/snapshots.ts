@@ -4,17 +4,20 @@
  *
  * After a header line, each line is a JSON array of records. A record `[id, …contents]` appends to
  * the container with that id. Objects are numbered in order of first appearance, and container 0 is
- * a list that holds the state. An item is `[id]` for a known object, `["map"]` or another kind for a
+ * a list that holds the state, followed by the Map of timers if there are any. An item is `[id]` for a known object, `["map"]` or another kind for a
  * new container, and otherwise a value in the encoding of commands.
  */
 import { ByteWriter, knob } from "@raftarium/bytes";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
 import { SegmentedMap } from "./segmented-map.ts";
+import type { StoredTimers } from "./timers.ts";
 import { append, contentsOf, emptyContainerOf, isLeaf, isObject, objectKindOf } from "./values.ts";
 
 const HEADER = "raftarium state 1";
+/** Raftarium 0.16.0 refuses this header. It would otherwise restore the state without its timers. */
+const HEADER_WITH_TIMERS = "raftarium state 2";
 /** The header names the definition's version unless it is 1, which earlier releases can read. */
-const HEADER_PATTERN = /^raftarium state 1(?: version (\d+))?$/;
+const HEADER_PATTERN = /^raftarium state [12](?: version (\d+))?$/;
 const NEWLINE = 0x0a;
 /** The approximate size of a chunk. */
 const CHUNK_BYTES = knob("machineSnapshot.chunkBytes", 32 * 1024, [30, 200]);
@@ -28,11 +31,12 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
   readonly #preserved = new Map<object, unknown[]>();
   readonly #chunks = this.#write();
   readonly #onEnd: () => void;
-  readonly #version: number;
+  readonly #header: string;
 
-  constructor(state: object, version: number, onEnd: () => void) {
-    this.#version = version;
-    this.#objects = [[state]];
+  constructor(state: object, version: number, onEnd: () => void, timers?: StoredTimers) {
+    const format = timers === undefined ? HEADER : HEADER_WITH_TIMERS;
+    this.#header = version === 1 ? format : `${format} version ${version}`;
+    this.#objects = [timers === undefined ? [state] : [state, timers]];
     this.#onEnd = onEnd;
   }
 
@@ -61,7 +65,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
   }
 
   *#write(): Generator<Uint8Array, undefined> {
-    yield toUtf8(this.#version === 1 ? `${HEADER}\n` : `${HEADER} version ${this.#version}\n`);
+    yield toUtf8(`${this.#header}\n`);
     let records: unknown[][] = [];
     let bytes = 0;
     for (const [id, object] of this.#objects.entries()) {
@@ -124,6 +128,11 @@ export class SnapshotReader {
       start = end + 1;
     }
     this.#line.raw(chunk.subarray(start));
+  }
+
+  /** The timers, once all chunks are written. */
+  get timers(): StoredTimers | undefined {
+    return this.#root[1] as StoredTimers | undefined;
   }
 
   /** Returns the state. */

@@ -65,6 +65,7 @@ class Rig {
       wallMs: now,
       randomSeed: () => 1,
       defer: (task) => void this.#tasks.push(task),
+      after: () => () => {},
       keepState: (_index, done) => done(null),
       log: this.log,
     });

@@ -8,6 +8,7 @@
  *     0 8   seven numbers  checksums  a checkpoint (see `Checkpoint`)
  *     0 9   node  disputed index      the operator names the node whose state all others copy
  *     0 10  time                      the operator resets the time
+ *     0 11  time  command             the command of a timer that is due (see timer-proposer.ts)
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */
@@ -58,19 +59,26 @@ export interface VersionSwitch extends Versions {
 export type ReplicaEntry =
   /** `timeMs` is 0 for an entry without a timestamp. */
   | { readonly kind: "command"; readonly timeMs: number; readonly bytes: Uint8Array }
+  | { readonly kind: "timer"; readonly timeMs: number; readonly command: Uint8Array }
   | ({ readonly kind: "switch" } & VersionSwitch)
   | ({ readonly kind: "checkpoint" } & Checkpoint)
   /** `disputedIndex` is the index from which the source had diverged, or 0. */
   | { readonly kind: "source"; readonly sourceId: number; readonly disputedIndex: number }
   | { readonly kind: "time-reset"; readonly timeMs: number };
 
-const [STAMPED, SWITCH, CHECKSUMS, CHECKPOINT, SOURCE, TIME_RESET] = [5, 6, 7, 8, 9, 10] as const;
+const [STAMPED, SWITCH, CHECKSUMS, CHECKPOINT, SOURCE, TIME_RESET, TIMER] = [
+  5, 6, 7, 8, 9, 10, 11,
+] as const;
 
 /** Returns the offset of a number, which follows the two bytes of the type code. */
 const offsetOf = (position: number): number => 2 + 8 * position;
 
 export function timestampedEntry(timeMs: number, entry: Uint8Array): Uint8Array {
   return entryOfNumbers(STAMPED, [timeMs], entry);
+}
+
+export function timerEntry(timeMs: number, command: Uint8Array): Uint8Array {
+  return entryOfNumbers(TIMER, [timeMs], command);
 }
 
 export function versionSwitchEntry(versions: Versions, seed: number, timeMs: number): Uint8Array {
@@ -126,6 +134,8 @@ export function readReplicaEntry(bytes: Uint8Array): ReplicaEntry {
   switch (bytes[0] === 0 ? bytes[1] : null) {
     case STAMPED:
       return { kind: "command", timeMs: number(0), bytes: bytes.subarray(offsetOf(1)) };
+    case TIMER:
+      return { kind: "timer", timeMs: number(0), command: bytes.subarray(offsetOf(1)) };
     case SWITCH: {
       const versions = unpackVersions(number(0));
       const timeMs = versions.clusterVersion < CLUSTER_VERSION.stateHashes ? 0 : number(2);

@@ -13,6 +13,7 @@ import { Refusal, isQuorum } from "./ports.ts";
 import type { CoordinatorPorts, Override, Poll, ReplicaNode, Reply, Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 import { planFirstSwitch, planSwitch } from "./switches.ts";
+import { TimerProposer } from "./timer-proposer.ts";
 
 /** The number of entries that one poll and one checkpoint can cover. */
 export const CHECKSUMS_MAX = knob("replica.checksumsMax", 16_384, [8, 16]);
@@ -35,6 +36,7 @@ export class ReplicaLeader {
   isHurried = false;
   /** True while a majority of the voters reports this node's source text, and no voter reports another. */
   sharesSource = false;
+  readonly timers: TimerProposer;
   readonly #id: NodeId;
   readonly #host: LeaderHost;
   #polls: Polls;
@@ -57,6 +59,7 @@ export class ReplicaLeader {
 
   constructor(host: LeaderHost) {
     this.#host = host;
+    this.timers = new TimerProposer(host);
     ({ id: this.#id, term: this.term } = host.node.basicStatus());
     this.#polls = new Polls(host.ports, host.wake);
     this.#epochMs = host.ports.wallMs() - host.ports.monotonicMs();
@@ -78,6 +81,7 @@ export class ReplicaLeader {
   timestamp(): number | null {
     const { ports, replica } = this.#host;
     const { clusterVersion } = replica.state;
+    if (this.timers.holdsProposals) return null;
     // Commands get the latest rules from the start, unless a member is known to prevent that.
     if (clusterVersion < LATEST_CLUSTER_VERSION && this.#poll.switchObstacle === "") return null;
     return clusterVersion < CLUSTER_VERSION.stateHashes ? ports.wallMs() : this.#agreedTime();
@@ -89,6 +93,7 @@ export class ReplicaLeader {
   }
 
   close(): void {
+    this.timers.close();
     for (const { reply } of this.#overrides.splice(0)) reply(new Refusal("the leader has changed"));
   }
 
@@ -102,12 +107,22 @@ export class ReplicaLeader {
       // An empty cluster waits for its first proposal, so that its directories accept any state machine.
       else if (!replica.isEmpty || hasProposals || this.#overrides.length > 0) this.#decide();
     }
+    this.#proposeTimers();
     if (replica.verifier.isQuarantined && (!this.#isBusy || replica.isPaused)) this.#handOver();
     // Reports must be fresh when the first proposal arrives, because members may still be starting.
     if (replica.isEmpty && !hasProposals && this.#overrides.length === 0) return;
     for (const id of membersOf(node.configuration())) {
       if (id !== this.#id) this.#polls.send(id, this.#poll);
     }
+  }
+
+  /** Only a node that has applied the entries of earlier leaders, and has the cluster's state, knows the timers. */
+  #proposeTimers(): void {
+    const { replica } = this.#host;
+    if (this.#poll.appliedIndex === 0 || replica.verifier.lacksMajority || replica.needsRepair)
+      return;
+    const timeMs = this.#agreedTime();
+    if (timeMs !== null) this.timers.step(timeMs);
   }
 
   /** After this read, the node has applied all entries of earlier leaders. */

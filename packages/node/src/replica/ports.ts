@@ -81,6 +81,8 @@ export interface CoordinatorPorts {
   /** Returns a random integer below 2^47. */
   randomSeed(): number;
   defer(task: () => void): void;
+  /** Runs `task` after a delay in real time. Returns a function that cancels it. */
+  after(delayMs: number, task: () => void): () => void;
   /** Saves the state machine's state for inspection, before a repair replaces it. */
   keepState(divergedIndex: LogIndex, done: (error: Error | null) => void): void;
   log(level: "warn" | "error", message: string): void;

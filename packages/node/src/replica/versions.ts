@@ -26,10 +26,28 @@ export function unpackVersions(packed: number): Versions {
   return { clusterVersion, version: packed % CLUSTER_VERSION_UNIT };
 }
 
+/** A timer never changes, and is replaced instead. */
+export interface Timer {
+  readonly key: string;
+  readonly atMs: number;
+  /** The encoded command, as text. */
+  readonly command: string;
+}
+
+/** The pending timers, in the order in which they fire. */
+export interface TimerQueue {
+  readonly first: Timer | undefined;
+  get(key: string): Timer | undefined;
+  /** Returns the first timers. The list ends with the first one whose time is after `untilMs`. */
+  earliest(countMax: number, untilMs?: number): Timer[];
+}
+
 /** The members that a machine of `defineStateMachine` has in addition to those of any other. */
 export interface VersionedMachine extends StateMachine {
   readonly versions: StateMachineVersions;
   isRejection(result: Uint8Array): boolean;
+  /** Returns the current timers. `apply` removes the one that its context's `timerKey` names. */
+  timers(): TimerQueue;
   /**
    * Returns a function that may be called twice. Each call migrates a copy of the same state, and hashes
    * the outcome.

@@ -26,6 +26,7 @@ export function startCoordinator(
     randomSeed: () =>
       host.crypto.randomBytes(6).reduce((high, byte) => high * 256 + byte, 0) % 2 ** 47,
     defer: (task) => host.loop.soon(() => enter(task)),
+    after: (delayMs, task) => host.loop.after(delayMs, () => enter(task)),
     keepState,
     log: (level, message) => host.log?.[level]({}, message),
   });

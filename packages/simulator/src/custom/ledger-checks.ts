@@ -56,6 +56,7 @@ export class LedgerChecks implements ClientChecks {
     replica.listeners.add({
       onDiverged: onDifference("divergence"),
       onTied: onDifference("tie"),
+      onTimerRejected: () => counts.add("replicas: timer rejected"),
       onRepaired: () => counts.add("replicas: repair"),
       onDisputed: ({ firstIndex }) => onDifference("dispute")(firstIndex),
       onMigrationFailed: () => counts.add("replicas: migration failed at the switch"),
@@ -109,9 +110,11 @@ export class LedgerChecks implements ClientChecks {
     { nodeId, machine, replica }: ReplicaProcess,
     running: readonly ReplicaProcess[],
   ): void {
-    const { bookings, migrationCount, duplicateId, notes } = readLedger(machine);
+    const { bookings, migrationCount, duplicateId, notes, reminders } = readLedger(machine);
     if (notes.violation !== undefined)
       this.fail(`node ${nodeId} has wrong notes: ${notes.violation}`, nodeId);
+    if (reminders.violation !== undefined)
+      this.fail(`on node ${nodeId}, ${reminders.violation}`, nodeId);
     if (duplicateId !== undefined)
       this.fail(`node ${nodeId} applied command ${duplicateId} twice`, nodeId);
     const failedId = this.#failedIds.find((id) => bookings.has(id));

@@ -1,10 +1,11 @@
 /** Tests upgrades, divergence and repairs of a custom state machine in the simulator. */
-import { Replica } from "@raftarium/node";
+import { Replica, type VersionedMachine } from "@raftarium/node";
 import { ReplicaService } from "@raftarium/protocol/machine";
 import { decodeMessage, encodeMessage, pathOf } from "@raftarium/protocol/rpc";
 import { ForwardedCalls } from "@raftarium/services";
 import { expect, test, vi } from "vitest";
 import { simulate } from "../fuzz/simulation.ts";
+import { createLedger } from "./ledger.ts";
 
 const run = (seed: number) =>
   simulate({ seed, nodeCount: 2 + (seed % 2), seconds: 10, runsLedger: true });
@@ -16,6 +17,7 @@ test("the ledger keeps its guarantees through switches, ties, divergence and rep
     "divergence",
     "repair",
     "source named",
+    "timer rejected",
   ]);
   for (let seed = 1; seed <= 10 || (seed <= 200 && missing.size > 0); seed += 1) {
     const { violation, faults } = run(seed);
@@ -31,6 +33,25 @@ test("a repair that keeps the wrong state is found", () => {
   expect(seeds.some((seed) => run(seed).violation?.explanation.includes("to be verified"))).toBe(
     true,
   );
+});
+
+test("a timer that fires twice is found", () => {
+  const release = { version: 1, isRefactored: false, bug: null, migration: "works" } as const;
+  const timers = (createLedger(release, () => false) as unknown as VersionedMachine).timers();
+  type Table = typeof timers & { delete(key: string): boolean };
+  const prototype = Object.getPrototypeOf(timers) as Table;
+  // oxlint-disable-next-line typescript/unbound-method -- The mock calls it with its own `this`.
+  const remove = prototype.delete;
+  const kept = new WeakSet<object>();
+  using spy = vi.spyOn(prototype, "delete");
+  spy.mockImplementation(function (this: Table, key) {
+    const { first } = this;
+    if (first?.key !== key || kept.has(first)) return remove.call(this, key);
+    kept.add(first);
+    return true;
+  });
+  const seeds = Array.from({ length: 50 }, (_item, at) => at + 1);
+  expect(seeds.some((seed) => run(seed).violation?.explanation.includes("fired twice"))).toBe(true);
 });
 
 test("a leader that swaps the commands of a follower's batch is found", () => {

@@ -3,10 +3,14 @@ import {
   decodeValue,
   defineStateMachine,
   readStateMachineModule,
+  type CommandContext,
   type DefinedStateMachine,
+  type MigrationContext,
 } from "@raftarium/node/machine";
-import type { ApplyContext, StateMachine } from "@raftarium/node";
+import type { StateMachine, VersionedMachine } from "@raftarium/node";
 import { createNotes, editNotes, editNotesInvalidly, type Notes } from "./ledger-notes.ts";
+import { editReminders, migrateReminders, remind } from "./ledger-reminders.ts";
+import type { ReminderCommand, Reminders } from "./ledger-reminders.ts";
 
 export interface LedgerRelease {
   /** Version 2 has a migration, which version 3 inherits through a spread. */
@@ -33,6 +37,7 @@ export interface Ledger {
   bookings: Map<number, Booking>;
   last: Booking | null;
   notes: Notes;
+  reminders: Reminders;
   migrationCount: number;
   /** The id of a command that was booked twice. */
   duplicateId?: number;
@@ -42,24 +47,33 @@ const initial = (): Ledger => ({
   bookings: new Map(),
   last: null,
   notes: createNotes(),
+  reminders: { pending: new Map() },
   migrationCount: 0,
 });
 
-/** @param isBugTriggered returns false while the environment hides the release's bug */
+/**
+ * @param isBugTriggered returns false while the environment hides the release's bug
+ * @param usesTimers false for a ledger that runs as a byte-level state machine, which has no timers
+ */
 export function createLedger(
   release: LedgerRelease,
   isBugTriggered: () => boolean,
+  usesTimers = false,
 ): DefinedStateMachine {
   const { version, isRefactored, migration } = release;
   const apply = (
     state: Ledger,
-    { id, amount: given }: LedgerCommand,
-    { timeMs: atMs, random }: ApplyContext,
-  ): number => {
+    command: LedgerCommand | ReminderCommand,
+    context: CommandContext,
+  ): number | void => {
+    if ("reminder" in command) return remind(state.reminders, command, context);
+    const { id, amount: given } = command;
+    const { timeMs: atMs, random } = context;
     const bug = isBugTriggered() ? release.bug : null;
     const isRefused =
       given < 0 ? bug !== "accepts refunds" : bug === "rejects payments" && given === 1;
     editNotes(state.notes, random);
+    if (usesTimers) editReminders(state.reminders, id, context);
     if (isRefused) {
       if (random.happens(0.5)) throw new Error(isRefactored ? "refused" : "invalid amount");
       editNotesInvalidly(state.notes, random);
@@ -75,7 +89,8 @@ export function createLedger(
     }
     return amount;
   };
-  const migrate = (state: Ledger): Ledger => {
+  const migrate = (state: Ledger, context: MigrationContext): Ledger => {
+    migrateReminders(context);
     const fails =
       migration === "throws for some states"
         ? state.bookings.size % 2 === 1
@@ -98,5 +113,10 @@ export function readLedger(machine: StateMachine): Ledger {
 export function ledgerText(machine: StateMachine): string {
   const { bookings, migrationCount } = readLedger(machine);
   const rows = Array.from(bookings, ([id, { amount, atMs }]) => `${id} ${amount} ${atMs}`);
-  return [(machine as DefinedStateMachine).versions.current(), migrationCount, ...rows].join();
+  const defined = machine as VersionedMachine;
+  const timers = defined
+    .timers()
+    .earliest(Infinity)
+    .map(({ command }) => command);
+  return [defined.versions.current(), migrationCount, ...rows, ...timers].join();
 }

@@ -1,7 +1,8 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
 import { concatenateBytes } from "@raftarium/bytes";
 import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
-import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
+import { runSteps, type EntryContext, type Steps, type VersionedMachine } from "@raftarium/node";
+import type { TimerQueue } from "@raftarium/node/machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { classifyError } from "./errors.ts";
@@ -66,6 +67,12 @@ export class ObservedMachine {
       },
     );
     this.machine = this.change(() => this.release.create());
+  }
+
+  /** The pending timers, or null for a byte-level machine. */
+  get timers(): TimerQueue | null {
+    const isDefined = this.release.versionsOf(this.machine) !== null;
+    return isDefined ? (this.machine as VersionedMachine).timers() : null;
   }
 
   /** Moves the state to another release. The nodes restart instead, so only a reference needs this. */

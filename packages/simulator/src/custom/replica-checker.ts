@@ -4,15 +4,18 @@
  * restore, so a report names the first command at which replicas differ. A sequence, which is much
  * longer than a cluster's run, compares the states only at intervals.
  */
+import { concatenateBytes } from "@raftarium/bytes";
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
 import type { Applied, ApplyContext, StateRow } from "@raftarium/node";
+import { encodeTimerCommand } from "@raftarium/node/machine";
 import { capitalized } from "@raftarium/narration";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { adviceFor, classifyError, formatMachineError, type MachineViolation } from "./errors.ts";
-import type { MachineError, SimulatedStateMachine } from "./machine.ts";
+import { EPOCH_MS, type MachineError, type SimulatedStateMachine } from "./machine.ts";
 import { ObservedMachine, type ObservedState } from "./observed-machine.ts";
+import { findRejectedTimers, type RejectedTimer } from "./pending-timers.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
 export const COMMAND_COUNTER_NAMES = {
@@ -83,6 +86,8 @@ export class ReplicaChecker {
   /** The size of the reference replica's snapshot when its state was last observed. */
   stateBytes = 0;
   readonly #errors = new Set<string>();
+  /** The context of the reference replica's last command or migration. */
+  #lastContext: Omit<ApplyContext, "random"> = { index: 0, term: 1, timeMs: EPOCH_MS };
 
   constructor(custom: SimulatedStateMachine, ports: ReplicaCheckerPorts) {
     this.custom = custom;
@@ -143,7 +148,7 @@ export class ReplicaChecker {
     this.guard(
       null,
       () => place,
-      () => this.#reference.changeRelease(this.custom),
+      () => this.#checkTimersAcross(() => this.#reference.changeRelease(this.custom)),
     );
     this.#ports.counts.add(COMMAND_COUNTER_NAMES.upgraded);
   }
@@ -161,7 +166,9 @@ export class ReplicaChecker {
       () => {
         if (!this.#steps.has(context.index)) {
           this.completeUpgrade(context);
-          this.#recordReference(() => name, run(this.#reference), run);
+          this.#lastContext = context;
+          this.#checkTimersAcross(() => run(this.#reference));
+          this.#recordReference(() => name, null, run);
         }
         this.#compare(nodeId, replica, { result: run(replica), ...replica.observe() });
       },
@@ -223,6 +230,7 @@ export class ReplicaChecker {
       nodeId,
       () => `at ${name()}`,
       () => {
+        this.#lastContext = context;
         const expected = run(reference);
         this.#recordReference(name, expected, run, false);
         this.commandCount += 1;
@@ -273,6 +281,29 @@ export class ReplicaChecker {
     }
   }
 
+  /** Upgrades the reference replica, and reports a pending timer that only the new code rejects. */
+  #checkTimersAcross(upgrade: () => void): void {
+    const before = this.#rejectedTimers();
+    upgrade();
+    const timer = this.#rejectedTimers().find(
+      ({ key, command }) => !before.some((old) => old.key === key && old.command === command),
+    );
+    if (timer === undefined) return;
+    const explanation =
+      `the new version rejects the pending timer ${JSON.stringify(timer.key)}, \`${this.describe(encodeTimerCommand(timer))}\`, ` +
+      `with ${formatMachineError(timer.error)}. Keep accepting its command, or let migrate replace or cancel ` +
+      "the timers that context.timers() lists";
+    this.#reportError(null, explanation, timer.error);
+  }
+
+  #rejectedTimers(): RejectedTimer[] {
+    const reference = this.#reference;
+    if (reference.timers?.first === undefined) return [];
+    const copy = this.createReplica(reference.release);
+    copy.restore(concatenateBytes([...reference.openSnapshot()]), reference.index);
+    return findRejectedTimers(copy, this.#lastContext);
+  }
+
   /** Applies a command while a snapshot is open, which must not change that snapshot. */
   #applyToReference(command: Uint8Array, context: ApplyContext): void {
     const { index } = context;
@@ -283,6 +314,7 @@ export class ReplicaChecker {
     const before = reference.read(() => reference.beginSnapshot()());
     const finishSnapshot = reference.read(() => reference.beginSnapshot());
     const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
+    this.#lastContext = context;
     const result = run(reference);
     if (reference.read(finishSnapshot).hash !== before.hash) {
       const explanation =

@@ -1,10 +1,12 @@
 /** Runs a user's state machine under a `ReplicaChecker`, with a rolling upgrade if there are two releases. */
 import { concatenateBytes } from "@raftarium/bytes";
 import { runSteps, type StateMachine, type VersionedMachine } from "@raftarium/node";
+import type { TimerQueue } from "@raftarium/node/machine";
 import type { CustomMachineHost } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
-import { redeploy, type MachineScenario, type ReplicaProcess } from "./hosted-machine.ts";
+import { redeploy } from "./hosted-machine.ts";
+import type { HealedMembers, MachineScenario, ReplicaProcess } from "./hosted-machine.ts";
 import { EPOCH_MS, createVirtualHost, type SimulatedStateMachine } from "./machine.ts";
 import type { ObservedMachine } from "./observed-machine.ts";
 import { ReplicaChecker, type ReplicaCheckerPorts } from "./replica-checker.ts";
@@ -15,6 +17,10 @@ const JUMP_PROBABILITY = 0.05;
 /** The number of commands before an upgrade begins. */
 const UPGRADE_COMMANDS = [3, 30] as const;
 const RESTART_INTERVAL_US_MAX = 500_000;
+/** After the faults, the clocks jump to the earliest timer, unless it is more than ten years away. */
+const TIMER_JUMP_MS_MAX = 3650 * 86_400_000;
+/** The time for a due timer to fire, in which requests to lost peers may time out. */
+const TIMER_PATIENCE_US = 30_000_000;
 
 export class UserScenario implements MachineScenario {
   readonly #custom: SimulatedStateMachine;
@@ -26,6 +32,8 @@ export class UserScenario implements MachineScenario {
   #isVersionRaised = false;
   #isStopped = false;
   #jumpedMs = 0;
+  /** True once leaders append no more timers, because the final checks need a cluster that is idle. */
+  #areTimersStopped = false;
 
   constructor(custom: SimulatedStateMachine, ports: ReplicaCheckerPorts, rng: Rng) {
     this.#custom = custom;
@@ -108,6 +116,21 @@ export class UserScenario implements MachineScenario {
     this.#checker.checkHostCalls();
   }
 
+  heal(healed: HealedMembers): boolean {
+    const { reference } = this.#checker;
+    const timer = reference.timers?.first;
+    let hasFired = true;
+    if (timer !== undefined && timer.atMs <= this.wallMs() + TIMER_JUMP_MS_MAX) {
+      this.#jumpedMs += Math.max(0, Math.ceil(timer.atMs) - this.wallMs());
+      // A command may also cancel the timer, or set an earlier one.
+      const isGone = (): boolean => reference.timers!.first !== timer;
+      const goal = `the timer ${JSON.stringify(timer.key)} to fire`;
+      hasFired = healed.expect(goal, isGone, TIMER_PATIENCE_US);
+    }
+    this.#areTimersStopped = true;
+    return hasFired;
+  }
+
   finish(): void {
     this.#checker.checkHostCalls();
   }
@@ -152,6 +175,8 @@ export class UserScenario implements MachineScenario {
     const checker = this.#checker;
     return {
       isRejection: (result) => machine.isRejection(result),
+      timers: () =>
+        this.#areTimersStopped ? hiddenFromLeader(machine.timers()) : machine.timers(),
       versions: {
         oldest: versions.oldest,
         latest: versions.latest,
@@ -176,6 +201,11 @@ export class UserScenario implements MachineScenario {
       },
     };
   }
+}
+
+/** A leader finds timers through `earliest`. Entries that are already in the log still fire theirs. */
+function hiddenFromLeader(timers: TimerQueue): TimerQueue {
+  return { first: timers.first, get: (key) => timers.get(key), earliest: () => [] };
 }
 
 function latestVersionOf(release: SimulatedStateMachine): number {

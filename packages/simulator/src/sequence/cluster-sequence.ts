@@ -12,13 +12,15 @@ export function clusterSequenceOf(options: SimulationOptions): SequenceFailure |
   const { violation } = simulateWithSteps(options, (step) => {
     if (step.context !== null) context = toStepContext(step.context);
     if (step.kind === "upgrade") steps.push({ kind: "upgrade", context });
-    else
+    else {
+      const { timerKey } = step.context as EntryContext;
       steps.push({
         kind: "command",
         command: new Uint8Array(step.command),
-        context,
+        context: timerKey === undefined ? context : { ...context, timerKey },
         isObserved: true,
       });
+    }
   });
   if (violation === null) return null;
   // A migration that fails in its trial never reaches the log.

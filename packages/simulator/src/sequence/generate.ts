@@ -1,4 +1,5 @@
 /** Generates a seed's sequence while it executes it, so that commands can depend on the state. */
+import { encodeTimerCommand } from "@raftarium/node/machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import {
   EPOCH_MS,
@@ -34,6 +35,10 @@ const PROBABILITY = {
   maintenance: 0.25,
   observation: 0.005,
   snapshot: 0.01,
+  /** Otherwise a client's command overtakes the timers that are due, as it can on a cluster. */
+  dueTimerFires: 0.8,
+  /** Otherwise the timer fires at the time of the next command. */
+  timerIsPunctual: 0.8,
 };
 
 /**
@@ -60,9 +65,14 @@ export function generateSequence(
   // The steps of an upgrade are due at fractions of the sequence, so a shortened one has them too.
   let upgradeAt = custom.upgradeFrom === undefined ? Infinity : 0.8 * rng.fraction();
   let deployAt = custom.upgradeFrom === undefined ? Infinity : upgradeAt * rng.fraction();
+  let hasTimerFired = false;
   for (let count = 1, progress = 0; progress < 1 && !run.hasFailed; count += 1) {
-    const context = nextContext();
-    const command = generateCommand(run.checker, commandRng, context);
+    // Timers fire within the time that passes between two commands of clients.
+    const next = nextContext(!hasTimerFired);
+    const timer = chooseTimer(run, commandRng, next);
+    hasTimerFired = timer !== null;
+    const context = timer?.context ?? next;
+    const command = timer?.command ?? generateCommand(run.checker, commandRng, context);
     if (command === null) break;
     onCommand?.(count, run.checker.describe(command));
     // Observations measure the state, so the early ones notice quickly if it grows fast.
@@ -85,20 +95,36 @@ export function generateSequence(
   return run.finish();
 }
 
-function createContextSource(rng: Rng): () => StepContext {
+function createContextSource(rng: Rng): (passesTime?: boolean) => StepContext {
   const randomSeed = rng.integer(0, 2 ** 48 - 1);
   let [index, term, timeMs] = [1, 1, EPOCH_MS];
   let unitMs = rng.pick(TIME_UNITS_MS);
-  return () => {
+  return (passesTime = true) => {
     const isNewTerm = rng.happens(PROBABILITY.newTerm);
     if (isNewTerm) term += 1;
     index += isNewTerm || rng.happens(PROBABILITY.indexGap) ? 2 : 1;
+    if (!passesTime) return { index, term, timeMs, randomSeed };
     if (rng.happens(PROBABILITY.newTimeUnit)) unitMs = rng.pick(TIME_UNITS_MS);
     timeMs += rng.happens(PROBABILITY.timeJump)
       ? rng.pick(TIME_UNITS_MS)
       : unitMs * rng.pick(TIME_UNITS_PER_STEP);
     return { index, term, timeMs, randomSeed };
   };
+}
+
+/** Returns the step of a timer that fires before the next command of a client, or null. */
+function chooseTimer(
+  run: SequenceRun,
+  rng: Rng,
+  next: StepContext,
+): { command: Uint8Array; context: StepContext } | null {
+  const timer = run.checker.reference.timers?.first;
+  if (timer === undefined || timer.atMs > next.timeMs) return null;
+  if (!rng.happens(PROBABILITY.dueTimerFires)) return null;
+  const timeMs = rng.happens(PROBABILITY.timerIsPunctual)
+    ? Math.max(run.timeMs, Math.ceil(timer.atMs))
+    : next.timeMs;
+  return { command: encodeTimerCommand(timer), context: { ...next, timeMs, timerKey: timer.key } };
 }
 
 /** Returns the next command, or null after reporting an exception of the machine. */

@@ -2,13 +2,14 @@
  * Compares a definition's drafts with plain JavaScript. All replicas use drafts, so they agree even if
  * a library misreads a proxy.
  */
-import { EntryContext } from "@raftarium/node";
+import type { EntryContext } from "@raftarium/node";
 import { decodeOutcome, findDifference, formatValue } from "@raftarium/node/machine";
 import type { DefinedReplica } from "@raftarium/node/machine";
 import { createRng } from "../base/rng.ts";
 import type { SimulatedStateMachine } from "../custom/machine.ts";
 import { ObservedMachine } from "../custom/observed-machine.ts";
 import type { SequenceOutcome } from "./run.ts";
+import { toEntryContext } from "./steps.ts";
 
 /** A comparison copies the state, so a sequence with more work than this is only sampled. */
 const COMPARED_BYTES = 512 * 1024;
@@ -27,8 +28,7 @@ export function compareWithPlain(
   let number = 0;
   for (const step of steps) {
     if (!("context" in step)) continue;
-    const { index, term, timeMs, randomSeed } = step.context;
-    const context = new EntryContext(index, term, timeMs, randomSeed);
+    const context = toEntryContext(step.context);
     if (step.kind === "upgrade") {
       replica.changeRelease(custom);
       replica.migrate(custom.versionsOf(replica.machine)!.latest, context);

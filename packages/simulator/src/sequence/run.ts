@@ -2,13 +2,14 @@
  * Executes the steps of a sequence on two replicas, with the checks of a cluster's run. The first is
  * the checker's reference, and the second is replaced by one that restores its snapshot at intervals.
  */
-import { EntryContext, type StateRow } from "@raftarium/node";
+import type { EntryContext, StateRow } from "@raftarium/node";
+import { encodeTimerCommand } from "@raftarium/node/machine";
 import { FaultCounts, countsWithPrefix } from "../base/fault-counts.ts";
 import type { MachineViolation } from "../custom/errors.ts";
 import { EPOCH_MS, type SimulatedStateMachine } from "../custom/machine.ts";
 import type { ObservedMachine } from "../custom/observed-machine.ts";
 import { COMMAND_COUNTER_NAMES, ReplicaChecker } from "../custom/replica-checker.ts";
-import type { Sequence, SequenceStep, StepContext } from "./steps.ts";
+import { toEntryContext, type Sequence, type SequenceStep, type StepContext } from "./steps.ts";
 import { STEP_DESCRIPTIONS, readRows, readSnapshot, type Transcript } from "./transcript.ts";
 
 const SECOND_REPLICA = 2;
@@ -71,22 +72,26 @@ export class SequenceRun {
     return this.#violations.length > 0;
   }
 
+  /** The time of the last command or upgrade. */
+  get timeMs(): number {
+    return this.#timeMs;
+  }
+
   get #isDefined(): boolean {
     const { reference, release } = this.checker;
     return release.versionsOf(reference.machine) !== null;
   }
 
   /** Executes a step, unless the sequence has already failed. */
-  execute(step: SequenceStep): void {
-    if (this.hasFailed) return;
+  execute(given: SequenceStep): void {
+    const step = this.#withDueTimer(given);
+    if (this.hasFailed || step === null) return;
     const { checker } = this;
     // A replica's own divergence must not be attributed to the snapshot that it writes.
     if (step.kind !== "command") checker.compareState(SECOND_REPLICA, this.#second);
     if (this.hasFailed) return;
     this.#steps.push(step);
-    this.#descriptions?.push(
-      step.kind === "command" ? checker.describe(step.command) : STEP_DESCRIPTIONS[step.kind],
-    );
+    this.#descriptions?.push(this.#describe(step));
     switch (step.kind) {
       case "command":
         this.#apply(step.command, this.#enter(step.context), step.isObserved);
@@ -131,10 +136,26 @@ export class SequenceRun {
     };
   }
 
+  /** Gives a timer's step the earliest timer. Returns null if none is due. */
+  #withDueTimer(step: SequenceStep): SequenceStep | null {
+    if (step.kind !== "command" || step.context.timerKey === undefined) return step;
+    const timer = this.checker.reference.timers?.first;
+    if (timer === undefined || timer.atMs > step.context.timeMs) return null;
+    const context = { ...step.context, timerKey: timer.key };
+    return { ...step, command: encodeTimerCommand(timer), context };
+  }
+
+  #describe(step: SequenceStep): string {
+    if (step.kind !== "command") return STEP_DESCRIPTIONS[step.kind];
+    const { timerKey } = step.context;
+    const text = this.checker.describe(step.command);
+    return timerKey === undefined ? text : `timer ${JSON.stringify(timerKey)}: ${text}`;
+  }
+
   /** Advances the clocks to the time of a step, and returns its context. */
-  #enter({ index, term, timeMs, randomSeed }: StepContext): EntryContext {
-    this.#timeMs = timeMs;
-    return new EntryContext(index, term, timeMs, randomSeed);
+  #enter(context: StepContext): EntryContext {
+    this.#timeMs = context.timeMs;
+    return toEntryContext(context);
   }
 
   #apply(command: Uint8Array, context: EntryContext, isObserved: boolean): void {

@@ -1,4 +1,5 @@
 /** A sequence as plain data, which can be replayed, reduced and sent to another thread. */
+import { EntryContext } from "@raftarium/node";
 import { decodeAscii } from "../base/text.ts";
 import type { MachineViolation } from "../custom/errors.ts";
 
@@ -12,6 +13,11 @@ export interface StepContext {
   readonly timeMs: number;
   /** Determines the context's random numbers, together with the index. */
   readonly randomSeed: number;
+  /**
+   * The key of the timer that fires. A replay fires the earliest timer instead, or skips the step if
+   * none is due, because removing other steps changes the timers.
+   */
+  readonly timerKey?: string;
 }
 
 export type SequenceStep =
@@ -40,6 +46,16 @@ export interface Sequence {
 /** A sequence that ends with a violation. */
 export interface SequenceFailure extends Sequence {
   readonly violation: MachineViolation;
+}
+
+export function toEntryContext({
+  index,
+  term,
+  timeMs,
+  randomSeed,
+  timerKey,
+}: StepContext): EntryContext {
+  return Object.assign(new EntryContext(index, term, timeMs, randomSeed), { timerKey });
 }
 
 export function commandCountOf(steps: readonly SequenceStep[]): number {

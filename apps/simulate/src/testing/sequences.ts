@@ -1,0 +1,32 @@
+/** Finds and reduces failing sequences in tests. */
+import type { SimulatedStateMachine } from "@raftarium/simulator";
+import { reduceSequence, replaySequence } from "@raftarium/simulator/sequence";
+import type {
+  Reduction,
+  SequenceFailure,
+  SequenceOutcome,
+  Transcript,
+} from "@raftarium/simulator/sequence";
+
+export function firstFailure(
+  runSeed: (seed: number) => SequenceOutcome | SequenceFailure | null,
+): SequenceFailure {
+  for (let seed = 1; seed <= 20; seed += 1) {
+    const outcome = runSeed(seed);
+    if (outcome?.violation) return { ...outcome, violation: outcome.violation };
+  }
+  throw new Error("expected a seed to fail, but 20 seeds passed");
+}
+
+export function reduceFailure(
+  machine: SimulatedStateMachine,
+  failure: SequenceFailure,
+  runsMax = 5000,
+): Reduction & SequenceFailure["violation"] & Transcript {
+  const search = reduceSequence(failure, runsMax);
+  let next = search.next();
+  while (next.done !== true)
+    next = search.next(replaySequence(machine, { ...failure, steps: next.value.steps }, false));
+  const { violation, transcript } = replaySequence(machine, next.value.failure, true);
+  return { ...next.value, ...violation!, ...transcript! };
+}

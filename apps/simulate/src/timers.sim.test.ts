@@ -1,0 +1,133 @@
+/** Tests that seeds and sequences run the timers of a user's state machine. */
+import { expect, test } from "vitest";
+import { defineStateMachine, type StateMachineSpec } from "@raftarium/node/machine";
+import {
+  COMMAND_COUNTER_NAMES,
+  clusterSequenceOf,
+  simulate,
+  type SimulatedStateMachine,
+} from "@raftarium/simulator";
+import { generateSequence, replaySequence } from "@raftarium/simulator/sequence";
+import { adaptModule } from "./state-machine.ts";
+import { firstFailure, reduceFailure } from "./testing/sequences.ts";
+import { installVirtualHost } from "./virtual-host.ts";
+
+installVirtualHost();
+
+const MONTH_MS = 30 * 86_400_000;
+
+interface Holds {
+  held: Set<number>;
+  expiredCount: number;
+}
+interface Command {
+  readonly type: string;
+  readonly id: number;
+}
+type Spec = StateMachineSpec<Holds, Command, void, void, Holds, Holds>;
+
+const holdsFor = (delayMs: number, expiry = "expire"): Spec => ({
+  name: "holds",
+  initial: () => ({ held: new Set(), expiredCount: 0 }),
+  apply(state, { type, id }, { schedule, cancel, timeMs }) {
+    if (type === "hold") {
+      state.held.add(id);
+      schedule(`${id}`, timeMs + delayMs, { type: expiry, id });
+    } else if (type === "release") {
+      if (state.held.delete(id)) cancel(`${id}`);
+    } else if (type === expiry) state.expiredCount += state.held.delete(id) ? 1 : Number.NaN;
+    else throw new Error(`unknown type ${type}`);
+  },
+  generateCommand: (random) => ({
+    type: random.pick(["hold", "release"]),
+    id: random.integer(1, 4),
+  }),
+  invariant: ({ expiredCount }) => !Number.isNaN(expiredCount),
+});
+
+const adapt = (spec: Spec): SimulatedStateMachine =>
+  adaptModule({ default: defineStateMachine(spec) }, "machine.ts");
+const inSequence = (machine: SimulatedStateMachine) => (seed: number) =>
+  generateSequence(machine, seed, 300, false);
+const onCluster = (stateMachine: SimulatedStateMachine) => (seed: number) =>
+  clusterSequenceOf({ seed, nodeCount: 3, seconds: 5, stateMachine });
+const RUNS = [
+  ["a sequence", inSequence],
+  ["a cluster's run", onCluster],
+] as const;
+
+test.each(RUNS)(
+  "%s finds a timer that was not canceled, and reduces the failure to it",
+  (_, run) => {
+    const correct = holdsFor(500);
+    const faulty = adapt({
+      ...correct,
+      apply: (state, command, context) =>
+        correct.apply(state, command, {
+          ...context,
+          random: context.random,
+          schedule: context.schedule,
+          cancel() {},
+        }),
+    });
+    const failure = firstFailure(run(faulty));
+    expect(replaySequence(adapt(correct), failure, false).violation).toBeNull();
+    expect(reduceFailure(faulty, failure).steps.map(({ description }) => description)).toEqual([
+      expect.stringContaining('"hold"'),
+      expect.stringContaining('"release"'),
+      expect.stringMatching(/^timer "\d": {type: "expire"/),
+    ]);
+  },
+);
+
+test("a cluster's run reaches a timer that is due in a month", () => {
+  const machine = adapt({ ...holdsFor(MONTH_MS), invariant: (state) => state.expiredCount === 0 });
+  expect(firstFailure(onCluster(machine)).violation.explanation).toContain('"expire"');
+});
+
+test("a timer that always sets itself again neither stalls a run nor fails it", () => {
+  const spec = holdsFor(0);
+  const stateMachine = adapt({
+    ...spec,
+    apply(state, command, context) {
+      spec.apply(state, command.type === "tick" ? { type: "release", id: 0 } : command, context);
+      context.schedule("tick", context.timeMs + 10, { type: "tick", id: 0 });
+    },
+  });
+  expect(inSequence(stateMachine)(1)).toMatchObject({ violation: null, counts: { commands: 300 } });
+  const overrides = { clientCount: 1, restUs: 0, tickUs: 50_000, syncUsMin: 200, syncJitterUs: 0 };
+  const options = { seed: 10, nodeCount: 3, seconds: 3, schedule: [], overrides, stateMachine };
+  const { violation, faults } = simulate(options);
+  expect(violation).toBeNull();
+  expect(new Map(faults).get(COMMAND_COUNTER_NAMES.accepted)).toBeGreaterThan(50);
+});
+
+function upgrade(from: Spec, migrate?: Spec["migrate"]): SimulatedStateMachine {
+  const previous = defineStateMachine(from);
+  const next = { ...holdsFor(1e13, "lapse"), version: 2, previous, ...(migrate && { migrate }) };
+  return { ...adapt(next), upgradeFrom: adapt(from) };
+}
+
+test.each(RUNS)("%s fails if a new version rejects a timer that is still pending", (_, run) => {
+  const machine = upgrade(holdsFor(1e13));
+  const { explanation, steps } = reduceFailure(machine, firstFailure(run(machine)));
+  expect(explanation).toMatch(/rejects the pending timer "\d".*unknown type expire.*migrate/);
+  expect(steps.map(({ kind }) => kind)).toEqual(["command", "upgrade"]);
+});
+
+test("an upgrade passes if migrate converts the timers, or if the earlier version rejects them too", () => {
+  const converting = upgrade(holdsFor(1e13), (state, { timers, schedule }) => {
+    for (const { key, atMs, command } of timers())
+      schedule(key, atMs, { ...(command as Command), type: "lapse" });
+    return state;
+  });
+  const rejecting = upgrade({
+    ...holdsFor(1e13),
+    apply: (_state, { id }, { schedule }) => {
+      if (id === 0) throw new Error("always rejected");
+      schedule("doomed", 1e14, { type: "expire", id: 0 });
+    },
+  });
+  for (const machine of [converting, rejecting])
+    for (const seed of [1, 2, 3]) expect(inSequence(machine)(seed).violation).toBeNull();
+});

@@ -1,0 +1,63 @@
+/**
+ * The part of the ledger that uses timers. It mirrors them in the state, so it notices a timer that
+ * fires twice, early, out of order or after it was canceled. A lost timer stays in the mirror.
+ */
+import type { CommandContext, MigrationContext } from "@raftarium/node/machine";
+
+export interface Reminders {
+  readonly pending: Map<string, { readonly id: number; readonly atMs: number }>;
+  /** The first violation that a command has found. */
+  violation?: string;
+}
+
+export interface ReminderCommand {
+  readonly id: number;
+  readonly reminder: string;
+}
+
+export const REMINDER_DELAY_MS_MAX = 2000;
+/** Few keys make commands replace and cancel timers that are about to fire. */
+const KEY_COUNT = 7;
+/** The command of this timer throws, so the state cannot mirror it. */
+const FAILING_KEY = "failing";
+
+/** Sets or cancels a timer, as the id of a client's command determines. */
+export function editReminders({ pending }: Reminders, id: number, context: CommandContext): void {
+  const key = id % 11 === 0 ? FAILING_KEY : `reminder ${id % KEY_COUNT}`;
+  const atMs = context.timeMs + ((id % 6) - 1) * (REMINDER_DELAY_MS_MAX / 4);
+  const isCanceled = id % 5 === 0;
+  try {
+    if (isCanceled) context.cancel(key);
+    else context.schedule(key, atMs, { id, reminder: key });
+  } catch {
+    // The cluster version has no timers yet.
+    return;
+  }
+  pending.delete(key);
+  if (!isCanceled && key !== FAILING_KEY) pending.set(key, { id, atMs });
+}
+
+export function remind(
+  reminders: Reminders,
+  { id, reminder: key }: ReminderCommand,
+  { timeMs }: CommandContext,
+): void {
+  if (key === FAILING_KEY) throw new Error("this reminder always fails");
+  const { pending } = reminders;
+  const timer = pending.get(key);
+  const fail = (problem: string): void => {
+    reminders.violation ??= `the timer of command ${id} fired ${problem}`;
+  };
+  if (timer?.id !== id) return fail("twice, or after it was canceled, replaced or undone");
+  if (timeMs < timer.atMs) fail(`${timer.atMs - timeMs} ms early`);
+  if ([...pending.values()].some(({ atMs }) => atMs < timer.atMs)) fail("before an earlier one");
+  pending.delete(key);
+}
+
+/** Sets each timer again, as a migration that converts their commands would. */
+export function migrateReminders({ timers, cancel, schedule }: MigrationContext): void {
+  for (const { key, atMs, command } of timers()) {
+    cancel(key);
+    schedule(key, atMs, command);
+  }
+}
