@@ -24,7 +24,7 @@ export { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./embedded/err
 export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
 export type { LocalRequest } from "./embedded/local-client.ts";
 export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";
-export { SNAPSHOT_STREAMS_MAX } from "./handlers/snapshot-stream.ts";
+export { SNAPSHOT_STREAMS_MAX, whenReadyForBackup } from "./handlers/snapshot-stream.ts";
 export { describeQuery, stateMachineService } from "./handlers/state-machine.ts";
 export type { WatchTap } from "./handlers/watch.ts";
 export {

@@ -187,6 +187,27 @@ test("a put in a session from before a restore fails, also after a second restor
   }
 });
 
+test("a session of an earlier cluster at the same address can neither write nor close another session", async () => {
+  const { address, start } = await openFolder();
+  const { client, close } = connectNodes([address], { timeoutMs: 60_000 });
+  onTestFinished(close);
+  const open = async () => {
+    const opened = await openSession(client);
+    return opened.outcome === "ok" ? opened.value : expect.fail(opened.message);
+  };
+  const first = await start("first");
+  const old = await open();
+  await first.stop();
+  await start("second");
+  const session = await open();
+  expect(session.id).toBe(old.id);
+  expect(await session.put({ key: "theirs" })).toMatchObject({ outcome: "ok" });
+  const refusal = { outcome: "failed", code: "failed precondition" };
+  expect(await old.put({ key: "mine" })).toMatchObject(refusal);
+  expect(await old.close()).toMatchObject({ code: "failed precondition" });
+  expect(await session.put({ key: "theirs" })).toMatchObject({ outcome: "ok" });
+});
+
 describe("a restore of a state machine on disk", () => {
   const documentOf = (key: string) => Buffer.from(JSON.stringify({ key, text: "text" }));
 

@@ -1,5 +1,5 @@
 /** Defines the `check-history` command and its help text. */
-import { warnIfDash } from "@raftarium/system/command-line";
+import { refuseDash } from "@raftarium/system/command-line";
 import type { Command } from "commander";
 import type { CheckHistoryOptions } from "../check-history.ts";
 import type { RunCommand } from "../context.ts";
@@ -13,7 +13,7 @@ export function addCheckCommand(program: Command, run: RunCommand): void {
     .addHelpText("after", CHECK_HELP)
     .action((file: string, options: CheckHistoryOptions) =>
       run(async (context) => {
-        warnIfDash(program, options.html);
+        refuseDash(program, options.html);
         // Load the checker lazily, so that other commands start faster.
         const { checkHistory } = await import("../check-history.ts");
         return checkHistory(context, file, options);

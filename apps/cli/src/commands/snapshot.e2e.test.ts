@@ -15,7 +15,7 @@ import {
 import type { DiskScenario, FileCall } from "@raftarium/disk/testing";
 import { addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
-import { Maintenance } from "@raftarium/protocol/etcd";
+import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/run.ts";
 import { statusError, unimplementedHandlers } from "../testing/serve.ts";
@@ -28,9 +28,17 @@ function startNode(
   beforeEnd = async (): Promise<void> => {},
 ): Promise<string> {
   const server = new Server();
+  addService(server, Cluster, {
+    ...unimplementedHandlers(Cluster),
+    memberList({ request }, done) {
+      if (state === "leaderless" && request.linearizable)
+        throw statusError(Status.UNAVAILABLE, "no leader", "failed");
+      done(null, {});
+    },
+  });
   addService(server, Maintenance, {
     ...unimplementedHandlers(Maintenance),
-    status: (_call, done) => done(null, { leader: state === "leaderless" ? 0n : 1n }),
+    // As in earlier releases, a node without a leader serves its snapshot.
     snapshot(call) {
       if (state === "removed" && call.metadata.get("raftarium-allow-excluded")[0] !== "true")
         throw statusError(Status.UNAVAILABLE, "removed", "failed");
@@ -45,7 +53,14 @@ function startNode(
 test.each([
   ["skips a removed node", "removed", [], 1, /^$/],
   ["uses a removed node with --allow-excluded", "removed", ["--allow-excluded"], 0, /may lack/],
-  ["warns about a member without a leader", "leaderless", [], 0, /may lack/],
+  ["skips a member without a leader", "leaderless", [], 1, /^$/],
+  [
+    "rescues such a member with --allow-excluded",
+    "leaderless",
+    ["--allow-excluded"],
+    0,
+    /may lack/,
+  ],
 ] as const)("snapshot save %s", async (_, state, flags, usedIndex, warning) => {
   const endpoints = [await startNode(state), await startNode("healthy")];
   const file = join(mkdtempSync(join(tmpdir(), "raftarium-snapshot-")), "backup.db");

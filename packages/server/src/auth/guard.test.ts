@@ -127,9 +127,9 @@ test("a new leader with an unapplied `auth enable` answers anonymous calls only 
   });
   await received(node);
   node.catchUp();
-  // The hashes and the backup have the old data, as at any node that lags.
+  // The hashes have the old data, as at any node that lags.
   expect((await Promise.all(results)).flat().toSorted()).toEqual(
-    "Defragment Downgrade Hash HashKV ListTokenUses MemberList Snapshot Status".split(" "),
+    "Defragment Downgrade Hash HashKV ListTokenUses MemberList Status".split(" "),
   );
   expect(onChange).not.toHaveBeenCalled();
   expect(node.leaderId).toBe(1);
@@ -251,7 +251,7 @@ test("a partly joined node holds a local read even without auth, except for the 
   // Only the configuration of a removed node has the address of a non-member.
   delete node.addresses[1];
   expect(await errorOf(node, KV.method.range, LOCAL_READ)).toContain("has not caught up");
-  expect(await errorOf(node, Maintenance.method.snapshot, {})).toContain("has not caught up");
+  expect(await errorOf(node, Maintenance.method.snapshot, {})).toContain("cannot take a backup");
   const operator = withHeader(OPERATOR_HEADER, OPERATOR_KEY);
   expect(await errorOf(node, KV.method.range, LOCAL_READ, operator)).toBe("");
   node.learners = [1];

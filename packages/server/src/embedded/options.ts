@@ -28,6 +28,8 @@ export interface ResolvedOptions {
   /** The members through which this node joins by itself, or null. */
   readonly contacts: readonly string[] | null;
   readonly forceMove: boolean;
+  /** The path of the backup to restore before the start, or null. */
+  readonly restoreFrom: string | null;
 }
 
 /** @throws Error that names every invalid option */
@@ -36,14 +38,17 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     throw new TypeError(`startNode: expected an object of options, got ${formatValue(options)}`);
   }
   const { logger, stateMachine = "kv", cluster = "default", ...rest } = options as Fields;
-  const { forceMove = false, ...settings } = rest;
+  const { forceMove = false, restoreFrom = null, ...settings } = rest;
   if (typeof forceMove !== "boolean") {
     throw new TypeError(`forceMove: expected true or false, got ${formatValue(forceMove)}`);
   }
+  if (restoreFrom !== null && (typeof restoreFrom !== "string" || restoreFrom === ""))
+    throw new TypeError(`restoreFrom: expected a path, got ${formatValue(restoreFrom)}`);
   const path = typeof stateMachine === "string" ? stateMachine : "kv";
   const contacts = readContacts(settings["join"]);
   const { id, listen, peers = [{ id, address: listen }] } = settings;
-  const joining = contacts === null ? {} : { join: true, peers };
+  const joining =
+    contacts === null ? (restoreFrom === null ? {} : { peers }) : { join: true, peers };
   const loaded = validateConfig({ ...settings, ...joining, cluster, stateMachine: path }, SOURCE);
   const { config, warnings } = checkCertificates(loaded);
   const log = logTo(logger, config);
@@ -71,6 +76,7 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     },
     contacts,
     forceMove,
+    restoreFrom,
   };
 }
 

@@ -1,6 +1,11 @@
 /** Gives the services the clocks, cryptography, files and connections of Node.js. */
 import { RETRY_MS } from "@raftarium/node";
-import { SERVICE_COMPONENTS, type HostedStateMachine, type ServiceHost } from "@raftarium/services";
+import {
+  SERVICE_COMPONENTS,
+  type BackupChunk,
+  type HostedStateMachine,
+  type ServiceHost,
+} from "@raftarium/services";
 import { LogRateLimiter, type ConnectionTimeouts, type PeerTransport } from "@raftarium/transport";
 import { createCryptography } from "../auth/cryptography.ts";
 import { isAddress } from "../base/address.ts";
@@ -54,7 +59,7 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
     retryMs: RETRY_MS,
     crypto: createCryptography(),
     isAddress,
-    backup: () => backupOf(backupMetadataOf(clusterName, hosted), hosted.machine.snapshot()),
+    backup: () => createBackup(clusterName, hosted),
     keepBackup: (index, chunks, done) => void keepBackup(dataDir, index, chunks, log).then(done),
     connectToPeer(peerId, address) {
       if (!URL.canParse(`http://${address}`)) return null;
@@ -70,6 +75,14 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
       });
     },
   };
+}
+
+/** Returns the chunks of a backup of the present state. The node must be at rest. */
+export function createBackup(
+  cluster: string,
+  hosted: HostedStateMachine,
+): Generator<BackupChunk, undefined> {
+  return backupOf(backupMetadataOf(cluster, hosted), hosted.machine.snapshot());
 }
 
 function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMetadata {

@@ -106,7 +106,6 @@ test("canceling a snapshot stream releases the history that it pinned", async ()
 test.each<[string, Partial<ScriptedNode>]>([
   ["a leader", {}],
   ["a follower", { leaderId: 2 }],
-  ["a follower whose leader is lost", { leaderId: null }],
 ])("each backup of %s has the state, index and revision of a moment at rest", async (_, fields) => {
   await using node = Object.assign(await serveScriptedNode(1), fields);
   const { machine, api } = node;

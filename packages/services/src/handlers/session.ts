@@ -13,15 +13,22 @@ import {
 } from "@raftarium/node";
 import { SessionService } from "@raftarium/protocol/machine";
 import { failed } from "../base/errors.ts";
+import { sessionClusterIdOf, type IdentifiedNode } from "../rpc/session-headers.ts";
 import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 
-export function sessionService(writes: WritePath): ServiceHandlers<typeof SessionService> {
+export function sessionService(
+  writes: WritePath,
+  node: IdentifiedNode,
+): ServiceHandlers<typeof SessionService> {
   const { method } = SessionService;
   const open = operationOf(
     method.openSession,
     encodeOpenSession(),
     PREPARATORY_REQUESTS.openSession,
-    (notice) => (notice.session === "opened" ? { session: BigInt(notice.id) } : null),
+    (notice) =>
+      notice.session === "opened"
+        ? { session: BigInt(notice.id), clusterId: BigInt(sessionClusterIdOf(node)) }
+        : null,
   );
   const close = (session: number) =>
     operationOf(method.closeSession, encodeCloseSession(session), "close a session", (notice) =>

@@ -58,12 +58,8 @@ function serve(overrides: object = {}, requestHeaders: Record<string, string> = 
 
 test.each([
   ["cannot reach its leader", { read: "refused" }, Status.UNAVAILABLE],
-  ["has no leader and unapplied entries", { leaderId: null, commitIndex: 6 }, Status.UNAVAILABLE],
-  [
-    "has no leader and no data",
-    { leaderId: null, appliedIndex: 0, commitIndex: 0 },
-    Status.UNAVAILABLE,
-  ],
+  ["has no leader", { leaderId: null, read: "refused" }, Status.UNAVAILABLE],
+  ["leads without a quorum", { leaderId: 1, read: "refused" }, Status.UNAVAILABLE],
   ["has a state on disk that is ahead of the log", { storedIndex: 6 }, Status.DATA_LOSS],
 ])("a node refuses every backup if it %s", (_condition, state, code) => {
   const { open } = serve(state);
@@ -74,8 +70,18 @@ test.each([
   }
 });
 
-test("a node without a leader serves a backup once it has applied all committed entries", () => {
-  const { open, timers } = serve({ leaderId: null, read: "refused" });
+const RESCUE = { "raftarium-allow-excluded": "true" };
+
+test.each([
+  ["unapplied entries", { commitIndex: 6 }],
+  ["no data", { appliedIndex: 0, commitIndex: 0 }],
+])("a node without a leader refuses a rescue if it has %s", (_condition, state) => {
+  const { end } = serve({ leaderId: null, ...state }, RESCUE).open();
+  expect(end.mock.calls).toMatchObject([[{ code: Status.UNAVAILABLE }]]);
+});
+
+test("a node without a leader serves a rescue once it has applied all committed entries", () => {
+  const { open, timers } = serve({ leaderId: null, read: "refused" }, RESCUE);
   const { write, end } = open();
   for (let count = 0; count < 2; count += 1) write.mock.lastCall![1]();
   expect(end.mock.calls).toEqual([[]]);
@@ -91,7 +97,7 @@ test.each([
   const refused = serve(state).open();
   expect(refused.end.mock.lastCall![0]!.details).toMatch(/--endpoints .* --allow-excluded/);
   expect(refused.write).not.toHaveBeenCalled();
-  expect(serve(state, { "raftarium-allow-excluded": "true" }).open().write).toHaveBeenCalled();
+  expect(serve(state, RESCUE).open().write).toHaveBeenCalled();
 });
 
 test("the idle timeout fails a backup, releases its snapshot and starts a waiting one", () => {

@@ -48,7 +48,8 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
       if (active.size >= SNAPSHOT_STREAMS_MAX.value) return;
       waiting.delete(call);
       active.add(call);
-      whenCurrent(call, source.hosted, (obstacle) => {
+      const allowsStale = call.caller.header(ALLOW_EXCLUDED_HEADER) === "true";
+      whenReadyForBackup(source.hosted, allowsStale, (obstacle) => {
         if (call.cancelled) return;
         const refusal = obstacle ?? source.guard.checkRead(BACKUP_READ, call);
         if (refusal === null) return send(call, source, () => finish(call));
@@ -69,28 +70,35 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
   };
 }
 
+const RESCUE_COMMAND = "raftarium client --endpoints ADDRESS snapshot save --allow-excluded FILE";
+
 /**
- * Calls `done` when the node has the cluster's data, or with the reason why it lacks them. A backup
- * needs no quorum, so without a leader the node serves all that it knows to be committed.
+ * Calls `done` at a moment at which the node is at rest and has every acknowledged write, or with
+ * the reason why it may lack some.
+ *
+ * @param allowsStale true if a node without a quorum may serve all that it knows to be committed
  */
-function whenCurrent(
-  call: SnapshotCall,
+export function whenReadyForBackup(
   hosted: HostedStateMachine,
+  allowsStale: boolean,
   done: (refusal: RpcError | null) => void,
 ): void {
   const { node } = hosted;
   const isExcluded = exclusionErrorOf(node) !== null;
-  if (isExcluded && call.caller.header(ALLOW_EXCLUDED_HEADER) !== "true") {
+  if (isExcluded && !allowsStale) {
     const text =
       `cannot take a backup: expected node ${node.basicStatus().id} to be a member, found that it ` +
       "is removed or excluded, so it receives no writes; use another endpoint, or save this " +
-      "node's state by naming only its address: " +
-      "raftarium client --endpoints ADDRESS snapshot save --allow-excluded FILE";
+      `node's state by naming only its address: ${RESCUE_COMMAND}`;
     return done(failed(Status.UNAVAILABLE, text));
   }
   const hasAllItKnows = (): boolean => {
     const { id, leaderId, appliedIndex, commitIndex } = node.basicStatus();
-    return (isExcluded || (leaderId ?? id) === id) && appliedIndex >= Math.max(1, commitIndex);
+    return (
+      allowsStale &&
+      (isExcluded || (leaderId ?? id) === id) &&
+      appliedIndex >= Math.max(1, commitIndex)
+    );
   };
   const check = (hasRead: boolean): void => {
     const { id, appliedIndex } = node.basicStatus();
@@ -100,9 +108,11 @@ function whenCurrent(
         return done(failed(Status.DATA_LOSS, divergenceText(id, hosted.replica)));
     }
     if (hasRead || hasAllItKnows()) return done(null);
-    const text =
-      `cannot take a backup: expected node ${id} to have the cluster's data, found that it has ` +
-      "not caught up; try again, or use another endpoint";
+    const text = allowsStale
+      ? `cannot take a backup: expected node ${id} to have the cluster's data, found that it has ` +
+        "not caught up; try again, or use another endpoint"
+      : `cannot take a backup: expected node ${id} to reach a quorum, found that it cannot, so it may ` +
+        `lack acknowledged writes; try again, use another endpoint, or accept that loss: ${RESCUE_COMMAND}`;
     done(failed(Status.UNAVAILABLE, text));
   };
   if (node.basicStatus().leaderId === null || hasAllItKnows()) node.atRest(() => check(false));

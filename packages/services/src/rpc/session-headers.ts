@@ -3,8 +3,13 @@
  * errors.
  */
 import { Status, type RpcError, type Caller } from "@raftarium/protocol/rpc";
-import type { SessionNotice, SessionPosition } from "@raftarium/node";
-import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
+import type { NodeApi, SessionNotice, SessionPosition } from "@raftarium/node";
+import {
+  ANSWERED_HEADER,
+  SEQUENCE_HEADER,
+  SESSION_CLUSTER_HEADER,
+  SESSION_HEADER,
+} from "@raftarium/protocol/headers";
 import { ERROR_MESSAGES, failed, unknown } from "../base/errors.ts";
 
 /**
@@ -20,6 +25,21 @@ export function sessionPositionOf(caller: Caller): SessionPosition | RpcError | 
   if (typeof sequence === "string") return failed(Status.INVALID_ARGUMENT, sequence);
   if (typeof answeredThrough === "string") return failed(Status.INVALID_ARGUMENT, answeredThrough);
   return { session, sequence, answeredThrough };
+}
+
+export type IdentifiedNode = Pick<NodeApi<unknown>, "basicStatus" | "configuration" | "senderTo">;
+
+/** Returns a leader's cluster id. A cluster that has logged none is about to take its leader's directory id. */
+export function sessionClusterIdOf(node: IdentifiedNode): number {
+  return (
+    node.configuration().identities?.clusterId ?? node.senderTo(node.basicStatus().id).directoryId
+  );
+}
+
+/** Returns true if another cluster opened the caller's session, such as an earlier one at this address. */
+export function isForeignSession(caller: Caller, node: IdentifiedNode): boolean {
+  const clusterId = Number(caller.header(SESSION_CLUSTER_HEADER) ?? 0);
+  return clusterId !== 0 && clusterId !== sessionClusterIdOf(node);
 }
 
 /**
