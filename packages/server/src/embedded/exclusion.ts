@@ -1,4 +1,4 @@
-/** Tells the host program why its node takes no part in the cluster. */
+/** Tells the host program why its node was removed or excluded. */
 import { membershipOf, type RaftStatus } from "@raftarium/node";
 import { exclusionText, unexpectedAddressText } from "@raftarium/services";
 import type { Exclusion } from "./api.ts";
