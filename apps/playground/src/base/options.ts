@@ -129,7 +129,7 @@ export function withWebUiOptions(command: Command): Command {
     .option(
       "--allow-origin <address>",
       "also accept requests from this origin, such as https://raft.example.com, behind a " +
-        "proxy or a tunnel; can be repeated",
+        "proxy or a tunnel; every request then needs the token in the printed URL; can be repeated",
       parseAllowedOrigin,
       [],
     )
