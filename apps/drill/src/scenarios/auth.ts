@@ -26,13 +26,15 @@ export async function enableAuth(cluster: ClusterController, user: UserCredentia
 }
 
 async function expireTokens(run: ScenarioRun): Promise<void> {
-  const { user } = run.settings;
-  if (user === undefined) throw new NotExercisedError("auth is not enabled; use --user");
+  if (run.settings.user === undefined)
+    throw new NotExercisedError("auth is not enabled; use --user");
   await requireActivity(run);
   run.beginFault();
   run.disturb();
-  // Setting the same password again makes the nodes reject older tokens as they reject expired ones.
-  await authOf(run.cluster).userChangePassword(user, CALL_OPTIONS);
+  // This replaces the signing key, so the nodes reject older tokens as etcd rejects expired ones. A
+  // password change would also end the open watches.
+  await authOf(run.cluster).authDisable({}, CALL_OPTIONS);
+  await authOf(run.cluster).authEnable({}, CALL_OPTIONS);
   run.disturb();
 }
 

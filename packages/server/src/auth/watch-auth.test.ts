@@ -22,8 +22,11 @@ async function openWatch(node: ServedNode, options?: { metadata: Metadata }, sta
         cancelReason || events.map(({ kv }) => textOf(kv!.value)).join() || "created",
       ({ code }: ServiceError) => Status[code],
     );
-  call.write({ requestUnion: { case: "createRequest", value: { key, startRevision } } });
-  return { first: await next(), next };
+  const create = (): Promise<string> => {
+    call.write({ requestUnion: { case: "createRequest", value: { key, startRevision } } });
+    return next();
+  };
+  return { first: await create(), next, create };
 }
 
 function put(node: ServedNode, value: string, options?: { metadata: Metadata }): Promise<unknown> {
@@ -61,6 +64,18 @@ test("a password change ends the open watches of that user only", async () => {
   await put(node, "secret", asRoot);
   expect(await watch.next()).toBe("UNAVAILABLE");
   expect(await other.next()).toBe("secret");
+});
+
+test("an open watch survives a new signing key, but its token cannot create another watch", async () => {
+  await using node = await serveWithAuth();
+  const { asRoot, watch } = await annWatches(node);
+  await callUnary(node.client, method.authDisable, {}, asRoot);
+  await callUnary(node.client, method.authEnable, {});
+  await put(node, "later", await withToken(node, ROOT_LOGIN));
+  expect(await watch.next()).toBe("later");
+  expect(await watch.create()).toBe(
+    "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
+  );
 });
 
 test("a refused watch has the text of etcd's gRPC error as its cancel reason", async () => {

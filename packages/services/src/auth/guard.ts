@@ -158,7 +158,6 @@ export class AccessGuard {
   }
 
   #authorizeAgain(method: DescMethod, call: Call): RpcError | null {
-    this.authenticator.forgetToken(call);
     return this.#authorize(authRequirementOf(method)(call.request), call);
   }
 

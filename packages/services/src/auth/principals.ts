@@ -54,6 +54,8 @@ export class Authenticator {
   readonly #tracker: AuthTracker | null;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
   readonly #principals = new WeakMap<Caller, Principal>();
+  /** The key that has signed the built-in token of each open call that has one. */
+  readonly #signingKeys = new WeakMap<Caller, string>();
   /** The open calls whose JWT was issued before an auth change that preceded the call. */
   readonly #outdated = new WeakSet<Caller>();
 
@@ -73,25 +75,15 @@ export class Authenticator {
     );
   }
 
-  get signingKey(): string {
-    return this.#machine?.users().secret ?? "";
-  }
-
   authenticate(call: CallWithCredentials): Principal | RpcError {
     if (this.#machine?.users().isEnabled !== true) return "nobody";
     const cached = this.#principals.get(call.caller);
-    if (cached !== undefined) return cached;
+    if (cached !== undefined) return this.#isKeyReplaced(call) ? INVALID_TOKEN : cached;
     const principal = this.#resolve(call);
     // The rules of a replay may accept a token that later entries revoke.
     if (!(principal instanceof RpcError) && this.#tracker?.isReady !== false)
       this.#principals.set(call.caller, principal);
     return principal;
-  }
-
-  /** Makes the call's next check verify its built-in token again, whose key may have changed. */
-  forgetToken(call: CallWithCredentials): void {
-    const token = tokenIn(call);
-    if (token !== undefined && (this.#options.jwt?.read(token) ?? null) === null) this.forget(call);
   }
 
   /** Makes the call's next check authenticate it again. */
@@ -136,7 +128,8 @@ export class Authenticator {
   principalOfOpenStream(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
-    const principal = this.authenticate(call);
+    // As in etcd, open watches outlive their token.
+    const principal = this.#principals.get(call.caller) ?? this.authenticate(call);
     if (principal instanceof RpcError || principal === "nobody") return null;
     if (principal === "cluster") return principal;
     // A deleted user cannot log in again, so return the old principal and let the permission check
@@ -183,6 +176,11 @@ export class Authenticator {
     return isUnknown ? UNKNOWN_USER_TOKEN : tokenIn(call);
   }
 
+  #isKeyReplaced({ caller }: CallWithCredentials): boolean {
+    const key = this.#signingKeys.get(caller);
+    return key !== undefined && key !== this.#machine!.users().secret;
+  }
+
   #resolve(call: CallWithCredentials): Principal | RpcError {
     const token = tokenIn(call);
     const { certifiedName, jwt } = this.#options;
@@ -190,7 +188,10 @@ export class Authenticator {
     if (token !== undefined) {
       const claims = jwt?.read(token) ?? null;
       if (claims === null && this.#tracker?.isKeyReplaced === true) return INVALID_TOKEN;
-      if (claims === null) return this.tokens.read(token) ?? INVALID_TOKEN;
+      if (claims === null) {
+        this.#signingKeys.set(call.caller, users.secret);
+        return this.tokens.read(token) ?? INVALID_TOKEN;
+      }
       const user = users.get(claims.username);
       // The password has changed since the login, or the user may have been deleted since.
       if (claims.revision < (user?.since ?? users.revision)) return kvFailure(ERRORS.oldLogin);

@@ -144,8 +144,6 @@ export class Rpc extends OpenRequest<RpcError> {
   readonly call: Call;
   readonly #done: Respond<never>;
   #isBackpressured = false;
-  /** The token signing key at the first use of `principal`. */
-  #signingKey: string | undefined;
 
   constructor(requests: RpcTracker, method: DescMethodUnary, call: Call, done: Respond<never>) {
     super(requests, metadataOf(call, requests.host.loop));
@@ -169,15 +167,9 @@ export class Rpc extends OpenRequest<RpcError> {
     return client.agent === PLAYGROUND_AGENT ? undefined : client;
   }
 
-  /**
-   * The caller's principal, or an error if its credentials are invalid. A token is verified again if
-   * the signing key is replaced while this request waits, as it may at a lagging node.
-   */
+  /** The caller's principal, or an error if its credentials are invalid. */
   get principal(): Principal | RpcError {
-    const { authenticator } = this.requests;
-    const { signingKey } = authenticator;
-    if (signingKey !== (this.#signingKey ??= signingKey)) authenticator.forgetToken(this.call);
-    return authenticator.authenticate(this.call);
+    return this.requests.authenticator.authenticate(this.call);
   }
 
   /** Returns the headers to send with the request when it is forwarded. */
