@@ -8,8 +8,8 @@ import {
   defineCommand,
   integerParser,
   parseArguments,
-  warnIgnored,
-  warnIgnoredExcept,
+  refuseUnused,
+  refuseUnusedExcept,
 } from "@raftarium/system/command-line";
 
 export interface SeeOptions {
@@ -132,8 +132,8 @@ export function parseSeeOptions(given: readonly string[]): SeeOptions {
   if (!isCommand && flags.bind !== undefined) {
     command.error("error: expected '-- go test' or '-- make' with --bind, got no such command");
   }
-  if (flags.helper !== undefined) warnIgnoredExcept(command, ["helper"], "with --helper");
-  else if (flags.check) warnIgnored(command, ["port"], "with --check, which serves no web UI");
+  if (flags.helper !== undefined) refuseUnusedExcept(command, ["helper"], "with --helper");
+  else if (flags.check) refuseUnused(command, ["port"], "with --check, which serves no web UI");
   return {
     files: files.length === 0 ? ["-"] : files,
     command: isCommand ? rest : null,

@@ -17,7 +17,7 @@ import { linkFromWire } from "@raftarium/protocol";
 import { rpcCallOfAction, type ActionCall } from "@raftarium/protocol/actions";
 import { Health, Role } from "@raftarium/protocol/observer";
 import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/playground";
-import { warnIgnored } from "@raftarium/system/command-line";
+import { refuseUnused } from "@raftarium/system/command-line";
 import type { Command } from "commander";
 import { HOST_FAULTS, type AnyHostFault } from "@raftarium/observer";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
@@ -176,7 +176,7 @@ function addLinkCommands(
       run(async (context) => {
         const { cut, delay, jitter, drop, duplicate } = options;
         if (![cut, delay, jitter, drop, duplicate].some(Boolean))
-          warnIgnored(link, ["kinds"], "without a fault, so the whole link is healed");
+          refuseUnused(link, ["kinds"], "without a fault, so the whole link is healed");
         const exitCode = await setLink(context, source, target, options);
         if (options.both !== true || exitCode !== EXIT_CODE.ok) return exitCode;
         return setLink(context, target, source, options);

@@ -1,5 +1,5 @@
 /** Refuses the global options that the chosen command does not use. */
-import { isGiven, warnIgnored } from "@raftarium/system/command-line";
+import { isGiven, refuseUnused } from "@raftarium/system/command-line";
 import type { Command } from "commander";
 
 const OFFLINE_COMMANDS: readonly string[] = ["check-history", "recording", "completion"];
@@ -19,24 +19,24 @@ export function rejectUnusedOptions(program: Command, command: Command): void {
   const savesRecording = !hasCommand && isGiven(program, "recording");
   // `--action` runs a command, which is then checked.
   if (command === program && !savesRecording) return;
-  if (hasCommand) warnIgnored(program, ["action", "recording"], "beside a command");
-  if (savesRecording) warnIgnored(program, ["action", ...CREDENTIAL_OPTIONS], "with --recording");
+  if (hasCommand) refuseUnused(program, ["action", "recording"], "beside a command");
+  if (savesRecording) refuseUnused(program, ["action", ...CREDENTIAL_OPTIONS], "with --recording");
   const lacksPayload = ["propose", "query"].includes(name) && command.args.length === 0;
   const payload = lacksPayload ? [program.getOptionValue("value") as string] : [];
   if (name !== "put")
-    warnIgnored(program, ["value"], "except with put and --action add", ...payload);
+    refuseUnused(program, ["value"], "except with put and --action add", ...payload);
   if (isGiven(program, "authJwtToken"))
-    warnIgnored(program, ["user", "password"], "with --auth-jwt-token");
+    refuseUnused(program, ["user", "password"], "with --auth-jwt-token");
 
   // A script may pass both addresses to every command, so only the wrong one alone is refused.
   if (OFFLINE_COMMANDS.includes(name)) {
     const unused = ["endpoints", "playground", ...CREDENTIAL_OPTIONS];
     if (name !== "check-history") unused.push("timeout");
     if (name === "completion") unused.push("output");
-    warnIgnored(program, unused, `with ${name}`);
+    refuseUnused(program, unused, `with ${name}`);
   } else if (savesRecording || command.helpGroup().startsWith("Playground")) {
     if (!isGiven(program, "playground"))
-      warnIgnored(
+      refuseUnused(
         program,
         ["endpoints"],
         "with this command, which calls a playground",
@@ -44,7 +44,7 @@ export function rejectUnusedOptions(program: Command, command: Command): void {
         "URL",
       );
   } else if (!isGiven(program, "endpoints")) {
-    warnIgnored(
+    refuseUnused(
       program,
       ["playground"],
       "with this command, which calls nodes",
