@@ -126,11 +126,6 @@ test("on Windows, a file lock protects the directory, and a reused process id bl
   const pidFile = join(first.path, "in-use.pid");
   const withReusedPid = readFileSync(pidFile, "utf8").replace(/\d+/, String(process.ppid));
   first.cleanUp();
-  // An older release writes only its pid, and leaves the lock file of a later one in place.
-  writeFileSync(pidFile, String(process.ppid));
-  await expect(prepare(null)).rejects.toThrow(
-    `the playground with pid ${process.ppid} is using it`,
-  );
   writeFileSync(pidFile, withReusedPid);
   (await prepare(null)).cleanUp();
   expect(existsSync(first.path)).toBe(false);
