@@ -4,7 +4,12 @@
 import { readFile, stat } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
 import { linesOf } from "@raftarium/bytes";
-import { HistoryError, parseHistory, parseJepsen, type ParsedHistory } from "@raftarium/checker";
+import {
+  HistoryError,
+  parseHistory,
+  parseJepsen,
+  type ParsedHistory,
+} from "@raftarium/linearizability";
 import {
   EncodingError,
   TEXT_BYTES_MAX,

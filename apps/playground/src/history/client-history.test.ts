@@ -1,7 +1,7 @@
 /** Tests the recording of client operations and fault periods. */
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { checkLinearizable } from "@raftarium/checker";
+import { checkLinearizable } from "@raftarium/linearizability";
 import { cut, health, killed, link, links, stampObservations } from "@raftarium/observer/testing";
 import {
   DeleteRangeRequestSchema,

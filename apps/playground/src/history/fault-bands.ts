@@ -2,7 +2,7 @@
  * Derives the periods in which nodes were down or paused or links were cut, for display with a
  * history.
  */
-import type { FaultBand } from "@raftarium/checker";
+import type { FaultBand } from "@raftarium/linearizability";
 import {
   linksByKey,
   partitionGroups,

@@ -1,5 +1,5 @@
 /** Formats the remarks that say which operations the linearizability verdict does not cover. */
-import type { Value } from "@raftarium/checker";
+import type { Value } from "@raftarium/linearizability";
 import type { ClientHistory, UncheckedRequestKind } from "./client-history.ts";
 import type { StaleRead } from "./stale-reads.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the routes that serve and check the client history. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { create } from "@bufbuild/protobuf";
-import { checkLinearizable, parseHistory, downgradeIfIncomplete } from "@raftarium/checker";
+import { checkLinearizable, parseHistory, downgradeIfIncomplete } from "@raftarium/linearizability";
 import { intentOf } from "@raftarium/kv";
 import type { CommandIntent, Observation, ObservationBody } from "@raftarium/observer";
 import {

@@ -6,7 +6,7 @@ import {
   downgradeIfIncomplete,
   type LinearizabilityResult,
   type Operation,
-} from "@raftarium/checker";
+} from "@raftarium/linearizability";
 import { withoutKeys, type ClientHistory } from "./client-history.ts";
 import { sleep } from "../base/clock.ts";
 import { historyCoverageNotes, formatStaleReads } from "./history-notes.ts";

@@ -1,5 +1,5 @@
 /** Tests the periodic linearizability check. */
-import type { Operation } from "@raftarium/checker";
+import type { Operation } from "@raftarium/linearizability";
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { createClientHistory } from "./client-history.ts";

@@ -1,5 +1,5 @@
 /** Periodically checks the history of the gateway's clients for linearizability. */
-import { checkLinearizable } from "@raftarium/checker";
+import { checkLinearizable } from "@raftarium/linearizability";
 import type { ClientHistory } from "./client-history.ts";
 import { checkHistory } from "./history-route.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";

@@ -1,5 +1,10 @@
 /** Collects the client history of a run, and checks it for linearizability when the run ends. */
-import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
+import {
+  checkLinearizable,
+  describeAction,
+  type Action,
+  type Operation,
+} from "@raftarium/linearizability";
 import { richText } from "@raftarium/narration";
 import type { ViolationExplanation } from "../explain/causes.ts";
 import type { JsonObject } from "../events.ts";
