@@ -345,7 +345,9 @@ test("member list prints the members, and member add sends the new member's addr
   expect(listed.output).toMatch(/^1 +node-1 +http:\/\/h:1 +voter$/m);
   const added = await client(["member", "add", "127.0.0.1:7106", "--id", "6", "--learner"]);
   expect(added.output).toMatch(/^6 +new +http:\/\/127.0.0.1:7106 +learner$/m);
-  expect(added.stderr).toContain('id: 6\nlisten: "127.0.0.1:7106"\ndataDir: node-6\njoin: true');
+  expect(added.stderr).toContain(
+    'cluster: "a: b"\nid: 6\nlisten: "127.0.0.1:7106"\ndataDir: node-6\njoin: true',
+  );
   expect(added.stderr).toContain('- { id: 6, address: "127.0.0.1:7106" }');
   expect(added.stderr).toContain(`--endpoints ${client.endpoint} member promote 6`);
 });

@@ -190,6 +190,7 @@ describe("raft-client", () => {
     await raftClient("put", "joined", "yes");
     const added = await raftClient("member", "add", address, "--id", "4", "--learner");
     expect(added.output).toMatch(/^4 +http:\S+ +learner$/m);
+    expect(added.output).toContain('cluster: "test"');
     const joining = startChildProcess(process.execPath, [await nodeProgram(), "--config", config]);
     try {
       const localReadArgs = ["--endpoints", address, "get", "--serializable", "joined"];

@@ -4,6 +4,7 @@ import { formatCallFailure } from "@raftarium/client";
 import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
 import type { Member, MemberAddResponse } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
+import { MembershipService } from "@raftarium/protocol/machine";
 import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
@@ -69,10 +70,15 @@ function addMemberCommands(member: Command, run: RunCommand): void {
       const headers = id === undefined ? {} : { [MEMBER_ID_HEADER]: `${id}` };
       return run(async ({ callCluster, io, options: { endpoints } }) => {
         let steps = "";
+        let cluster: string | null = null;
         const exitCode = await callCluster(
-          (client) => client.memberAdd({ peerURLs, isLearner }, { headers }),
+          async (client) => {
+            const added = await client.memberAdd({ peerURLs, isLearner }, { headers });
+            if (added.outcome === "ok") cluster = await readClusterName(client);
+            return added;
+          },
           (added) => {
-            steps = joinSteps(added, endpoints);
+            steps = joinSteps(added, cluster, endpoints);
             return membersText(added);
           },
           membersJson,
@@ -121,20 +127,30 @@ function addressesOf({ peerURLs }: Member): string[] {
   return peerURLs.map((url) => url.replace(/^https?:\/\//, ""));
 }
 
+/** Returns null if no node says it, as etcd and earlier releases do not. */
+async function readClusterName(client: RaftClient): Promise<string | null> {
+  const read = await client.call(MembershipService.method.getClusterName, {}, "read");
+  return read.outcome === "ok" ? read.value.name : null;
+}
+
 /** Returns a new member's configuration, and the commands that complete its addition. */
-function joinSteps({ member, members }: MemberAddResponse, endpoints: readonly string[]): string {
+function joinSteps(
+  { member, members }: MemberAddResponse,
+  cluster: string | null,
+  endpoints: readonly string[],
+): string {
   if (member === undefined) return "";
   const { ID: id, isLearner } = member;
   const flag = endpoints === DEFAULT_ENDPOINTS ? "" : ` --endpoints ${endpoints.join()}`;
   const promotion = `Promote it once it has caught up:\n  raftarium client${flag} member promote ${id}`;
   return `
-Save this as node${id}.yaml, and add a member's other keys, such as cluster, stateMachine and tls:
+Save this as node${id}.yaml, and add a member's other keys, such as stateMachine and tls:
 
+cluster: ${cluster === null ? "# as in a member's file" : JSON.stringify(cluster)}
 id: ${id}
 listen: "${addressesOf(member)[0]}"
 dataDir: node-${id}
 join: true
-bootstrap: false
 peers:
 ${members.map((peer) => `  - { id: ${peer.ID}, address: "${addressesOf(peer).join()}" }`).join("\n")}
 

@@ -49,6 +49,7 @@ export async function startFakeNodeCli(
   });
   addService(server, MembershipService, {
     ...unimplementedHandlers(MembershipService),
+    getClusterName: (_call, done) => done(null, { name: "a: b" }),
     setVoters: (call, done) =>
       call.request.nodeIds.join() === "1,2"
         ? done(null, {})

@@ -21,12 +21,16 @@ const LAG_ENTRIES_MAX = 1000;
 export function membershipService(
   node: MembershipApi,
   writes: WritePath,
+  clusterName: string,
 ): ServiceHandlers<typeof MembershipService> {
   const plan = (
     configuration: Configuration,
     call: { readonly request: SetVotersRequest },
   ): PlannedChange => planVoters(node, configuration, call.request);
-  return { setVoters: memberChangeHandler(node, writes, setVoters, plan, () => ({})) };
+  return {
+    setVoters: memberChangeHandler(node, writes, setVoters, plan, () => ({})),
+    getClusterName: (_call, done) => done(null, { name: clusterName }),
+  };
 }
 
 function planVoters(
