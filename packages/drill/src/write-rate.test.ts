@@ -18,7 +18,7 @@ test.each([
   ["one of two batches", sample(100, 50), sample(50, 50), false],
   ["the only batch", sample(100, 100), sample(0), false],
   ["nothing", sample(0), sample(0), false],
-])("the loss of %s is judged", (_, steady, faulty, isSignificant) => {
+])("the loss of %s is significant only beyond the noise", (_, steady, faulty, isSignificant) => {
   expect(findWriteShortfall([[steady, faulty]]) !== null).toBe(isSignificant);
 });
 

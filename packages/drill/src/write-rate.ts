@@ -17,7 +17,7 @@ const DEVIATIONS_MIN = 3;
 /** Each end of each period may cut off a write. */
 const ROUNDING_COUNT = 2;
 
-/** Returns the totals of all processes if far fewer writes completed than chance explains. */
+/** Returns the totals of all processes if far fewer writes completed than random variation explains. */
 export function findWriteShortfall(
   processes: readonly (readonly [steady: WriteSample, faulty: WriteSample])[],
 ): WriteShortfall | null {

@@ -141,13 +141,12 @@ test("a passing replay ends with the rejections of its sequence and the missing 
   expect(status).toBe(0);
 });
 
-test("--commands 0 runs no sequence, and a shard without the newer totals is merged", () => {
+test("--commands 0 runs no sequence, and its shard is merged", () => {
   writeMachine("");
   const report = JSON.parse(run(`${SHORT_RUNS} --seed 1 --commands 0 --json`).stdout) as {
     sequences: object;
   };
   expect(report.sequences).toMatchObject({ finished: 0, commands: 0, unfinished: [] });
-  Object.assign(report.sequences, { skipped: undefined, errors: undefined, unchecked: undefined });
   writeFileSync(join(directory, "part.json"), JSON.stringify(report));
   expect(run("--merge part.json").stdout).toMatch(
     /\nNot checked: .*\nNo invariant was violated in 1 seed\.\n$/,

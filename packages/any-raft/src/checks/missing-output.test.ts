@@ -52,7 +52,7 @@ test("a pass needs the state of an added node only once a message from it has ar
   expect(verdictOf(cluster.runs)).toBe("inconclusive");
 });
 
-test("a pass needs the state of a founding node that nobody has heard from", () => {
+test("a pass needs the state of a founding node from which no message has arrived", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   const lines = cluster.lines.filter((line) => !line.includes('"node":2'));
