@@ -22,7 +22,6 @@ const node = await startNode({
   bootstrap: values.bootstrap,
   stateMachine: queue,
   // If the replicas ever differ without a majority, fail requests instead of giving different answers.
-  features: { stopOnTie: true },
 });
 node.on("leadership", ({ leaderId }) => console.log(`the leader is ${leaderId ?? "unknown"}`));
 node.on("error", (error) => {

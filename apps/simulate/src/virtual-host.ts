@@ -3,6 +3,9 @@
  * then see different values, as on real hosts, and a seed that exposes this can be replayed. Calls
  * that depend on the time zone or the locale are reported, but return their usual results.
  */
+import crypto from "node:crypto";
+import { syncBuiltinESMExports } from "node:module";
+import { createTemporalClock, wrapSecureRandom } from "@raftarium/node/machine";
 import type { VirtualHost } from "@raftarium/simulator";
 import { interceptCalls } from "@raftarium/system/intercept";
 
@@ -43,44 +46,18 @@ export function installVirtualHost(): void {
     },
     apply: (target) => new target(current?.nowMs("Date()") ?? real.now()).toString(),
   });
+  if (wrapSecureRandom(crypto)) syncBuiltinESMExports();
   redirectTemporal();
   watchLocale();
 }
 
-/** The parts of `Temporal` that are used here. Node.js has it from version 26. */
-interface TemporalApi {
-  readonly Now: Record<string, (zone?: unknown) => unknown>;
-  readonly ZonedDateTime: new (epochNs: bigint, zone: string) => ZonedTime;
-}
-
-interface ZonedTime extends Record<
-  "toInstant" | "toPlainDateTime" | "toPlainDate" | "toPlainTime",
-  () => unknown
-> {
-  withTimeZone(zone: unknown): ZonedTime;
-}
-
-const TEMPORAL_CLOCKS: Record<string, (time: ZonedTime) => unknown> = {
-  instant: (time) => time.toInstant(),
-  zonedDateTimeISO: (time) => time,
-  plainDateTimeISO: (time) => time.toPlainDateTime(),
-  plainDateISO: (time) => time.toPlainDate(),
-  plainTimeISO: (time) => time.toPlainTime(),
-};
-
 function redirectTemporal(): void {
-  const temporal = Reflect.get(globalThis, "Temporal") as TemporalApi | undefined;
-  if (temporal === undefined) return;
-  const { Now, ZonedDateTime } = temporal;
-  const hostZone = Now["timeZoneId"]!();
-  for (const [name, convert] of Object.entries(TEMPORAL_CLOCKS)) {
-    const real = Now[name]!;
-    Now[name] = (zone) => {
-      if (current === null) return real(zone);
-      const epochNs = BigInt(current.nowMs(`Temporal.Now.${name}()`)) * 1_000_000n;
-      return convert(new ZonedDateTime(epochNs, "UTC").withTimeZone(zone ?? hostZone));
-    };
-  }
+  const clock = createTemporalClock(
+    (name) => current?.nowMs(`Temporal.Now.${name}()`) ?? Date.now(),
+  );
+  if (clock === null) return;
+  const { Now } = Reflect.get(globalThis, "Temporal") as { Now: object };
+  Object.assign(Now, clock);
   watch(Now, "timeZoneId", "Temporal.Now.timeZoneId()");
 }
 

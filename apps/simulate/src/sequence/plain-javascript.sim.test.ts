@@ -101,6 +101,7 @@ test("the invariant gets plain data, and its changes are discarded", () => {
 
 test.each<[string, Apply]>([
   ["cannot store state.note", (state) => void (state.note = Buffer.from("a"))],
+  ["cryptographic randomness", (state) => void (state.note = crypto.randomUUID())],
 ])("a command that a node rejects with '%s' is a violation", (text, apply) => {
   expect(run(adapt({ apply })).violation).toContain(text);
 });

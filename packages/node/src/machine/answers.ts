@@ -88,6 +88,8 @@ const isTag = (key: string): boolean =>
 /** Returns the same value as `decodeValue`, for the bytes of an `AnswerWriter`. */
 export function* decodeAnswer(bytes: Uint8Array): Steps<unknown> {
   if (bytes.length === 0) return undefined;
+  // Parsing is one long step, which must not share a turn of the event loop with the writer's last ones.
+  if (bytes.length > 16 * STEP_VALUES.value) yield;
   let count = 0;
   function* convert(json: object): Steps<unknown> {
     const keys = Array.isArray(json) ? null : Object.keys(json);

@@ -1,5 +1,6 @@
 /** Interprets the exports of a module that provides a custom state machine. */
 import type { SeededRandom } from "../apply-context.ts";
+import { LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { StateMachine } from "../ports.ts";
 import { checksumOf } from "../replica/checksums.ts";
 import {
@@ -10,6 +11,7 @@ import {
 import { createReplica, type DefinedReplica } from "./defined-replica.ts";
 import { formatValue } from "./display.ts";
 import { encodeValue, toUtf8 } from "./encoding.ts";
+import { useLoggedGlobals } from "./logged-globals.ts";
 
 const METHODS = ["apply", "query", "snapshot", "restore", "describe", "rows"] as const;
 
@@ -98,6 +100,16 @@ function sourceTextOf(definition: StateMachineDefinition): string {
   return [earlier, definition.initial, definition.apply].join("\n");
 }
 
+/** @throws TypeError if the replicas of the machine could not be compared */
+export function requireStateHash(machine: Pick<StateMachine, "stateHash">): void {
+  if (typeof machine.stateHash === "function") return;
+  throw new TypeError(
+    "expected a byte-level state machine to have stateHash, found none, so its replicas could differ " +
+      "unnoticed; add a method that returns a hash of the whole state, or for a small state its text, " +
+      "as in stateHash: () => JSON.stringify(state). The stored data needs no change",
+  );
+}
+
 function encodeBytes(value: unknown): Uint8Array {
   if (typeof value === "string") return toUtf8(value);
   if (value instanceof Uint8Array) return new Uint8Array(value);
@@ -109,7 +121,8 @@ function encodeBytes(value: unknown): Uint8Array {
 /** The module may import an earlier release of the library, which lacks this release's rules. */
 function createDefined(definition: StateMachineDefinition): StateMachine {
   const machine = definition.create();
-  return "timers" in machine ? machine : createReplica(definition);
+  const { latestClusterVersion = 0 } = machine as Partial<DefinedReplica>;
+  return latestClusterVersion >= LATEST_CLUSTER_VERSION ? machine : createReplica(definition);
 }
 
 function readMachine(
@@ -141,7 +154,7 @@ function readMachine(
           "work first, and put its outcome into the command",
       );
     }
-    if (missing.length === 0) return machine as StateMachine;
+    if (missing.length === 0) return useLoggedGlobals(machine as StateMachine);
     throw new Error(
       `expected ${file} to create an object with the methods ${METHODS.join(", ")}; ` +
         `it lacks ${missing.join(", ")}`,

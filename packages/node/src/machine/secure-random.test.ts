@@ -1,6 +1,6 @@
 import crypto from "node:crypto";
 import { expect, test } from "vitest";
-import { EntryContext } from "../apply-context.ts";
+import { EntryContext, type CommandContext } from "../apply-context.ts";
 import type { DefinedReplica } from "./defined-replica.ts";
 import { decodeOutcome, defineStateMachine, encodeValue } from "./index.ts";
 import { wrapSecureRandom } from "./secure-random.ts";
@@ -9,10 +9,14 @@ wrapSecureRandom(crypto);
 
 const savedClone = structuredClone;
 const initial = () => ({ id: "", twins: [{ n: 0 }, { n: 0 }], ids: new Set(), at: new Date(0) });
-type Command = (state: ReturnType<typeof initial>) => unknown;
+type Command = (state: ReturnType<typeof initial>, context: CommandContext) => unknown;
 
 function run(command: Command, clusterVersion?: number) {
-  const definition = defineStateMachine({ name: "a", initial, apply: (state) => command(state) });
+  const definition = defineStateMachine({
+    name: "a",
+    initial,
+    apply: (state, _, given) => command(state, given),
+  });
   const machine = definition.create() as DefinedReplica;
   const context = new EntryContext(1, 1, 1, 0, false, clusterVersion);
   const outcome = decodeOutcome(machine.apply(encodeValue(undefined), 1, context).result);
@@ -26,6 +30,7 @@ test.each<[string, Command]>([
   ["an item", (state) => void state.twins.push({ n: crypto.randomInt(5, 7) })],
   ["a date", (state) => void state.at.setTime(crypto.getRandomValues(new Uint8Array(1))[0]! >> 7)],
   ["the choice between equal records", (state) => void (state.twins[crypto.randomInt(2)]!.n = 1)],
+  ["a timer", (_, { schedule }) => schedule("a", crypto.randomInt(2), null)],
   ["a cloned state", (state) => void (state.id = savedClone(state).id + crypto.randomUUID())],
   [
     "an error",
@@ -44,12 +49,13 @@ test.each<[string, Command]>([
 
 test("a command whose logger creates an id takes effect once", () => {
   const logged = new Set<string>();
-  const command: Command = (state) => {
+  const command: Command = (state, { schedule }) => {
+    schedule("a", 5, [1]);
     state.ids.add(state.twins.shift());
     state.at.setTime(5);
     return state.twins.push({ n: Math.random() });
   };
-  const logging: Command = (state) => (logged.add(crypto.randomUUID()), command(state));
+  const logging: Command = (...args) => (logged.add(crypto.randomUUID()), command(...args));
   expect(run(logging)).toEqual(run(command));
   expect(logged.size).toBe(2);
 });

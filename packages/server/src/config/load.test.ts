@@ -86,7 +86,6 @@ describe("configuration schema", () => {
       leaseReads: false,
       priority: 0,
       stopOnDivergence: true,
-      stopOnTie: false,
     });
     expect(config.stateMachine).toBe("kv");
   });

@@ -521,7 +521,7 @@ test.each([
     if (hasSnapshot) await first.snapshot();
     await first.stop();
     // Like a restored backup, this directory has no record of its fields.
-    rmSync(join(options.dataDir, "initial-fields"), { force: true });
+    rmSync(join(options.dataDir, "initial-fields"));
     await using _ = await startNode({
       ...options,
       stateMachine: defineStateMachine({ ...counter, ...edit }),

@@ -1,5 +1,5 @@
 /** Tests upgrades of a state machine and the detection of divergence, on real sockets and disks. */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, test, vi } from "vitest";
@@ -220,6 +220,8 @@ describe("a release that has not raised its version", () => {
     await first.propose("deposit");
     await first.snapshot();
     await first.stop();
+    // Like a restored backup, this directory has no record of its fields.
+    rmSync(join(options.dataDir, "initial-fields"));
     const stateMachine = defineStateMachine({
       ...wallet(),
       initial: () => ({ balance: 0, tags: [] }),
@@ -299,11 +301,12 @@ describe("a repair", () => {
     expect(await (await cluster.restart(3)).query()).toBe(1);
   });
 
-  test("by default, a tie only causes warnings, and it ends when the operator names a source", async () => {
+  test("with stopOnTie off, a tie only causes warnings, and it ends when the operator names a source", async () => {
     using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
       nodes: 2,
       stateMachine: wallet({ bonus: 1 }),
+      features: { stopOnTie: false },
       timing: SLOW_HOST_TIMING,
     });
     const other = await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
@@ -331,12 +334,11 @@ describe("a repair", () => {
     });
   });
 
-  test("with stopOnTie, tied nodes refuse requests until the missing voter decides the tie", async () => {
+  test("tied nodes refuse requests until the missing voter decides the tie", async () => {
     using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
       stateMachine: wallet({ bonus: 1 }),
       timing: { ...SLOW_HOST_TIMING, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 },
-      features: { stopOnTie: true },
     });
     await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
     await cluster.crash(3);
@@ -356,13 +358,12 @@ describe("a repair", () => {
     expect(await waiting).toBe(2);
   });
 
-  test("with stopOnTie, a follower's proposal waits for its own timeout, and not the default", async () => {
+  test("during a tie, a follower's proposal waits for its own timeout, and not the default", async () => {
     using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
     const elections = { electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
     await using cluster = await startCluster({
       stateMachine: wallet({ bonus: 1 }),
       timing: { ...SLOW_HOST_TIMING, ...elections, requestTimeoutMs: 1000 },
-      features: { stopOnTie: true },
     });
     await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
     await cluster.crash(3);

@@ -1,6 +1,6 @@
 import { CLUSTER_VERSION, Replica, type StateMachine } from "@raftarium/node";
 import { expect, test, vi } from "vitest";
-import { disputeText, observeDivergence, superviseReplica } from "./reports.ts";
+import { disputeText, observeDivergence } from "./reports.ts";
 
 const BYTE = Uint8Array.of(1);
 
@@ -10,19 +10,6 @@ function replicaOf(members: Partial<StateMachine> = {}): Replica {
   replica.adoptBackup(1, 1, 0);
   return replica;
 }
-
-test.each([
-  ["nothing to compare", 1, {}],
-  ["a hash", 0, { stateHash: () => 1 }],
-  ["checksums", 0, { apply: () => ({ result: BYTE, changes: [], checksum: 7 }) }],
-])("a byte-level state machine with %s gets %i warnings", (_, count, members) => {
-  const replica = replicaOf(members);
-  const log = { info() {}, warn: vi.fn(), error() {} };
-  const record = { read: () => null, write() {}, forget() {} };
-  superviseReplica(replica, 1, record, { snapshot: null, entries: [] } as never, log);
-  for (const index of [2, 3]) replica.replicated.apply(BYTE, index);
-  expect(log.warn).toHaveBeenCalledTimes(count);
-});
 
 test("a dispute names the node that acknowledged the commands", () => {
   const replica = replicaOf();

@@ -1,0 +1,66 @@
+/**
+ * Keeps the `initial-fields` file, which records the fields of `initial()` for each version that the
+ * directory has run. The stored state cannot show that they have changed, because `apply` may delete a field.
+ */
+import { resolve } from "node:path";
+import { isOutOfSpace } from "@raftarium/disk";
+import type { Replica } from "@raftarium/node";
+import { listInitialFields, type DefinedReplica } from "@raftarium/node/machine";
+import { z } from "zod";
+import { readJsonFile, writeDurably } from "../base/durable-file.ts";
+
+const RECORD = z.record(z.string(), z.array(z.string()));
+const NAMED_FIELDS_MAX = 5;
+
+/**
+ * Compares the definitions with the record, and records each further version once it is in force.
+ *
+ * @param hasData false if the directory has no command yet, and therefore accepts any definition
+ * @throws Error if the fields of a recorded version have changed
+ */
+export function superviseInitialFields(
+  dataDir: string,
+  hasData: boolean,
+  { specs }: DefinedReplica,
+  replica: Replica,
+): void {
+  const file = resolve(dataDir, "initial-fields");
+  const record = (hasData ? readJsonFile(file, RECORD) : null) ?? {};
+  for (const [version, spec] of specs) {
+    const recorded = record[version];
+    if (recorded === undefined) continue;
+    const fields = listInitialFields(spec);
+    const changes = [
+      ...describeExcess("adds", fields, recorded),
+      ...describeExcess("removes", recorded, fields),
+    ];
+    if (changes.length === 0) continue;
+    throw new Error(
+      `cannot start: expected initial() of version ${version} to keep its fields, found that it ` +
+        `${changes.join(" and ")}. The stored state does not follow initial(), so undo the change, and ` +
+        "make it in a new version with migrate (docs/guides/upgrade-a-state-machine.md). The data " +
+        `directory is intact. If its state already suits this code, delete ${file}. In development, you can instead delete the dataDir of every node`,
+    );
+  }
+  const recordCurrent = (): void => {
+    const version = replica.versions.current();
+    if (version in record) return;
+    record[version] = listInitialFields(specs.get(version)!);
+    try {
+      writeDurably(file, `${JSON.stringify(record)}\n`);
+    } catch (error) {
+      // A node must start on a full disk. A later start writes the record.
+      if (!isOutOfSpace(error)) throw error;
+    }
+  };
+  replica.listeners.add({ onSwitched: recordCurrent, onRestored: recordCurrent });
+}
+
+function describeExcess(verb: string, fields: string[], others: string[]): string[] {
+  const known = new Set(others);
+  const excess = fields.filter((field) => !known.has(field));
+  const rest = excess.length > NAMED_FIELDS_MAX ? ", …" : "";
+  return excess.length === 0
+    ? []
+    : [`${verb} ${excess.slice(0, NAMED_FIELDS_MAX).join(", ")}${rest}`];
+}

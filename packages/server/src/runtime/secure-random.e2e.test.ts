@@ -1,0 +1,21 @@
+/** Runs in a process of its own, because Vitest rewrites named imports. */
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+
+test("a named import of randomUUID is observed, and a later mock does not outlive its test", () => {
+  const program = `
+    import { randomUUID } from "node:crypto";
+    import os, { hostname } from "node:os";
+    import { defineStateMachine } from "${import.meta.resolve("@raftarium/node/machine")}";
+    import "${new URL("state-machine-loader.ts", import.meta.url).href}";
+    const original = os.hostname;
+    os.hostname = () => "mocked";
+    const machine = defineStateMachine({ name: "a", initial: () => ({}), apply: () => randomUUID() });
+    const { result } = machine.create().apply(new Uint8Array(), 1, { index: 1, term: 1, timeMs: 1 });
+    os.hostname = original;
+    console.log(hostname === original, randomUUID().length, Buffer.from(result).toString());`;
+  const args = ["--input-type=module", "--eval", program];
+  expect(execFileSync(process.execPath, args, { encoding: "utf8" })).toMatch(
+    /^true 36 .*cryptographic randomness/,
+  );
+});
