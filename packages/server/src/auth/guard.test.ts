@@ -129,7 +129,7 @@ test("a new leader with an unapplied `auth enable` answers anonymous calls only 
   node.catchUp();
   // The hashes have the old data, as at any node that lags.
   expect((await Promise.all(results)).flat().toSorted()).toEqual(
-    "Defragment Downgrade Hash HashKV ListTokenUses MemberList Status".split(" "),
+    "Defragment Downgrade GetClusterName Hash HashKV ListTokenUses MemberList Status".split(" "),
   );
   expect(onChange).not.toHaveBeenCalled();
   expect(node.leaderId).toBe(1);
