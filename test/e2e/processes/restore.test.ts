@@ -161,14 +161,19 @@ test("a restore of several nodes prints each node's command, and changes nothing
   expect(await run(commands[1]![1]!.split(" "))).toMatchObject({ code: 0 });
 });
 
-test("a put in a session from before a restore fails, also after a second restore", async () => {
-  const { address, start, save, restore } = await openFolder();
+function connect(address: string) {
   const { client, close } = connectNodes([address], { timeoutMs: 60_000 });
   onTestFinished(close);
   const open = async () => {
     const opened = await openSession(client);
     return opened.outcome === "ok" ? opened.value : expect.fail(opened.message);
   };
+  return { client, open };
+}
+
+test("a put in a session from before a restore fails, also after a second restore", async () => {
+  const { address, start, save, restore } = await openFolder();
+  const { client, open } = connect(address);
   let node = await start("data");
   await client.put({ key: bytesOf("saved") });
   await save();
@@ -189,12 +194,7 @@ test("a put in a session from before a restore fails, also after a second restor
 
 test("a session of an earlier cluster at the same address can neither write nor close another session", async () => {
   const { address, start } = await openFolder();
-  const { client, close } = connectNodes([address], { timeoutMs: 60_000 });
-  onTestFinished(close);
-  const open = async () => {
-    const opened = await openSession(client);
-    return opened.outcome === "ok" ? opened.value : expect.fail(opened.message);
-  };
+  const { open } = connect(address);
   const first = await start("first");
   const old = await open();
   await first.stop();

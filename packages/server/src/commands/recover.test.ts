@@ -146,6 +146,21 @@ test("after a failed recovery of a state on disk, no node starts until it is rep
   expect(machine.rows(9).map(({ key }) => key)).toEqual(["a", "b"]);
 });
 
+test("a recovery does not replay the log with a changed initial()", async () => {
+  const { config: base, end } = await pair();
+  const config = { ...base, stateMachine: join(base.dataDir, "machine.mjs") };
+  const library = new URL("../../../node/src/machine/index.ts", import.meta.url);
+  writeFileSync(
+    config.stateMachine,
+    `import { defineStateMachine } from "${library.href}";
+    export default defineStateMachine({ name: "changed", initial: () => ({ added: 0 }), apply() {} });`,
+  );
+  await write(config, [encodeOpenSession()]);
+  writeFileSync(join(config.dataDir, "initial-fields"), '{"1":[]}');
+  await end();
+  await expect(recover(config, "", true, log)).rejects.toThrow("to keep its fields");
+});
+
 test.each([
   ["0.0.0.0:9", "127.0.0.1:9"],
   ["0.0.0.0:10", "0.0.0.0:10"],

@@ -2,10 +2,12 @@
 import { decodeResult, encodeResultWithin } from "@raftarium/kv";
 import { EntryContext, Replica, loggedState, runSteps, withSessions } from "@raftarium/node";
 import type { LogIndex, StateMachine, Storage } from "@raftarium/node";
+import type { DefinedReplica } from "@raftarium/node/machine";
 import { superviseReplica } from "@raftarium/services";
 import type { Log } from "../base/logger.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { divergenceRecordIn } from "../data-dir/divergence-files.ts";
+import { superviseInitialFields } from "../data-dir/initial-fields.ts";
 import type { LoadedStateMachine } from "../runtime/state-machine-loader.ts";
 
 const READ_BYTES = 256 * 1024;
@@ -18,6 +20,9 @@ export async function replayLog(
 ): Promise<void> {
   const { snapshot, entries, hardState } = storage.recovered;
   if (hosted.kind === "custom") {
+    // The snapshot would make the result of a changed `initial()` permanent.
+    if (hosted.isDefined)
+      superviseInitialFields(dataDir, true, hosted.machine as DefinedReplica, hosted.replica);
     const commitIndex = loggedState(storage.recovered).lastIndex;
     const committed = { snapshot, entries, hardState: { ...hardState, commitIndex } };
     superviseReplica(hosted.replica, id, divergenceRecordIn(dataDir), committed, log);
