@@ -57,7 +57,7 @@ export const plainValues = (): State => ({
   ]),
   set: new Set([3, "3", { id: 3 }]),
   dates: [new Date(86_400_000), new Date(Number.NaN)],
-  bytes: [new Uint8Array([0, 255]), Buffer.from("ab"), new Uint8Array([1, 2, 3]).subarray(1)],
+  bytes: [new Uint8Array([0, 255]), new Uint8Array([1, 2, 3]).subarray(1)],
 });
 
 function useContext({ index, term, timeMs, random }: Context): unknown[] {
@@ -102,6 +102,10 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
     cancel!("canceled");
   },
   "fired timer": (_state, command, context) => [command, useContext(context)],
+  // The release that added timers also made these globals deterministic.
+  globals: (_state, _command, { schedule }) =>
+    schedule && [new Date(), Math.random(), Math.random()],
+  buffer: () => Buffer.from("ab"),
   dictionary: () => Object.assign(Object.create(null) as object, { a: 1 }),
   frozen: () => Object.freeze({ list: Object.freeze([1]) }),
   cycle() {

@@ -193,10 +193,11 @@ test("simulate exits with 0 and reports no violation for the unmodified code", (
 describe("--state-machine", () => {
   const DICE = `
     import { defineStateMachine } from "raftarium/server";
+    const { random: savedRandom } = Math;
     export default defineStateMachine({
       name: "dice",
       initial: () => ({ total: 0 }),
-      apply: (state, sides: number) => (state.total += sides === 6 ? Math.random() : sides),
+      apply: (state, sides: number) => (state.total += sides === 6 ? savedRandom() : sides),
       generateCommand: (random) => random.integer(1, 6),
     });`;
 
@@ -229,7 +230,7 @@ describe("--state-machine", () => {
   }
 
   test.each([
-    ["Math.random()", 1, 1],
+    ["savedRandom()", 1, 1],
     ["1", 0, 66],
   ])(
     "a recording that cannot be saved keeps the verdict and the trace on adding %s",
@@ -259,7 +260,7 @@ describe("--state-machine", () => {
 
   test("simulate exits with 66 if no run completes the upgrade", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
-    writeFileSync(file, DICE.replace("Math.random()", "0"));
+    writeFileSync(file, DICE.replace("savedRandom()", "0"));
     const args = `--state-machine ${file} --upgrade-from ${file} --seed 1 --seeds 3 --jobs 1`;
     expect(run(BUNDLED, `${args} --seconds 1`)).toEqual({
       exitCode: 66,

@@ -9,6 +9,23 @@ import {
 } from "../../../tools/release/machine-data.ts";
 import type { ReleaseRecord } from "../../../tools/release/records.ts";
 
+/** Cluster version 4 deliberately rejects these commands, whose values earlier releases changed. */
+const LOSSY_COMMANDS = [
+  // Up to 0.16.0, this command stores a Buffer.
+  "plain",
+  "preallocated array",
+  "array with a hole",
+  "array subclass",
+  "match",
+  "getter",
+  "symbol key",
+  "non-enumerable property",
+  "built-ins with properties",
+  "skipped index",
+  "longer array",
+  "deleted item",
+];
+
 export function testReleasedMachines(record: ReleaseRecord): void {
   // Each test has its own data directory in this folder.
   let folder: string;
@@ -25,7 +42,7 @@ export function testReleasedMachines(record: ReleaseRecord): void {
         expect(await upgraded.state(), "after the upgrade").toEqual(recorded.state);
         const accepted = await proposeAll(upgraded);
         expect(
-          recorded.accepted.filter((name) => !accepted.includes(name)),
+          recorded.accepted.filter((name) => ![...accepted, ...LOSSY_COMMANDS].includes(name)),
           "rejected commands",
         ).toEqual([]);
         state = await upgraded.state();
