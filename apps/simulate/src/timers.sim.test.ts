@@ -14,7 +14,7 @@ import { installVirtualHost } from "./virtual-host.ts";
 
 installVirtualHost();
 
-const MONTH_MS = 30 * 86_400_000;
+const YEAR_MS = 365 * 86_400_000;
 
 interface Holds {
   held: Set<number>;
@@ -80,9 +80,12 @@ test.each(RUNS)(
   },
 );
 
-test("a cluster's run reaches a timer that is due in a month", () => {
-  const machine = adapt({ ...holdsFor(MONTH_MS), invariant: (state) => state.expiredCount === 0 });
-  expect(firstFailure(onCluster(machine)).violation.explanation).toContain('"expire"');
+test.each(RUNS)("%s reaches a timer that is due in five years", (_, run) => {
+  const machine = adapt({
+    ...holdsFor(5 * YEAR_MS),
+    invariant: (state) => state.expiredCount === 0,
+  });
+  expect(firstFailure(run(machine)).violation.explanation).toContain('"expire"');
 });
 
 test("a timer that always sets itself again neither stalls a run nor fails it", () => {

@@ -85,6 +85,9 @@ export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
 /** The time at which every simulation begins: 2030-01-01. */
 export const EPOCH_MS = 1_893_456_000_000;
 
+/** A simulation's clock may jump to the earliest timer, unless that is more than ten years away. */
+export const TIMER_JUMP_MS_MAX = 3650 * 86_400_000;
+
 export function createVirtualHost(
   rng: Rng,
   nowUs: () => number,

@@ -7,7 +7,12 @@ import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import { redeploy } from "./hosted-machine.ts";
 import type { HealedMembers, MachineScenario, ReplicaProcess } from "./hosted-machine.ts";
-import { EPOCH_MS, createVirtualHost, type SimulatedStateMachine } from "./machine.ts";
+import {
+  EPOCH_MS,
+  TIMER_JUMP_MS_MAX,
+  createVirtualHost,
+  type SimulatedStateMachine,
+} from "./machine.ts";
 import type { ObservedMachine } from "./observed-machine.ts";
 import { ReplicaChecker, type ReplicaCheckerPorts } from "./replica-checker.ts";
 
@@ -17,8 +22,6 @@ const JUMP_PROBABILITY = 0.05;
 /** The number of commands before an upgrade begins. */
 const UPGRADE_COMMANDS = [3, 30] as const;
 const RESTART_INTERVAL_US_MAX = 500_000;
-/** After the faults, the clocks jump to the earliest timer, unless it is more than ten years away. */
-const TIMER_JUMP_MS_MAX = 3650 * 86_400_000;
 /** The time for a due timer to fire, in which requests to lost peers may time out. */
 const TIMER_PATIENCE_US = 30_000_000;
 
@@ -116,6 +119,7 @@ export class UserScenario implements MachineScenario {
     this.#checker.checkHostCalls();
   }
 
+  /** Checks that the earliest timer fires, now that the cluster is healthy. */
   heal(healed: HealedMembers): boolean {
     const { reference } = this.#checker;
     const timer = reference.timers?.first;

@@ -3,6 +3,7 @@ import { encodeTimerCommand } from "@raftarium/node/machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import {
   EPOCH_MS,
+  TIMER_JUMP_MS_MAX,
   createVirtualHost,
   formatThrownValue,
   type SimulatedStateMachine,
@@ -35,6 +36,8 @@ const PROBABILITY = {
   maintenance: 0.25,
   observation: 0.005,
   snapshot: 0.01,
+  /** The ordinary steps of time would never reach a timer that is due in a year. */
+  jumpToTimer: 0.01,
   /** Otherwise a client's command overtakes the timers that are due, as it can on a cluster. */
   dueTimerFires: 0.8,
   /** Otherwise the timer fires at the time of the next command. */
@@ -68,7 +71,7 @@ export function generateSequence(
   let hasTimerFired = false;
   for (let count = 1, progress = 0; progress < 1 && !run.hasFailed; count += 1) {
     // Timers fire within the time that passes between two commands of clients.
-    const next = nextContext(!hasTimerFired);
+    const next = nextContext(!hasTimerFired, chooseJump(run, commandRng));
     const timer = chooseTimer(run, commandRng, next);
     hasTimerFired = timer !== null;
     const context = timer?.context ?? next;
@@ -95,11 +98,12 @@ export function generateSequence(
   return run.finish();
 }
 
-function createContextSource(rng: Rng): (passesTime?: boolean) => StepContext {
+function createContextSource(rng: Rng): (passesTime?: boolean, timeMsMin?: number) => StepContext {
   const randomSeed = rng.integer(0, 2 ** 48 - 1);
   let [index, term, timeMs] = [1, 1, EPOCH_MS];
   let unitMs = rng.pick(TIME_UNITS_MS);
-  return (passesTime = true) => {
+  return (passesTime = true, timeMsMin = 0) => {
+    timeMs = Math.max(timeMs, timeMsMin);
     const isNewTerm = rng.happens(PROBABILITY.newTerm);
     if (isNewTerm) term += 1;
     index += isNewTerm || rng.happens(PROBABILITY.indexGap) ? 2 : 1;
@@ -110,6 +114,13 @@ function createContextSource(rng: Rng): (passesTime?: boolean) => StepContext {
       : unitMs * rng.pick(TIME_UNITS_PER_STEP);
     return { index, term, timeMs, randomSeed };
   };
+}
+
+/** Returns the time of the earliest timer if the clock jumps there, and otherwise 0. */
+function chooseJump({ checker, timeMs }: SequenceRun, rng: Rng): number {
+  const atMs = checker.reference.timers?.first?.atMs ?? Infinity;
+  const jumps = atMs <= timeMs + TIMER_JUMP_MS_MAX && rng.happens(PROBABILITY.jumpToTimer);
+  return jumps ? Math.ceil(atMs) : 0;
 }
 
 /** Returns the step of a timer that fires before the next command of a client, or null. */
