@@ -134,16 +134,16 @@ test.each(["users", "jobs"] as const)(
 
 test("Temporal.Now reads the virtual clock, and only its time zone is a violation", ({ skip }) => {
   skip(!("Temporal" in globalThis), "Temporal needs Node.js 26");
-  const { Now } = Reflect.get(globalThis, "Temporal") as {
+  const temporal = Reflect.get(globalThis, "Temporal") as {
     Now: Record<string, (zone: string) => object>;
   };
   const host = { nowMs: () => 0, random: () => 0, readLocale() {} };
-  for (const name of Object.getOwnPropertyNames(Now)) {
-    const read = (): object => Now[name]!("Asia/Tokyo");
+  for (const name of Object.getOwnPropertyNames(temporal.Now)) {
+    const read = (): object => temporal.Now[name]!("Asia/Tokyo");
     const { violation } = run(adapt({ apply: () => void read() }));
     expect(violation !== null, name).toBe(name === "timeZoneId");
     expect(runOnVirtualHost(host, read).constructor).toBe(read().constructor);
   }
-  const time = runOnVirtualHost(host, () => Now["plainDateTimeISO"]!("Asia/Tokyo"));
+  const time = runOnVirtualHost(host, () => temporal.Now["plainDateTimeISO"]!("Asia/Tokyo"));
   expect(JSON.stringify(time)).toBe('"1970-01-01T09:00:00"');
 });

@@ -88,8 +88,11 @@ const isTag = (key: string): boolean =>
 /** Returns the same value as `decodeValue`, for the bytes of an `AnswerWriter`. */
 export function* decodeAnswer(bytes: Uint8Array): Steps<unknown> {
   if (bytes.length === 0) return undefined;
-  // Parsing is one long step, which must not share a turn of the event loop with the writer's last ones.
-  if (bytes.length > 16 * STEP_VALUES.value) yield;
+  // Parsing cannot be divided, so a long text gets a step of its own.
+  const isLong = bytes.length > 16 * STEP_VALUES.value;
+  if (isLong) yield;
+  const root: unknown[] = [JSON.parse(fromUtf8(bytes))];
+  if (isLong) yield;
   let count = 0;
   function* convert(json: object): Steps<unknown> {
     const keys = Array.isArray(json) ? null : Object.keys(json);
@@ -116,5 +119,5 @@ export function* decodeAnswer(bytes: Uint8Array): Steps<unknown> {
     }
     return json;
   }
-  return (yield* convertChildren<unknown[]>([JSON.parse(fromUtf8(bytes))], null))[0];
+  return (yield* convertChildren(root, null))[0];
 }
