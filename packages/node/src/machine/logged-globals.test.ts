@@ -40,7 +40,8 @@ test("Date gives the entry's time, and is otherwise unchanged", () => {
   ).toEqual([true, true]);
 });
 
-test.runIf("Temporal" in globalThis)("Temporal.Now gives the entry's time", () => {
+test("Temporal.Now gives the entry's time", ({ skip }) => {
+  skip(!("Temporal" in globalThis), "Temporal needs Node.js 26");
   type Api = { Now: { instant(): { epochMilliseconds: number } } };
   const temporal = Reflect.get(globalThis, "Temporal") as Api;
   expect(evaluate(() => temporal.Now.instant().epochMilliseconds)).toBe(TIME_MS);
