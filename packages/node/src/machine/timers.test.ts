@@ -246,6 +246,24 @@ test("the two runs of a trial differ if migrate sets different timers", () => {
   expect(runSteps(trial())).not.toBe(runSteps(trial()));
 });
 
+test("the type of a timer's command follows from apply, even if migrate precedes it", () => {
+  const previous = defineStateMachine({ name: "a", initial: () => ({}), apply() {} });
+  const { apply } = defineStateMachine({
+    name: "a",
+    version: 2,
+    previous,
+    initial: () => ({}),
+    migrate: (state, context) => (context.cancel("old"), state),
+    apply(_state, command: { id: number }, context) {
+      // @ts-expect-error -- The id must be a number.
+      context.schedule("a", 1, { id: `${command.id}` });
+    },
+  });
+  const schedule = vi.fn<CommandContext["schedule"]>();
+  apply({}, { id: 7 }, { index: 1, schedule });
+  expect(schedule).toHaveBeenCalledExactlyOnceWith("a", 1, { id: "7" });
+});
+
 test("a timer's entry is described by its command", () => {
   const { replicated } = new Rig().replica;
   const command = encodeValue({ expire: 7 });
