@@ -9,7 +9,10 @@ export const TOKEN_TTL_MS = 3000;
 
 /** Signs a JWT that stays valid. With logins, 1,000 watches would keep the nodes hashing passwords. */
 export function signLastingToken(): string {
-  const text = [{ alg: "HS256" }, { username: USER.name, revision: Number.MAX_SAFE_INTEGER }]
+  const text = [
+    { alg: "HS256" },
+    { username: USER.name, revision: Number.MAX_SAFE_INTEGER, exp: 2 ** 32 },
+  ]
     .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
     .join(".");
   return `${text}.${createHmac("sha256", JWT_SECRET).update(text).digest("base64url")}`;
