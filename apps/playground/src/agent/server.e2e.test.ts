@@ -79,19 +79,14 @@ test("a wrong CA, a wrong token and a refused action are definite failures, and 
   expect(await missing!()).toMatch(/^failed: .*--agent-token-file, got none/);
 });
 
-// Other systems have only 127.0.0.1 by default.
-test.runIf(process.platform === "linux")(
-  "an agent without a token serves 127.0.0.2, but no web page",
-  async () => {
-    const supervisor = createSupervisor({ onChange: () => undefined });
-    const options = { files: [], host: "127.0.0.2", port: 0, token: null, tls: null };
-    const { port, close } = await startAgentServer(supervisor, options);
-    onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
-    const client = createAgentClient(`http:${port}`, "127.0.0.2:7101", {});
-    await expect(client.perform("pause", 7)).rejects.toThrow(/through the agent at \S+ .*\b7\b/);
-    const headers = { origin: "https://other.example" };
-    expect((await fetch(`http://127.0.0.2:${port}/`, { method: "POST", headers })).status).toBe(
-      403,
-    );
-  },
-);
+test("an agent without a token serves 127.0.0.2, but no web page", async ({ skip }) => {
+  skip(process.platform !== "linux", "other systems have only 127.0.0.1 by default");
+  const supervisor = createSupervisor({ onChange: () => undefined });
+  const options = { files: [], host: "127.0.0.2", port: 0, token: null, tls: null };
+  const { port, close } = await startAgentServer(supervisor, options);
+  onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
+  const client = createAgentClient(`http:${port}`, "127.0.0.2:7101", {});
+  await expect(client.perform("pause", 7)).rejects.toThrow(/through the agent at \S+ .*\b7\b/);
+  const headers = { origin: "https://other.example" };
+  expect((await fetch(`http://127.0.0.2:${port}/`, { method: "POST", headers })).status).toBe(403);
+});

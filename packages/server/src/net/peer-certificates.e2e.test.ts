@@ -7,7 +7,7 @@ import { createAuthority } from "@raftarium/grpc/testing";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { freePorts } from "@raftarium/supervisor";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
 import { startNode, type NodeOptions } from "../embedded/index.ts";
 import { EXPECT_POLL_OPTIONS as POLL, SLOW_HOST_TIMING } from "../testing/embedded.ts";
 
@@ -56,51 +56,44 @@ async function createHosts() {
   return { addressOf, peersAt, start, found, warnings, tls };
 }
 
-// Other systems have only 127.0.0.1 by default.
-const testOnLinux = test.runIf(process.platform === "linux");
+beforeEach(({ skip }) => {
+  skip(process.platform !== "linux", "other systems have only 127.0.0.1 by default");
+});
 
-testOnLinux(
-  "a node joins without `peers`, and a node that was down follows it as the leader",
-  async () => {
-    const { addressOf, peersAt, start, found } = await createHosts();
-    const [first, second, third] = await found();
-    await third!.propose(1);
-    await third!.stop();
-    await first!.propose(1);
-    const fourth = await start(4, { join: addressOf(1) });
-    await expect.poll(() => fourth.status().role, POLL).toBe("follower");
-    const handOver = async (): Promise<string> => {
-      await [first!, second!]
-        .find((node) => node.status().role === "leader")
-        ?.transferLeadership(4);
-      return fourth.status().role;
-    };
-    await expect.poll(handOver, POLL).toBe("leader");
-    const restarted = await start(3, { peers: peersAt(1, 2, 3) });
-    expect(await restarted.propose(1)).toBe(3);
-  },
-);
+test("a node joins without `peers`, and a node that was down follows it as the leader", async () => {
+  const { addressOf, peersAt, start, found } = await createHosts();
+  const [first, second, third] = await found();
+  await third!.propose(1);
+  await third!.stop();
+  await first!.propose(1);
+  const fourth = await start(4, { join: addressOf(1) });
+  await expect.poll(() => fourth.status().role, POLL).toBe("follower");
+  const handOver = async (): Promise<string> => {
+    await [first!, second!].find((node) => node.status().role === "leader")?.transferLeadership(4);
+    return fourth.status().role;
+  };
+  await expect.poll(handOver, POLL).toBe("leader");
+  const restarted = await start(3, { peers: peersAt(1, 2, 3) });
+  expect(await restarted.propose(1)).toBe(3);
+});
 
-testOnLinux(
-  "a moved node is refused with advice, until `member update` names its host",
-  async () => {
-    const { addressOf, peersAt, start, found, warnings, tls } = await createHosts();
-    const [first, , third] = await found();
-    await third!.propose(1);
-    await third!.stop();
-    await first!.propose(1);
-    const moved = await start(3, { peers: peersAt(1, 2, 4) }, 4);
-    await expect.poll(() => warnings.join(), POLL).toMatch(/CN=host-4 .*member update/);
-    // The files of the other nodes stay stale.
-    const { client, close } = connectNodes([addressOf(1)], { tls, timeoutMs: POLL.timeout });
-    onTestFinished(close);
-    const update = { ID: 3n, peerURLs: [`https://${addressOf(4)}`] };
-    expect(await client.call(Cluster.method.memberUpdate, update, "write")).toMatchObject({
-      outcome: "ok",
-    });
-    await expect
-      .poll(() => moved.status().members[2], POLL)
-      .toMatchObject({ address: addressOf(4), isLearner: false });
-    expect(await moved.propose(1)).toBe(3);
-  },
-);
+test("a moved node is refused with advice, until `member update` names its host", async () => {
+  const { addressOf, peersAt, start, found, warnings, tls } = await createHosts();
+  const [first, , third] = await found();
+  await third!.propose(1);
+  await third!.stop();
+  await first!.propose(1);
+  const moved = await start(3, { peers: peersAt(1, 2, 4) }, 4);
+  await expect.poll(() => warnings.join(), POLL).toMatch(/CN=host-4 .*member update/);
+  // The files of the other nodes stay stale.
+  const { client, close } = connectNodes([addressOf(1)], { tls, timeoutMs: POLL.timeout });
+  onTestFinished(close);
+  const update = { ID: 3n, peerURLs: [`https://${addressOf(4)}`] };
+  expect(await client.call(Cluster.method.memberUpdate, update, "write")).toMatchObject({
+    outcome: "ok",
+  });
+  await expect
+    .poll(() => moved.status().members[2], POLL)
+    .toMatchObject({ address: addressOf(4), isLearner: false });
+  expect(await moved.propose(1)).toBe(3);
+});
