@@ -75,6 +75,7 @@ test("the history lists unchecked requests and explains why a stale serializable
   expect(await get("/history.html")).toContain("so nothing was checked");
   await put("x", "1");
   expect(await get("/history.html")).toContain("so nothing was checked");
+  expect(await get("/history.html")).toContain("<h1>Unknown</h1>");
   await getNothing("y");
   expect(await get("/history.html")).toContain("Every response is consistent");
   const request = create(RangeRequestSchema, { key: bytes("x"), serializable: true });
@@ -97,7 +98,7 @@ test("a key that an external client deleted is excluded from the history, and th
   await getNothing("x");
   await put("y", "1");
   const page = await get("/history.html");
-  expect(page).toContain("<h1>Linearizable</h1>");
+  expect(page).toContain("<h1>Unknown</h1>");
   expect(page).toContain("keys excluded because of external writes: x<");
   expect(page).toContain("1 operation of 1 client on 1 key");
   const { history: kept, notes, doubts } = parseHistory(await get("/history.jsonl"));
@@ -111,7 +112,7 @@ test("the history check accounts for an external write that is reported after th
   await getNothing("x");
   const page = get("/history.html");
   committed(intentOf({ kind: "delete-range", key: bytes("x") }));
-  expect(await page).toContain("<h1>Linearizable</h1>");
+  expect(await page).toContain("<h1>Unknown</h1>");
 });
 
 test("the verdict is unknown instead of illegal if an entry with unknown contents was committed", async () => {
