@@ -18,6 +18,8 @@ export const LINK_SWITCHES = [
   { option: "preVoteTieBreak", parameter: "tiebreak", value: "on" },
   // A stale node ends its watches and waits. In runs up to 0.11.0, they stay open.
   { option: "endsStaleCalls", parameter: "stale", value: "end" },
+  // A membership change continues after its timeout. In runs up to 0.16.0, it is forgotten.
+  { option: "finishesLateChanges", parameter: "late", value: "finish" },
 ] as const;
 
 export type LinkSwitches = Partial<Record<(typeof LINK_SWITCHES)[number]["option"], boolean>>;

@@ -2,7 +2,11 @@
  * Changes the membership of an interactive cluster in the same way as the playground. A new node is
  * a learner until it catches up, and a node is removed from the configuration before it is stopped.
  */
-import { NODES_MAX } from "@raftarium/faults";
+import {
+  findMembershipRefusal,
+  formatUnknownOutcome,
+  type MembershipChange,
+} from "@raftarium/faults";
 import { wipeReportOf } from "@raftarium/observer";
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
@@ -25,6 +29,7 @@ export interface MembershipChangerPorts extends Pick<
   /** Gives a new node's links the faults that they inherit. */
   readonly joinLinks: (nodeId: number) => void;
   readonly joinSite: (nodeId: number) => void;
+  readonly finishesLateChanges: boolean;
 }
 
 interface NewNodeOptions {
@@ -34,6 +39,16 @@ interface NewNodeOptions {
 }
 
 export type ActionResultCallback = (result: ActionResult) => void;
+
+/** Passes on only the first result. A change that has timed out has a second one when it ends. */
+export function once(done: ActionResultCallback): ActionResultCallback {
+  let isDone = false;
+  return (result) => {
+    if (isDone) return;
+    isDone = true;
+    done(result);
+  };
+}
 
 const POLL_US = 50_000;
 /** Minimum interval between retries of a membership change. */
@@ -49,19 +64,33 @@ export class MembershipChanger {
   }
 
   add(isLegacy: boolean, done: ActionResultCallback): void {
-    if (leaderOf(this.#ports.fleet) === null) rejectWithoutLeader("add a node", done);
-    else this.#add({ isLegacy, replaces: null }, done);
+    if (this.#admit("add a node", { kind: "add" }, done))
+      this.#add({ isLegacy, replaces: null }, done);
+  }
+
+  /** Returns true if the change may begin, and otherwise rejects it. */
+  #admit(
+    operation: string,
+    change: MembershipChange,
+    done: ActionResultCallback,
+    voters = leaderOf(this.#ports.fleet)?.configuration.configuration.voters,
+  ): boolean {
+    const { fleet } = this.#ports;
+    const reason = findMembershipRefusal(change, {
+      voters,
+      nodeCount: fleet.all.filter(({ retired }) => !retired).length,
+      isAvailable: (nodeId) => fleet.find(nodeId)?.health === "running",
+    });
+    if (reason !== null) rejectAction(operation, reason, done);
+    return reason === null;
   }
 
   #add({ isLegacy, replaces }: NewNodeOptions, done: ActionResultCallback): void {
     const { fleet, joinLinks, joinSite } = this.#ports;
     const operation = "add a node";
-    const count = fleet.all.filter(({ retired }) => !retired).length;
     const nodeId = fleet.nextId;
-    if (count >= NODES_MAX || nodeId === null) {
-      const found = `there are ${count}; remove one first`;
-      return rejectAction(operation, `expected at most ${NODES_MAX} nodes, and ${found}`, done);
-    }
+    if (nodeId === null)
+      return rejectAction(operation, "expected an unused id, found none; start over", done);
     this.#change(
       operation,
       { kind: "add-learner", nodeId, address: addressOf(nodeId) },
@@ -85,22 +114,7 @@ export class MembershipChanger {
   remove(nodeId: number, done: ActionResultCallback): void {
     const { timeline, fleet, forget } = this.#ports;
     const operation = `remove node ${nodeId}`;
-    const voters = leaderOf(fleet)?.configuration.configuration.voters;
-    if (voters === undefined) return rejectWithoutLeader(operation, done);
-    const left = voters.filter((voter) => voter !== nodeId);
-    if (left.length === 0) {
-      const found = "but it is the only one; add a node first";
-      return rejectAction(operation, `expected another voter to go on without it, ${found}`, done);
-    }
-    const alive = left.filter((voter) => fleet.find(voter)?.health === "running").length;
-    if (alive * 2 <= left.length) {
-      const found = `but only ${alive} of ${left.length} do; bring others back first`;
-      return rejectAction(
-        operation,
-        `expected a majority of the voters that are left to run, ${found}`,
-        done,
-      );
-    }
+    if (!this.#admit(operation, { kind: "remove", nodeId }, done)) return;
     this.#change(operation, { kind: "remove", nodeId }, (result) => {
       if (!result.ok) return done(result);
       // Give a removed leader time to step down before its process is stopped.
@@ -123,6 +137,8 @@ export class MembershipChanger {
     this.remove(nodeId, (result) => {
       if (!result.ok) return done(result);
       this.#ports.emit(0, wipeReportOf(nodeId));
+      // A successor waits for the next leader, so only the number of nodes is checked.
+      if (!this.#admit("add a node", { kind: "add" }, done, [])) return;
       this.#add({ isLegacy, replaces: learners.includes(nodeId) ? "learner" : "voter" }, done);
     });
   }
@@ -130,7 +146,7 @@ export class MembershipChanger {
   setVoters(voters: readonly number[], done: ActionResultCallback): void {
     const leader = leaderOf(this.#ports.fleet);
     const operation = "change who votes";
-    if (leader === null) return rejectWithoutLeader(operation, done);
+    if (!this.#admit(operation, { kind: "set-voters" }, done) || leader === null) return;
     const { configuration } = leader.configuration;
     const members = [...configuration.voters, ...configuration.learners];
     const learners = members.filter((nodeId) => !voters.includes(nodeId));
@@ -138,18 +154,25 @@ export class MembershipChanger {
     this.#change(operation, { kind: "replace", voters, learners, addresses }, done);
   }
 
-  /** Proposes a change to the current leader until it is applied, is rejected or times out. */
+  /** Proposes a change to the current leader until it is applied or rejected. */
   #change(operation: string, change: ConfigurationChange, done: ActionResultCallback): void {
-    const { timeline, fleet } = this.#ports;
+    const { timeline, fleet, finishesLateChanges } = this.#ports;
     const untilUs = timeline.nowUs() + CHANGE_US_MAX;
     const attempt = (): void => {
-      if (timeline.nowUs() > untilUs)
-        return rejectAction(operation, "it was not done in time", done);
+      if (timeline.nowUs() > untilUs) {
+        done({ ok: false, message: formatUnknownOutcome(operation) });
+        if (!finishesLateChanges) return;
+      }
       const leading = leaderOf(fleet);
       if (leading === null) return timeline.after(RETRY_US, attempt);
       // An earlier attempt may have succeeded even though the leader at that time could not
       // respond.
-      if (isDone(change, leading.configuration.configuration)) return done(ACTION_SUCCEEDED);
+      const { configuration, index } = leading.configuration;
+      if (isDone(change, configuration)) {
+        const mustWait =
+          finishesLateChanges && (leading.running?.node.status().commitIndex ?? 0) < index;
+        return mustWait ? timeline.after(RETRY_US, attempt) : done(ACTION_SUCCEEDED);
+      }
       leading.changeMembers(change, (result) => {
         if (result === "done") done(ACTION_SUCCEEDED);
         else if (result === "not now") timeline.after(RETRY_US, attempt);
@@ -197,9 +220,4 @@ function isDone(change: ConfigurationChange, { voters, learners }: Configuration
 
 export function rejectAction(operation: string, reason: string, done: ActionResultCallback): void {
   done({ ok: false, message: `cannot ${operation}: ${reason}` });
-}
-
-function rejectWithoutLeader(operation: string, done: ActionResultCallback): void {
-  const reason = "expected a leader that a majority follows, but there is none";
-  rejectAction(operation, `${reason}; wait for an election, or bring nodes back`, done);
 }
