@@ -15,7 +15,7 @@ import type { MergeOptions } from "../observations/merge.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { AttachOptions } from "../base/options.ts";
 import type { NodeSet } from "../local/local-nodes.ts";
-import { failedPrecondition } from "../base/errors.ts";
+import { failedPrecondition, unavailable } from "../base/errors.ts";
 import { AttachedProcesses } from "./attached-processes.ts";
 import { SettingsExpiry } from "./settings-expiry.ts";
 import { UserLogin, explainCredentialsError } from "./user-login.ts";
@@ -159,7 +159,9 @@ function attachedMembership(
         throw failedPrecondition(
           "cannot remove a member of etcd from here: use etcdctl member remove",
         );
-      await changes.remove(`remove node ${nodeId}`, nodeId);
+      await changes.remove(`remove node ${nodeId}`, nodeId, (status) => {
+        throw unavailable(`${status}. It may still commit.`);
+      });
     },
   };
 }

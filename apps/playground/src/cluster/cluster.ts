@@ -30,6 +30,14 @@ export interface ClusterOptions extends TimeOptions {
  */
 const NODE_NICENESS = 5;
 
+const UNMANAGED_PROCESS = {
+  health: "silent",
+  pid: 0,
+  incarnation: 0,
+  cause: "the playground did not start this member",
+  lastWords: "",
+} as const;
+
 function superviseNodes(
   { keepRunning, isUnattended }: ClusterOptions,
   onChange: (view: ProcessView) => void,
@@ -41,7 +49,10 @@ function superviseNodes(
   return createSupervisor({ onChange, niceness, sharesSession });
 }
 
-function reportHealth({ stream, bugOf }: ClusterOptions, view: ProcessView): void {
+function reportHealth(
+  { stream, bugOf }: Pick<ClusterOptions, "stream" | "bugOf">,
+  view: ProcessView,
+): void {
   const { nodeId, incarnation, ...process } = view;
   const bug = bugOf?.(view);
   stream.setSilent(nodeId, process.health !== "running");
@@ -64,7 +75,13 @@ export function createClusterController(options: ClusterOptions) {
     sendSettings,
     attached?.linkOptionsOf,
   );
-  const settings = createClusterSettings(supervisor, connections, options);
+  /** The members whose processes the playground did not start. It can neither see nor signal them. */
+  const unmanaged = new Map<number, ProcessView>();
+  const members = {
+    view: (nodeId: number) => unmanaged.get(nodeId) ?? supervisor.view(nodeId),
+    views: () => [...supervisor.views(), ...unmanaged.values()],
+  };
+  const settings = createClusterSettings(members, connections, options);
   for (const spec of nodes) supervisor.add(spec);
   // Attached nodes have their own monitor, and a drill reports only the faults that it injects.
   const stopMonitoring =
@@ -137,14 +154,21 @@ export function createClusterController(options: ClusterOptions) {
     },
     /** Stops a node's process and unregisters the node. */
     async remove(nodeId: number): Promise<void> {
-      const { health, incarnation } = supervisor.view(nodeId);
+      const { health, incarnation } = members.view(nodeId);
       if (health === "running") await supervisor.stop(nodeId);
       else if (health === "paused" || health === "starting") await supervisor.crash(nodeId);
-      supervisor.remove(nodeId);
+      if (!unmanaged.delete(nodeId)) supervisor.remove(nodeId);
       connections.close(nodeId);
       stream.emit(nodeId, incarnation, { kind: "node-removed" });
       settings.forget(nodeId);
     },
+    addUnmanaged(nodeId: number, address: string): void {
+      const view = { nodeId, address, ...UNMANAGED_PROCESS };
+      unmanaged.set(nodeId, view);
+      reportHealth({ stream }, view);
+      settings.join(nodeId).catch(() => {});
+    },
+    unmanagedIds: (): readonly number[] => [...unmanaged.keys()],
     process: (nodeId: number) => supervisor.view(nodeId),
     processes: () => supervisor.views(),
     async close(): Promise<void> {

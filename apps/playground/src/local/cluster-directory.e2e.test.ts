@@ -15,7 +15,7 @@ import { freePorts, listen } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 
-test("setAside keeps every copy when a node's data directory is set aside repeatedly", async () => {
+test("a removal keeps every copy when a node's data directory is set aside repeatedly", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-cluster-directory-"));
   const locations = { port: 0, anyPorts: true, dataDir, freshDir: dataDir };
   const clusterDirectory = await prepareClusterDirectory({
@@ -27,9 +27,8 @@ test("setAside keeps every copy when a node's data directory is set aside repeat
   const kept = ["first", "second"].map((text) => {
     mkdirSync(join(dataDir, "node-2"));
     writeFileSync(join(dataDir, "node-2", "log"), text);
-    return clusterDirectory.setAside(2);
+    return clusterDirectory.remove(2, true)!;
   });
-  clusterDirectory.remove(2);
   expect(existsSync(join(dataDir, "node-2"))).toBe(false);
   expect(kept.map((path) => readFileSync(join(path, "log"), "utf8"))).toEqual(["first", "second"]);
 });

@@ -4,7 +4,7 @@ import { unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
 import type { StoredMember } from "./members-file.ts";
-import { createMembershipManager } from "./membership.ts";
+import { MembershipManager } from "./membership.ts";
 import { withOutput } from "./node-output.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { PlaygroundAssets, StartOptions } from "../assets.ts";
@@ -91,7 +91,7 @@ export async function prepareLocalNodes(
         await controller.restart(nodeId);
       };
       const cluster = { ...controller, restart };
-      const membership = createMembershipManager({ cluster, stream, directory, specOf });
+      const membership = new MembershipManager({ cluster, stream, directory, specOf, report });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
       });
@@ -102,15 +102,15 @@ export async function prepareLocalNodes(
         directory,
         known,
         async start() {
+          const resume = membership.prepareResume();
           await Promise.all([cluster.start(), leaderElected]);
-          membership.resume();
+          resume();
           replaceLostNodes({ cluster, stream, membership, report, nowMs });
         },
         async close() {
           isClosed = true;
           membership.close();
           await cluster.close();
-          await membership.removalsEnded();
         },
       };
     },

@@ -46,10 +46,14 @@ export async function reassignAddresses(
     if (await isFree(portOf(node))) continue;
     // Also avoid the addresses of initial members that were removed, because other nodes' files
     // still list them.
-    const address = await freeAddress(ports, [...current.nodes, ...current.founders]);
+    const address = await freeAddress(ports, [
+      ...current.nodes,
+      ...current.founders,
+      ...(current.additions ?? []),
+    ]);
     const move = <Node extends NodeAddress>(each: Node): Node =>
       each.id === node.id ? { ...each, address } : each;
-    current = { nodes: current.nodes.map(move), founders: current.founders.map(move) };
+    current = { ...current, nodes: current.nodes.map(move), founders: current.founders.map(move) };
   }
   return current;
 }
@@ -57,7 +61,7 @@ export async function reassignAddresses(
 /** Returns a free address that none of `others` has. Rejects if no port is free. */
 export async function freeAddress(
   { port, anyPorts }: PortOptions,
-  others: readonly NodeAddress[],
+  others: readonly Pick<NodeAddress, "address">[],
 ): Promise<string> {
   const taken = new Set(others.map(portOf));
   const next = Array.from({ length: PORTS_TRIED_MAX }, (_, index) => port + 1 + index);
@@ -82,6 +86,6 @@ async function isFree(port: number): Promise<boolean> {
   }
 }
 
-function portOf({ address }: NodeAddress): number {
+function portOf({ address }: Pick<NodeAddress, "address">): number {
   return Number(address.slice(address.lastIndexOf(":") + 1));
 }

@@ -1,11 +1,10 @@
 /** Promotes learners to voters once they have caught up. */
-import { setTimeout } from "node:timers/promises";
-import { leaderOf } from "@raftarium/observer";
+import { leaderOf, type ClusterNode } from "@raftarium/observer";
 import { sleep, toWallClockMs } from "../base/clock.ts";
 import type { ClusterController } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { MEMBERSHIP_CHANGE_MS_MAX, type MemberChanges } from "./member-changes.ts";
-import { unavailable, failedPrecondition } from "../base/errors.ts";
+import { MEMBERSHIP_CHANGE_MS_MAX, type MemberChanges, type OnOverdue } from "./member-changes.ts";
+import { failedPrecondition } from "../base/errors.ts";
 
 const POLL_MS = 50;
 /** The minimum interval between promotion requests for one learner. */
@@ -25,68 +24,47 @@ export interface PromotionOptions {
   readonly cluster: ClusterController;
   readonly stream: ObservationStream;
   readonly changes: MemberChanges;
-  /** Called when a learner has become a voter. */
-  readonly onVoter: (nodeId: number) => void;
-  /** Stops all pending promotions when aborted. */
+  /** Stops the promotion when aborted. */
   readonly shutdown: AbortSignal;
 }
 
-export function createLearnerPromoter({
-  cluster,
-  stream,
-  changes,
-  onVoter,
-  shutdown,
-}: PromotionOptions) {
-  /**
-   * Whether the learner has nearly caught up according to the leader. Returns undefined if its
-   * progress is unknown.
-   */
-  function hasCaughtUp(nodeId: number): boolean | undefined {
-    const leader = leaderOf(stream.view());
-    const progress = leader?.progress.find(({ peerId }) => peerId === nodeId);
-    if (leader === undefined || progress === undefined) return undefined;
-    return (
-      progress.state === "replicate" && leader.lastIndex - progress.matchIndex <= LAG_ENTRIES_MAX
-    );
-  }
+/**
+ * Whether the learner has nearly caught up according to the leader. Returns undefined if its
+ * progress is unknown.
+ */
+function hasCaughtUp(leader: ClusterNode | undefined, nodeId: number): boolean | undefined {
+  const progress = leader?.progress.find(({ peerId }) => peerId === nodeId);
+  if (leader === undefined || progress === undefined) return undefined;
+  return (
+    progress.state === "replicate" && leader.lastIndex - progress.matchIndex <= LAG_ENTRIES_MAX
+  );
+}
 
-  /** Resolves once the node is a voter, without a timeout. Rejects if the node is removed first. */
-  async function promote(nodeId: number): Promise<void> {
-    let requestedAtMs = performance.now();
-    for (; !shutdown.aborted; await sleep(POLL_MS)) {
-      if (!cluster.processes().some((process) => process.nodeId === nodeId)) {
-        throw failedPrecondition(`node ${nodeId} was removed before it became a voter`);
-      }
-      const leader = leaderOf(stream.view());
-      if (leader?.configurationCommitted && leader.configuration.voters.includes(nodeId)) {
-        onVoter(nodeId);
-        return;
-      }
-      const elapsedMs = performance.now() - requestedAtMs;
-      const caughtUp =
-        hasCaughtUp(nodeId) ??
-        elapsedMs > toWallClockMs(UNKNOWN_PROGRESS_RETRY_MS, cluster.speed());
-      if (!caughtUp || elapsedMs < RETRY_MS || cluster.frozen()) continue;
-      requestedAtMs = performance.now();
-      // Ignore a rejected promotion, because the loop retries. It means that the learner is still
-      // too far behind or that the leader changed.
-      await changes.promote(nodeId).catch(() => {});
+/** Resolves once the node is a voter. Rejects if the node is removed first. */
+export async function promoteLearner(
+  { cluster, stream, changes, shutdown }: PromotionOptions,
+  nodeId: number,
+  onOverdue: OnOverdue,
+): Promise<void> {
+  let requestedAtMs = performance.now();
+  const deadlineMs = requestedAtMs + toWallClockMs(MEMBERSHIP_CHANGE_MS_MAX, cluster.speed());
+  for (; ; await sleep(POLL_MS)) {
+    shutdown.throwIfAborted();
+    if (!cluster.processes().some((process) => process.nodeId === nodeId)) {
+      throw failedPrecondition(`node ${nodeId} was removed before it became a voter`);
     }
+    const leader = leaderOf(stream.view());
+    if (leader?.configurationCommitted && leader.configuration.voters.includes(nodeId)) return;
+    if (performance.now() > deadlineMs)
+      onOverdue(`node ${nodeId} is a learner, and its promotion has not committed yet`);
+    const elapsedMs = performance.now() - requestedAtMs;
+    const caughtUp =
+      hasCaughtUp(leader, nodeId) ??
+      elapsedMs > toWallClockMs(UNKNOWN_PROGRESS_RETRY_MS, cluster.speed());
+    if (!caughtUp || elapsedMs < RETRY_MS || cluster.frozen()) continue;
+    requestedAtMs = performance.now();
+    // Ignore a rejected promotion, because the loop retries. It means that the learner is still
+    // too far behind or that the leader changed.
+    await changes.promote(nodeId).catch(() => {});
   }
-
-  return {
-    promote,
-    /** Like `promote`, but rejects after a timeout. The promotion continues in the background. */
-    async promoteWithTimeout(nodeId: number): Promise<void> {
-      const abort = new AbortController();
-      const timeoutMs = toWallClockMs(MEMBERSHIP_CHANGE_MS_MAX, cluster.speed());
-      const timeout = setTimeout(timeoutMs, null, { signal: abort.signal }).then(() => {
-        throw unavailable(
-          `node ${nodeId} is a learner, but has not caught up yet; it will vote once it has`,
-        );
-      });
-      await Promise.race([promote(nodeId), timeout]).finally(() => abort.abort());
-    },
-  };
 }

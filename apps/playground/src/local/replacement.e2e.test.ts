@@ -51,8 +51,7 @@ function setUp() {
       emit: (_nodeId, _incarnation, body) => void emitted.push(body),
     },
     membership: {
-      removeLost: (nodeId) => fakeCall(`remove ${nodeId}`, null),
-      addAt: (address) => fakeCall(`add ${address}`, 4),
+      replaceLost: (nodeId) => fakeCall(`replace ${nodeId}`, 4),
       isRemoving: (nodeId) => nodeId === state.removing,
     },
     report: (text) => void messages.push(text),
@@ -80,7 +79,7 @@ test("a node that lost its data directory is replaced by a new member at the sam
   expect(calls).toEqual([]);
   exclude(2);
   await notify();
-  expect(calls).toEqual(["remove 2", "add 127.0.0.1:2"]);
+  expect(calls).toEqual(["replace 2"]);
   const change = { kind: "replacement-changed", lostId: 2, problem: "" };
   expect(emitted).toEqual([
     { ...change, successorId: null },
@@ -112,28 +111,25 @@ test("a node is replaced only if it currently reports a lost directory and the c
   expect(calls).toEqual([]);
   apply(3, committed(1), 2);
   await notify();
-  expect(calls).toEqual(["remove 2", "add 127.0.0.1:2"]);
+  expect(calls).toEqual(["replace 2"]);
 });
 
-test("a failed replacement is reported once, and later resumes at the step that failed", async () => {
+test("a failed replacement is reported once, and is retried later", async () => {
   const { state, exclude, notify, calls, messages } = setUp();
   exclude(2);
-  state.failingCall = "remove 2";
+  state.failingCall = "replace 2";
   for (let count = 0; count < 3; count += 1) await notify();
-  expect(calls).toEqual(["remove 2"]);
+  expect(calls).toEqual(["replace 2"]);
   state.nowMs += REPLACEMENT_RETRY_MS;
   await notify();
-  expect(calls).toEqual(["remove 2", "remove 2"]);
+  expect(calls).toEqual(["replace 2", "replace 2"]);
   expect(messages.slice(1)).toEqual([
-    "Node 2 can't be replaced yet (will retry): remove 2 does not work",
+    "Node 2 can't be replaced yet (will retry): replace 2 does not work",
   ]);
-  state.failingCall = "add 127.0.0.1:2";
-  state.nowMs += REPLACEMENT_RETRY_MS;
-  await notify();
   state.failingCall = "";
   state.nowMs += REPLACEMENT_RETRY_MS;
   await notify();
-  expect(calls.slice(2)).toEqual(["remove 2", "add 127.0.0.1:2", "add 127.0.0.1:2"]);
+  expect(calls.slice(2)).toEqual(["replace 2"]);
   expect(messages.at(-1)).toContain("Node 4 replaced node 2");
 });
 
