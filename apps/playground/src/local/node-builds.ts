@@ -1,8 +1,8 @@
 /** Rebuilds the node program after each edit under `pnpm dev`, and tracks what each process runs. */
 import { createHash } from "node:crypto";
 import { EventEmitter } from "node:events";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
 import type { ProcessView } from "@raftarium/supervisor";
 import { isCoreEdited } from "@raftarium/system";
 import { sourceFiles } from "../web-ui/stale.ts";
@@ -25,6 +25,8 @@ interface Edits {
 
 /** Emits "change" when `edits` changes, and "fixed" when the sources compile again. */
 export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
+  /** The module of the custom state machine, which each node loads when it starts, if any. */
+  readonly machineFiles: readonly string[];
   readonly #root: string;
   readonly #bundle: (isForced: boolean) => Promise<string>;
   readonly #report: (text: string) => void;
@@ -44,8 +46,10 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
     root: string,
     bundle: (isForced: boolean) => Promise<string>,
     report: (text: string) => void,
+    machine?: string,
   ) {
     super();
+    this.machineFiles = machine === undefined ? [] : [resolve(machine)];
     this.#root = root;
     this.#bundle = bundle;
     this.#report = report;
@@ -53,10 +57,10 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
 
   /** Builds the node program and returns its path. Rejects if the sources do not compile. */
   async build(): Promise<string> {
-    this.#modificationTimes = modificationTimesIn(this.#root);
+    this.#modificationTimes = this.#readModificationTimes();
     const core = this.#hashCore();
     const program = await this.#bundle(this.#latest !== undefined);
-    const version = core + hashFiles([program]);
+    const version = core + hashFiles([program, ...this.machineFiles]);
     this.#latest = { version, isCoreEdited: core !== this.#originalCore };
     this.#first ??= this.#latest;
     return program;
@@ -100,6 +104,14 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
     return core !== this.#originalCore;
   }
 
+  #readModificationTimes(): string {
+    const files = NODE_SOURCES.flatMap((source) => sourceFiles(join(this.#root, source)));
+    const machine = this.machineFiles.map(
+      (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
+    );
+    return [...files.map(({ modifiedMs }) => modifiedMs), ...machine].join();
+  }
+
   #hashCore(): string {
     const files = sourceFiles(join(this.#root, CORE)).map(({ path }) => path);
     const core = hashFiles(files.filter((path) => path.endsWith(".ts")));
@@ -110,8 +122,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   async #rebuild(): Promise<void> {
     const [before, errorBefore] = [this.#latest, this.#error];
     try {
-      if (before === undefined || modificationTimesIn(this.#root) === this.#modificationTimes)
-        return;
+      if (before === undefined || this.#readModificationTimes() === this.#modificationTimes) return;
       await this.build();
       this.#error = null;
       if (errorBefore !== null) this.emit("fixed");
@@ -126,11 +137,6 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
     }
     this.emit("change");
   }
-}
-
-function modificationTimesIn(root: string): string {
-  const files = NODE_SOURCES.flatMap((source) => sourceFiles(join(root, source)));
-  return files.map(({ modifiedMs }) => modifiedMs).join();
 }
 
 function hashFiles(paths: readonly string[]): string {
