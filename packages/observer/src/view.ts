@@ -232,7 +232,10 @@ export function isLeaseRead(
 }
 
 /** A client's request, as the nodes report it. */
-export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
+export interface RequestView
+  extends
+    Omit<BodyOf<"request-started">, "kind">,
+    Pick<BodyOf<"request-finished">, "returned" | "isKeyMissing"> {
   /** The node that received the request from the client. */
   readonly nodeId: NodeId;
   readonly startedAtUs: number;

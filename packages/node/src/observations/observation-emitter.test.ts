@@ -34,6 +34,7 @@ function observedNode() {
     configuration: EMPTY_CONFIGURATION,
   };
   const raft = {
+    shortOfSpace: () => false,
     setObserving() {},
     status: () => status,
     basicStatus: () => status,

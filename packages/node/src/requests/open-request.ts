@@ -20,7 +20,10 @@ export type FailureReason =
 export type IndeterminateReason = "leader-failed" | "connection-lost" | "timed-out" | "stopped";
 
 /** The outcome of a request as reported to observers. */
-export type RequestEnd = Pick<BodyOf<"request-finished">, "outcome" | "detail">;
+export type RequestEnd = Pick<
+  BodyOf<"request-finished">,
+  "outcome" | "detail" | "returned" | "isKeyMissing"
+>;
 
 /** The description of a request as reported to observers. */
 export type RequestDescription = Omit<BodyOf<"request-started">, "kind" | "requestId">;

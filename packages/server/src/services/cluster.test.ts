@@ -88,7 +88,7 @@ test("a membership change is rejected if a majority of the new voters would not 
     `FAILED_PRECONDITION, failed: ${text}; 2 of the 4 voters would run; start them, or add the new one as a learner and promote it once it runs`,
   );
   expect(await rejectionOf(remove(3n))).toBe(
-    `FAILED_PRECONDITION, failed: ${text}; 1 of the 2 voters would run; restart the unavailable members first`,
+    `FAILED_PRECONDITION, failed: ${text}; 1 of the 2 voters would run; first restart the members that are down, or heal the network`,
   );
   expect(changes).toEqual([]);
   // Adding a learner does not affect the quorum, and an inactive voter can always be removed.

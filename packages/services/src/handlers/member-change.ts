@@ -39,7 +39,7 @@ export const LEARNER_NOT_READY_MESSAGE =
 const NOT_ENOUGH_STARTED = "etcdserver: re-configuration failed due to not enough started members";
 
 /** The advice for the operator if too few voters would be running after a membership change. */
-export const RESTART_ADVICE = "restart the unavailable members first";
+export const RESTART_ADVICE = "first restart the members that are down, or heal the network";
 
 export interface PlannedChange {
   readonly change: ConfigurationChange;

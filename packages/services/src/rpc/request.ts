@@ -40,6 +40,7 @@ import { clientOf, formatClientHeader } from "./client-info.ts";
 import { indeterminateErrorOf, requestEndOf, failed, failureOf, unknown } from "../base/errors.ts";
 import type { AccessGuard } from "../auth/guard.ts";
 import type { Authenticator } from "../auth/principals.ts";
+import { describeResponse } from "./observed-response.ts";
 import type { ServiceHost } from "./host.ts";
 import { Backpressure } from "./backpressure.ts";
 import type { Cancel, EventLoop } from "../base/event-loop.ts";
@@ -275,7 +276,8 @@ export class Rpc extends OpenRequest<RpcError> {
     this.finish();
     this.#done(null, bytes as never);
     this.onEnded("OK");
-    this.observeEnd({ outcome: "ok", detail: "" });
+    if (this.observedId !== null)
+      this.observeEnd(describeResponse(this.method, this.call.request, response));
   }
 
   /** Counts the response as buffered, or returns false if backpressure refuses it. */
