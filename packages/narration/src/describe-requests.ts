@@ -5,7 +5,7 @@ import { countedEvent, feedEvent } from "./feed-event.ts";
 import type { FeedEvent, ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
 import { isLeaseMaintenance, displayedProgramName } from "./programs.ts";
-import { stripEtcdPrefix, formatElapsed } from "./format.ts";
+import { stripEtcdPrefix, formatElapsed, formatValueLabel } from "./format.ts";
 
 type RequestSummary = Pick<RequestView, "description" | "intent">;
 
@@ -35,7 +35,7 @@ function textOf(request: RequestSummary, putPrefix: string): string {
   const { key, scope, deletes, value } = write;
   if (scope === "range") return description;
   if (deletes) return `delete ${key}${scope === "prefix" ? "*" : ""}`;
-  return value === null ? `put ${key}` : `${putPrefix}${key} = ${value}`;
+  return value === null ? `put ${key}` : `${putPrefix}${key} = ${formatValueLabel(value)}`;
 }
 
 /**

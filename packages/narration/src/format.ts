@@ -108,11 +108,17 @@ export function nodeLabel(node: ClusterNode, view?: ClusterView): string {
   return [`Node ${nodeId}`, status, ...terms, health, ...faults].join(", ");
 }
 
-/** The prefix that etcd clients expect on error messages. It is removed for display. */
-const ETCD_ERROR_PREFIX = "etcdserver: ";
-
+/** Removes etcd's prefixes from an error, and replaces etcd's wording where it names no cause. */
 export function stripEtcdPrefix(text: string): string {
-  return text.startsWith(ETCD_ERROR_PREFIX) ? text.slice(ETCD_ERROR_PREFIX.length) : text;
+  return text
+    .replace(/^etcdserver: (?:mvcc: )?/, "")
+    .replace(/^database space exceeded$/, "the disks are full, or the store has reached its quota")
+    .replace(/^database space exceeded: /, "");
+}
+
+/** Formats the label of a value, so that an empty one is visible. */
+export function formatValueLabel(label: string): string {
+  return label === "" ? '""' : label;
 }
 
 /** Formats the speed of cluster time, such as "real time" or "0.05×". */

@@ -19,6 +19,7 @@ export {
   clientName,
   contenderName,
   isLongLived,
+  leaseHolderOf,
   programKey,
   programName,
   programsOf,

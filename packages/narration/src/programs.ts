@@ -243,15 +243,25 @@ export function programsOf(view: ClusterView): readonly ClientProgram[] {
  */
 const NAME_LENGTH_MAX = 24;
 
+/** Returns the identified client that keeps a lease alive, or else the one that created it. */
+export function leaseHolderOf(
+  view: ClusterView,
+  { leaseId, client }: LeaseView,
+): ClientState | undefined {
+  const holder = view.clients?.find(({ leaseIds }) => leaseIds.includes(leaseId));
+  return holder ?? clientById(view, client?.id ?? "");
+}
+
 /**
  * Names a lock contender: by its election value, else by its program name, else by a generic name
  * and its lease id.
  */
-export function contenderName({ lease, key }: LockContender): ProgramName {
+export function contenderName(view: ClusterView, { lease, key }: LockContender): ProgramName {
   const { value } = key;
   if (value !== "" && value.length <= NAME_LENGTH_MAX)
     return { name: value, language: "", isNamed: true };
-  const named = lease.client && programName(lease.client);
+  const holder = leaseHolderOf(view, lease);
+  const named = holder ? clientName(holder) : lease.client && programName(lease.client);
   if (named?.isNamed === true) return named;
   return { name: named?.name ?? "A client", language: shortLeaseId(lease), isNamed: false };
 }

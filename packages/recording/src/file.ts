@@ -24,6 +24,7 @@ import {
 import { parseObservationLines } from "./lines.ts";
 import { parseRecordedJson } from "./recorded-json.ts";
 import {
+  MISSING_INDEX,
   RETRY_HINT,
   RECORDING_VERSION,
   RecordingError,
@@ -157,11 +158,7 @@ async function chunksOf({ members, rest }: GzipMembers): Promise<{
   if (version === undefined) throw new RecordingError(`its first line is damaged; ${RETRY_HINT}`);
   checkRecordingVersion(version);
   const { chunks: summaries } = (await jsonOf(members.at(-1))) as Partial<Index>;
-  if (summaries === undefined || rest.length > 0) {
-    throw new RecordingError(
-      `expected an index at its end, got none: it is cut off or damaged; ${RETRY_HINT}`,
-    );
-  }
+  if (summaries === undefined || rest.length > 0) throw new RecordingError(MISSING_INDEX);
   const chunks = members.slice(1, -1);
   const isIntact =
     chunks.length === summaries.length &&

@@ -6,7 +6,12 @@ import { linesOf } from "@raftarium/bytes";
 import type { Observation } from "@raftarium/observer";
 import { EncodingError, FILE_TOO_LARGE_MESSAGE, textOfFile } from "@raftarium/protocol/file-text";
 import { parseRecordedJson } from "./recorded-json.ts";
-import { RETRY_HINT, RecordingError, checkRecordingVersion } from "./recording-error.ts";
+import {
+  MISSING_INDEX,
+  RETRY_HINT,
+  RecordingError,
+  checkRecordingVersion,
+} from "./recording-error.ts";
 
 const EXPECTED = "expected a recording of Raftarium (.jsonl.gz or .jsonl), got";
 
@@ -70,14 +75,17 @@ export function parseObservationLines(bytes: Uint8Array): readonly Observation[]
   const observations: Observation[] = [];
   let at = -1;
   let end = 0;
+  let awaitsIndex = false;
   for (const line of linesOf(text)) {
     at += 1;
     end += line.length + 1;
     if (line.trim() === "") continue;
     const value = parseLine(line);
     if (value !== null && isObservation(value)) observations.push(value as unknown as Observation);
-    else if (value !== null && isMetadataLine(value)) checkRecordingVersion(value["version"]);
-    else if (observations.length === 0)
+    else if (value !== null && isMetadataLine(value)) {
+      checkRecordingVersion(value["version"]);
+      if (!("view" in value)) awaitsIndex = "raftarium" in value;
+    } else if (observations.length === 0 && !awaitsIndex)
       throw new RecordingError(`${EXPECTED} ${describeUnknownFile(text)}`);
     else if (end > text.length) {
       throw new RecordingError(`it ends in the middle of line ${at + 1}, cut off; ${RETRY_HINT}`);
@@ -87,6 +95,7 @@ export function parseObservationLines(bytes: Uint8Array): readonly Observation[]
       );
     }
   }
+  if (awaitsIndex) throw new RecordingError(MISSING_INDEX);
   if (observations.length === 0)
     throw new RecordingError(`${EXPECTED} ${describeUnknownFile(text)}`);
   return observations;

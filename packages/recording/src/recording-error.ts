@@ -14,6 +14,8 @@ export class RecordingError extends Error {
 
 export const RETRY_HINT = "copy or download it again";
 
+export const MISSING_INDEX = `expected an index at its end, got none: it is cut off or damaged; ${RETRY_HINT}`;
+
 /** The format version that this release writes. */
 export const RECORDING_VERSION = 1;
 

@@ -40,6 +40,7 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["1"]);
   await send("Command", "Propose", '{"item": "bolt", "count": -1}');
   await expect.poll(() => clientResult().innerText()).toContain("RangeError: negative count");
+  expect(await clientResult().innerText()).toMatch(/^✗ Failed/);
   await send("Query", "Query", '"bolt"');
   await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["41"]);
 

@@ -93,14 +93,15 @@ export function createRequestSender<Reply>(
   /** Maps a request id to the id of the node that responded. */
   const responderIds = new Map<string, number>();
   const unary: Transport["unary"] = async (method, signal, _timeoutMs, header, input) => {
+    const requestId = new Headers(header).get(REQUEST_ID_HEADER);
     const recordResponder = (responseHeaders: Headers): void => {
       const nodeId = Number(responseHeaders.get(NODE_ID_HEADER));
-      if (nodeId > 0) responderIds.set(new Headers(header).get(REQUEST_ID_HEADER) ?? "", nodeId);
+      if (nodeId > 0) responderIds.set(requestId ?? "", nodeId);
     };
     try {
       // No deadline is set: the caller cancels through the abort signal.
       const call = () => transport.unary(method, signal, undefined, header, input);
-      const response = await withConcurrencyLimit(call, signal);
+      const response = await withConcurrencyLimit(call, signal, requestId);
       recordResponder(response.header);
       return response;
     } catch (error) {

@@ -4,9 +4,27 @@
  * at most three, so that commands that repair the cluster always get a connection.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
+import { createStore } from "../base/store.ts";
 
 const BLOCKING_CALLS_MAX = 3;
 const NEVER = new AbortController().signal;
+/** Even a free lock takes a moment to acquire. */
+const QUEUED_AFTER_MS = 200;
+
+/** The ids of this tab's requests that wait for the concurrency limit. */
+export const queuedRequestIds = createStore<readonly string[]>([]);
+
+/** Lists a request as queued until `waiting` aborts. */
+function listAsQueued(requestId: string, waiting: AbortSignal): void {
+  const { get, set } = queuedRequestIds;
+  const timer = setTimeout(() => waiting.aborted || set([...get(), requestId]), QUEUED_AFTER_MS);
+  waiting.addEventListener("abort", () => {
+    clearTimeout(timer);
+    if (get().includes(requestId)) set(get().filter((id) => id !== requestId));
+  });
+}
+
+export const NOT_SENT = "it was not sent: other requests of this browser wait for the cluster, too";
 
 /**
  * Runs `call` once the concurrency limit, which all tabs share, allows it. If `signal` aborts
@@ -15,11 +33,13 @@ const NEVER = new AbortController().signal;
 export function withConcurrencyLimit<T>(
   call: () => Promise<T>,
   signal: AbortSignal = NEVER,
+  requestId: string | null = null,
 ): Promise<T> {
   // The Web Locks API exists only in secure contexts (localhost or HTTPS).
   if (!("locks" in navigator)) return call();
   const started = new AbortController();
   const waiting = AbortSignal.any([started.signal, signal]);
+  if (requestId !== null) listAsQueued(requestId, waiting);
   return new Promise((resolve, reject) => {
     const begin = async () => {
       // Do nothing if the call was aborted, or has already started under another of the locks.
@@ -29,8 +49,7 @@ export function withConcurrencyLimit<T>(
     };
     const giveUp = () => {
       if (started.signal.aborted) return;
-      const reason = "it was not sent: other requests of this browser wait for the cluster, too";
-      reject(new ConnectError(reason, Code.FailedPrecondition));
+      reject(new ConnectError(NOT_SENT, Code.FailedPrecondition));
     };
     for (let slot = 1; slot <= BLOCKING_CALLS_MAX; slot += 1) {
       navigator.locks.request(`raftarium.turn.${slot}`, { signal: waiting }, begin).catch(giveUp);

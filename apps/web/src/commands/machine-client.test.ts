@@ -1,6 +1,6 @@
 /** Tests the validation of input for a custom state machine, and the formatting of its results. */
 import { expect, test } from "vitest";
-import { formatMachineResult, validateMachineInput } from "./machine-client.ts";
+import { formatMachineResult, formatRejection, validateMachineInput } from "./machine-client.ts";
 
 test.each([
   ["command", '{"add": 2}', true, null],
@@ -20,9 +20,15 @@ test.each([
 test.each([
   ['{"total":2}', true, '{"total":2}'],
   ["", true, "undefined"],
-  ['{"$error":{"name":"Error","message":"no"}}', true, "rejected, nothing changed: Error: no"],
-  ['{"$error":null,"b":2}', true, '{"$error":null,"b":2}'],
   ['{"$error":', false, '{"$error":'],
 ])("the result %j (JSON: %s) is shown as %s", (text, usesJson, shown) => {
   expect(formatMachineResult(new TextEncoder().encode(text), { usesJson })).toBe(shown);
+});
+
+test.each([
+  ['{"$error":{"name":"Error","message":"no"}}', "the state machine rejected it: Error: no"],
+  ['{"$error":null,"b":2}', null],
+  ['{"total":2}', null],
+])("the result %s has the rejection %s", (text, reason) => {
+  expect(formatRejection(new TextEncoder().encode(text))).toBe(reason);
 });

@@ -19,6 +19,8 @@ export function createMachineSender(encoding: Encoding): ClusterCommands["sendRe
     read: (client, { key, serializable }, options) =>
       client.query({ question: encoder.encode(key), serializable }, options),
     write: (writer, { key }, options) => writer.propose({ command: encoder.encode(key) }, options),
+    rejectionOf: (reply) =>
+      "result" in reply && encoding.usesJson ? formatRejection(reply.result) : null,
     summarize(reply) {
       const bytes = "result" in reply ? reply.result : reply.answer;
       const valueBytes = encoding.usesJson ? undefined : bytes;
@@ -45,10 +47,14 @@ export function validateMachineInput(
 
 /** Formats the result of a command, or the answer to a query. */
 export function formatMachineResult(bytes: Uint8Array, { usesJson }: Encoding): string {
-  if (bytes.length === 0) return usesJson ? "undefined" : "(empty)";
-  const text = decodedText(bytes);
-  if (!usesJson || !text.startsWith('{"$error":')) return text;
+  return bytes.length === 0 && usesJson ? "undefined" : decodedText(bytes);
+}
+
+/** Returns the reason why the state machine rejected a command, or null if it accepted it. */
+export function formatRejection(result: Uint8Array): string | null {
+  const text = decodedText(result);
+  if (!text.startsWith('{"$error":')) return null;
   const { $error, ...others } = JSON.parse(text) as { $error: { name: string; message: string } };
-  if (Object.keys(others).length > 0) return text;
-  return `rejected, nothing changed: ${$error.name}: ${$error.message}`;
+  if (Object.keys(others).length > 0) return null;
+  return `the state machine rejected it: ${$error.name}: ${$error.message}`;
 }

@@ -1,4 +1,4 @@
-/** Opens a file that the user picked, dropped or pasted. */
+/** Opens the files that the user picked, dropped or pasted. */
 import { decompressedStream } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
 import type { ObservationSource } from "../state/source.ts";
@@ -19,17 +19,26 @@ async function isRecording(file: File): Promise<boolean> {
 }
 
 /**
- * Opens a recording or third-party Raft output, detected by content. For any other file, rejects
- * with a user-facing message and leaves the UI unchanged.
+ * Opens one recording, or the logs of a third-party Raft, detected by content. For other files,
+ * rejects with a user-facing message and leaves the UI unchanged.
  */
-export async function openFile(
-  file: File,
+export async function openFiles(
+  files: readonly File[],
   open: (source: ObservationSource) => void,
 ): Promise<void> {
-  if (!(await isRecording(file))) {
+  const recording = files[(await Promise.all(files.map(isRecording))).indexOf(true)];
+  if (recording === undefined) {
     const { openProgramOutput } = await import("../see/open.ts");
-    return await openProgramOutput(file, file.name, open);
+    return await openProgramOutput(files, open);
   }
-  const saved = await readRecording(await file.arrayBuffer());
-  open(createRecordedSource(Promise.resolve(saved), new URLSearchParams()));
+  const bytes = await recording.arrayBuffer().catch(() => {
+    throw new Error(`Cannot open ${recording.name}: expected a readable file. Is it a folder?`);
+  });
+  if (files.length > 1) {
+    throw new Error(
+      `Cannot open ${files.length} files together: expected logs, but ${recording.name} is a ` +
+        "recording or is damaged. Open it alone.",
+    );
+  }
+  open(createRecordedSource(Promise.resolve(await readRecording(bytes)), new URLSearchParams()));
 }

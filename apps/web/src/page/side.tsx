@@ -2,7 +2,7 @@
  * The right column, which holds the lessons, client, pending events, inspector, event feed and
  * network panels.
  */
-import { customMachineOf } from "@raftarium/observer";
+import { customMachineOf, isAttached } from "@raftarium/observer";
 import { Activity } from "react";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useDirectedView } from "../state/direction.ts";
@@ -37,6 +37,14 @@ export function preloadGuide(): Promise<unknown> | null {
 /** Renders the client form that suits the cluster's state machine. */
 function ClientForm({ isBrief }: { readonly isBrief: boolean }) {
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
+  // Until a node has started, it is unknown which state machine the nodes run.
+  const hasNoneStarted = useTimeline(
+    ({ view: { nodes } }) =>
+      nodes.some(({ health }) => health === "crashed") &&
+      nodes.every((node) => !node.known && !isAttached(node)),
+  );
+  if (hasNoneStarted)
+    return <p className="panel muted">No node has started. Fix the error, and start over.</p>;
   const Form = isCustom ? MachinePanel : ClientPanel;
   return (
     <Form>

@@ -8,16 +8,16 @@ import { showError } from "../state/ui.ts";
 import { useServices, type AppServices } from "../state/hooks.ts";
 
 async function choose(read: AppServices["read"]): Promise<void> {
-  const { chooseFile } = await import("../share/files.ts");
-  const file = await chooseFile();
-  if (file !== undefined) await read(file);
+  const { chooseFiles } = await import("../share/files.ts");
+  const files = await chooseFiles();
+  if (files.length > 0) await read(files);
 }
 
 export function GettingStarted() {
   const { read } = useServices();
   const [pasted, setPasted] = useState("");
   const paste = (): void => {
-    read(new File([pasted], "pasted text")).catch(showError);
+    read([new File([pasted], "pasted text")]).catch(showError);
   };
   return (
     <div className="how scrolls">

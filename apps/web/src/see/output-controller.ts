@@ -116,6 +116,8 @@ export class OutputController {
     problem: null,
     rate: 1,
   });
+  /** Called when the user selects a run. */
+  onChoice: ((runId: number) => void) | null = null;
   readonly #output: ProgramOutput;
   readonly #initial: InitialSelection;
   readonly #timeline: Timeline;
@@ -142,6 +144,7 @@ export class OutputController {
   choose(runId: number): void {
     this.#isChosen = true;
     this.#open(runId, null);
+    this.onChoice?.(runId);
   }
 
   /** Explains a finding of the open run, and shows its moment. */

@@ -20,18 +20,22 @@ export interface ProgramOutput {
   readonly parts: readonly ((signal: AbortSignal) => Promise<ReadableStream<Uint8Array>>)[];
 }
 
-export function outputFromFile(file: Blob, name: string): ProgramOutput {
-  return { name, addresses: [], names: {}, parts: [() => decompressedStream(file)] };
+export function outputFromFiles(files: readonly File[]): ProgramOutput {
+  // The order of a drop depends on which file the user has dragged.
+  const sorted = files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  const parts = sorted.map((file) => () => decompressedStream(file));
+  return { name: sorted.map(({ name }) => name).join(", "), addresses: [], names: {}, parts };
 }
 
 async function fetchStream(
   address: string,
   signal: AbortSignal,
 ): Promise<ReadableStream<Uint8Array>> {
-  const response = await fetch(address, { signal });
-  if (response.ok && response.body !== null) return response.body;
+  const response = await fetch(address, { signal }).catch(() => null);
+  signal.throwIfAborted();
+  if (response?.ok === true && response.body !== null) return response.body;
   throw new Error(
-    `expected what a program printed at ${address}, got status ${response.status}: ` +
+    `expected what a program printed at ${address}, got ${response ? `status ${response.status}` : "no answer"}: ` +
       "has 'raftarium see' ended?",
   );
 }
@@ -44,12 +48,19 @@ export function outputFromUrls(addresses: readonly string[], names: NameMappings
 /**
  * Returns a function that reads the next chunk of decoded text, or null at the end of the stream.
  */
-function createChunkReader(open: ProgramOutput["parts"][number], signal: AbortSignal) {
+function createChunkReader(
+  open: ProgramOutput["parts"][number],
+  signal: AbortSignal,
+  problem: string,
+) {
   let decoder: TextDecoder | null = null;
   let reading: ReadableStreamDefaultReader<Uint8Array> | null = null;
   return async (): Promise<string | null> => {
     reading ??= (await open(signal)).getReader();
-    const { done, value } = await reading.read();
+    const { done, value } = await reading.read().catch((cause: unknown) => {
+      signal.throwIfAborted();
+      throw new Error(problem, { cause });
+    });
     signal.throwIfAborted();
     if (done) return null;
     decoder ??= createTextDecoder(value);
@@ -68,7 +79,11 @@ export async function readOutput(
   signal: AbortSignal,
   onChunk: () => Promise<void> | void,
 ): Promise<void> {
-  const texts = output.parts.map((part) => createChunkReader(part, signal));
+  const problem =
+    output.addresses.length > 0
+      ? "the connection broke before the output was complete: has 'raftarium see' ended?"
+      : `Cannot read ${output.name} to the end: a file is cut off or damaged; copy or download it again.`;
+  const texts = output.parts.map((part) => createChunkReader(part, signal, problem));
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
     const chunk = await texts[source]?.();
     if (chunk === undefined || chunk === null) reader.end(source);

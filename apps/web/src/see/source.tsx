@@ -8,6 +8,14 @@ import { outputFromUrls, type ProgramOutput } from "./program-output.ts";
 
 const NO_SELECTION: InitialSelection = { runId: null, atSeconds: null };
 
+/** Names the run in the address, so that a reload opens it again. */
+function keepRunInUrl(runId: number): void {
+  const url = new URL(location.href);
+  url.searchParams.set("run", String(runId));
+  for (const name of ["at", "explain"]) url.searchParams.delete(name);
+  history.replaceState(null, "", url);
+}
+
 export function createOutputSource(
   programOutput: ProgramOutput,
   initial: InitialSelection = NO_SELECTION,
@@ -18,6 +26,7 @@ export function createOutputSource(
     start(timeline) {
       const controller = new OutputController(programOutput, initial, timeline);
       output = controller;
+      if (programOutput.addresses.length > 0) controller.onChoice = keepRunInUrl;
       return () => controller.end();
     },
     linkAt(atSeconds) {

@@ -9,19 +9,20 @@ export async function saveRecording(timeline: Timeline): Promise<void> {
   downloadFile(parts, "application/gzip", RECORDING_NAME);
 }
 
-/** Opens the file picker. Returns undefined if the user cancels. */
-export async function chooseFile(): Promise<File | undefined> {
+/** Opens the file picker. Returns no files if the user cancels. */
+export async function chooseFiles(): Promise<readonly File[]> {
   const input = document.createElement("input");
   input.type = "file";
+  input.multiple = true;
   input.hidden = true;
   // Safari may discard a detached input before it reports the selection.
   document.body.append(input);
-  const chosen = new Promise<File | undefined>((resolve) => {
-    input.addEventListener("change", () => resolve(input.files?.[0]));
-    input.addEventListener("cancel", () => resolve(undefined));
+  const chosen = new Promise<readonly File[]>((resolve) => {
+    input.addEventListener("change", () => resolve([...(input.files ?? [])]));
+    input.addEventListener("cancel", () => resolve([]));
   });
   input.click();
-  const file = await chosen;
+  const files = await chosen;
   input.remove();
-  return file;
+  return files;
 }

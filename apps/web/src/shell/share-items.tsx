@@ -34,8 +34,8 @@ const itemsOf = (services: AppServices): readonly ShareItem[] => [
     name: "Open recording",
     hint: "or drop it here",
     run: async () => {
-      const file = await (await files()).chooseFile();
-      if (file !== undefined) await services.read(file);
+      const chosen = await (await files()).chooseFiles();
+      if (chosen.length > 0) await services.read(chosen);
     },
   },
 ];

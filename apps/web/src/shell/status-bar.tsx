@@ -17,6 +17,8 @@ const FindingsStatus = lazyComponent(() => import("../panels/findings/findings-s
 
 function Simulated({ simulation }: { readonly simulation: Simulation }) {
   const { seed, isLoading, isOfAnotherVersion, missingRule } = useStore(simulation.state);
+  const isLost = useTimeline(({ connection }) => connection.state === "lost");
+  if (isLost && isLoading) return <strong>No simulation is running</strong>;
   return (
     <>
       <strong>Simulated{missingRule === null ? "" : " with a missing rule"}</strong>, seed {seed}

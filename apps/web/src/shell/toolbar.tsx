@@ -3,13 +3,13 @@
  * so that none moves under the pointer.
  */
 import { NODES_MAX } from "@raftarium/faults";
-import { leaderOf, type ClusterView } from "@raftarium/observer";
+import { leaderOf, reachesMajority, type ClusterView } from "@raftarium/observer";
 import { StepButton } from "../panels/pending-events/step-button.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
 import { useCommands, useSelector, useStore, useTimeline } from "../state/hooks.ts";
-import { uiStore } from "../state/ui.ts";
+import { showNotice, uiStore } from "../state/ui.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
@@ -52,13 +52,21 @@ function addNodeDisabledReason(view: ClusterView): string | null {
 function AddNode() {
   const commands = useCommands();
   const reason = useTimeline((state) => addNodeDisabledReason(state.view));
+  const mustWait = useTimeline(({ view }) => {
+    const leader = leaderOf(view);
+    return leader !== undefined && !reachesMajority(view, leader);
+  });
+  const add = (): void => {
+    if (mustWait) showNotice("The new node must wait for a leader that reaches a majority.");
+    reportResult(commands.act({ kind: "add-node" }));
+  };
   return (
     <ActionButton
       className="quiet add-node"
       label="Add node"
       title="Adds a learner, which becomes a voter once it has caught up"
       reason={commands.unavailable ?? reason}
-      onClick={() => reportResult(commands.act({ kind: "add-node" }))}
+      onClick={add}
     />
   );
 }

@@ -64,6 +64,21 @@ export function createRecordingAppender(
   };
 }
 
+/** The longest time for which a run stays hidden while its story is completed. */
+const STORY_WAIT_MS = 1000;
+
+/**
+ * Gives the lines of the chunks that were not replayed their steps and their Replay. Resolves when
+ * the recording should be shown, and continues in the background if the run is eventful.
+ */
+export async function completeStory(recording: UiRecording, signal: AbortSignal): Promise<void> {
+  const { retell } = await import("@raftarium/recording/retell");
+  const pause = (): Promise<void> => wait(0).then(() => signal.throwIfAborted());
+  // After a failure, the story keeps the line which says that some are missing.
+  const retold = retell(recording, pause, recording.storyStore.set).catch(() => {});
+  await Promise.race([retold, wait(STORY_WAIT_MS)]);
+}
+
 /**
  * Returns how many of the most recent chunks to replay in order to generate event feed lines.
  * Replay starts at a multiple of `REPLAYED_CHUNKS_MAX`, so that tabs opened at about the same time show
@@ -87,6 +102,7 @@ async function fetchAndJoin(
   const past = createUiRecording(Number(begunUs), saved);
   const append = createRecordingAppender(past, signal);
   await append(saved.observations);
+  if (saved.chunks.length > 0) await completeStory(past, signal);
   // Double the allowed backlog on each pass, because on a busy host new observations may arrive as
   // fast as this loop consumes them.
   for (let count = 0, backlogMax = JOIN_BACKLOG_MAX; ; backlogMax *= 2) {

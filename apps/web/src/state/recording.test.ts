@@ -1,16 +1,18 @@
 /** Tests for the message latency estimate of a recording. */
-import { spansToText } from "@raftarium/narration";
+import { spansToText, type StoryDigest } from "@raftarium/narration";
 import { createChunker, type ObservationBody, type Chunk } from "@raftarium/observer";
 import {
   message,
   createObservationStamper,
   health,
   killed,
+  role,
   runningClusterObservations,
   stampObservations,
   type ObservationSpec,
 } from "@raftarium/observer/testing";
 import { compressChunk } from "@raftarium/recording";
+import { retell } from "@raftarium/recording/retell";
 import { expect, test } from "vitest";
 import { createUiRecording } from "./recording.ts";
 
@@ -70,3 +72,57 @@ test("the story of chunks that are not replayed keeps their faults, and has one 
   ]);
   expect(recording.story.listedRequests(recording.view())).toEqual([]);
 });
+
+test.each([
+  ["this version", (story: StoryDigest) => story],
+  ["version 0.16.0", ({ lines, requests }: StoryDigest) => ({ lines, requests })],
+])(
+  "a retold recording of %s has the original lines, and skips quiet chunks",
+  async (_, toSaved) => {
+    const idle = (count: number) =>
+      Array.from({ length: count }, (): ObservationSpec => [
+        1,
+        { kind: "timer-changed", timer: null },
+      ]);
+    const specs: ObservationSpec[] = [
+      ...runningClusterObservations([{ role: "leader" }, {}, {}]),
+      [1, health("running", { pid: 2 })],
+      [1, killed],
+      ...idle(200),
+      [2, role("pre-candidate", 1, { why: { kind: "heard-no-leader", ticks: 32 } })],
+      ...idle(10),
+      [2, role("candidate", 2, { why: { kind: "would-win" } })],
+      [2, role("leader", 2, { why: { kind: "won", votes: [2, 3] } })],
+      ...idle(200),
+      [1, health("starting")],
+      ...idle(50),
+      [1, health("running")],
+      ...idle(200),
+    ];
+    const [original, chunks] = [createUiRecording(), [] as Chunk[]];
+    const chunker = createChunker({ chunkSize: 10, onChunk: (chunk) => chunks.push(chunk) });
+    for (const each of stampObservations(specs, 1000)) {
+      original.append(each);
+      chunker.append(each);
+    }
+    const packed = await Promise.all(chunks.map((chunk) => compressChunk(chunk)));
+    const reopened = createUiRecording(null, {
+      start: chunker.current().keyframe,
+      chunks: packed.map(({ bytes, summary }) => ({
+        bytes,
+        summary: { ...summary, story: toSaved(summary.story!) },
+      })),
+    });
+    for (const each of chunker.current().observations) reopened.append(each);
+    let readCount = 0;
+    await retell(reopened, () => Promise.resolve(void (readCount += 1)), reopened.storyStore.set);
+    const lines = reopened.story.linesAt(reopened.view());
+    expect(lines).toEqual(original.story.linesAt(original.view()));
+    expect(lines.map(({ title, replay }) => [spansToText(title), replay?.kind])).toEqual([
+      ["Node 1 restarted", undefined],
+      ["Node 2 won term 2", "election"],
+      ["Node 1 crashed as the leader", undefined],
+    ]);
+    expect(readCount).toBeLessThan(chunks.length / 2);
+  },
+);

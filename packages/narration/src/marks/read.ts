@@ -8,6 +8,7 @@ import {
   type RequestView,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
+import { formatValueLabel } from "../format.ts";
 import { tallyOf, type Mark } from "./mark.ts";
 
 export interface FollowedRead {
@@ -85,7 +86,7 @@ function markWait(view: ClusterView, node: ClusterNode, read: FollowedRead): Mar
 
 function markResult(view: ClusterView, { request, value }: FollowedRead): Mark {
   const { nodeId, serializable, confirmation } = request;
-  const read = value === null ? "found no key" : `read ${value === "" ? '""' : value}`;
+  const read = value === null ? "found no key" : `read ${formatValueLabel(value!)}`;
   if (serializable === true) return { wordings: [`${read}, asked nobody`, "asked nobody"] };
   const isLease =
     confirmation !== undefined &&

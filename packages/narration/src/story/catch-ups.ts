@@ -17,6 +17,15 @@ interface CatchUp {
 export class CatchUpLines {
   readonly #open = new Map<NodeId, CatchUp>();
 
+  get isOpen(): boolean {
+    return this.#open.size > 0;
+  }
+
+  /** Forgets the open catch-ups, whose ends will not be observed. */
+  abandon(): void {
+    this.#open.clear();
+  }
+
   take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
     if (body.kind === "links-changed") {
       const view = viewBefore();

@@ -33,6 +33,7 @@ export interface StoryLine {
     | "fault"
     | "catch-up"
     | "membership"
+    | "lock"
     | "omission"
     | "violation";
   /** The time by which the line is ordered. */

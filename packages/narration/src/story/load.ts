@@ -59,6 +59,8 @@ export class LoadLines {
 
   /** Counts requests whose observations are not taken. */
   takeCount({ count, fromUs, toUs }: RequestCount): StoryLine | null {
+    // The end of the load may be among those observations.
+    this.#isLoadOn = false;
     return this.#count(count, fromUs, toUs);
   }
 

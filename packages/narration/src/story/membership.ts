@@ -14,8 +14,10 @@ export class MembershipLines {
   #proposedUs: number | null = null;
   /** The line of each node's removal. */
   readonly #removals = new Map<NodeId, StoryLine>();
-  /** The line of the latest wipe, and whether a node has joined since. */
-  #wipe: { readonly line: StoryLine; hasSuccessor: boolean } | null = null;
+  /** The lines of wipes by their ids, as they were before a successor joined. */
+  readonly #wipes = new Map<string, StoryLine>();
+  /** The wipes that no node has joined after, oldest first. */
+  readonly #unreplaced: StoryLine[] = [];
   readonly #indexes = new Set<LogIndex>();
 
   /** Returns true if a configuration is committed at the index. */
@@ -53,11 +55,8 @@ export class MembershipLines {
     let earlier = this.#joining.get(voters.join());
     this.#joining.delete(voters.join());
     const hasJoined = without(learners, before.voters).length > 0;
-    if (this.#wipe?.hasSuccessor === false && hasJoined) {
-      this.#wipe.hasSuccessor = true;
-      earlier = this.#wipe.line;
-    }
-    const wipe = this.#wipe?.line.id === earlier?.id ? this.#wipe?.line : undefined;
+    if (hasJoined) earlier = this.#unreplaced.shift() ?? earlier;
+    const wipe = earlier && this.#wipes.get(earlier.id);
     const text = changes.join(", and ");
     const line: StoryLine = {
       ...wipe,
@@ -93,7 +92,8 @@ export class MembershipLines {
       caveat:
         "It forgot its votes and its log, so it needs a new id: with the old one, it could vote twice in a term.",
     };
-    this.#wipe = { line, hasSuccessor: false };
+    if (!this.#wipes.has(line.id)) this.#unreplaced.push(line);
+    this.#wipes.set(line.id, line);
     return line;
   }
 }

@@ -168,3 +168,18 @@ test("a stale serializable read names the value that was committed at the time",
   expect(caveatOf("pear")).toBe("");
   expect(caveatOf("plum")).toContain("plum was committed");
 });
+
+test("a request that waits in the browser does not blame the cluster", () => {
+  const view = clusterOf(3, [
+    [2, killed],
+    [3, killed],
+  ]);
+  const { note } = requestLineOf(view, { ...ACCOUNT, outcome: null, message: "", isQueued: true });
+  expect(note).toMatch(/^It has not been sent yet/);
+});
+
+test("a put on full disks names the cause without etcd's words", () => {
+  const message = "etcdserver: mvcc: database space exceeded";
+  const { note } = requestLineOf(clusterOf(3, []), { ...ACCOUNT, outcome: "failed", message });
+  expect(note).toMatch(/^The disks are full/);
+});

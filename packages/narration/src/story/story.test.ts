@@ -1,5 +1,10 @@
 /** Tests which observations share a line of the story, and what a past moment shows. */
-import { MEMBERSHIP_REQUEST_PREFIX, createFold, type ObservationBody } from "@raftarium/observer";
+import {
+  MEMBERSHIP_REQUEST_PREFIX,
+  createFold,
+  wipeReportOf,
+  type ObservationBody,
+} from "@raftarium/observer";
 import {
   appended,
   clusterOf,
@@ -230,4 +235,53 @@ test("a leader that has handed over does not stop as the leader", () => {
     [1, health("stopped")],
   );
   expect(titlesAt(-1)).toEqual(["Node 1 stopped", "Node 2 won term 2"]);
+});
+
+test("a wipe keeps its line if another begins before its successor is a voter", () => {
+  const change = (index: number, voters: number[], learners: number[] = []): ObservationSpec => [
+    1,
+    {
+      kind: "configuration-changed",
+      index,
+      committed: true,
+      configuration: { ...configuration, voters, learners },
+    },
+  ];
+  const wiped = (lostId: number): ObservationSpec => [0, wipeReportOf(lostId)];
+  const { titlesAt } = storyOf(
+    change(11, [1, 2]),
+    wiped(3),
+    change(12, [1, 2], [4]),
+    change(13, [1], [4]),
+    wiped(2),
+    change(14, [1], [4, 5]),
+    change(15, [1, 4], [5]),
+    change(16, [1, 4, 5]),
+  );
+  expect(titlesAt(-1)).toEqual([
+    "Node 2 was wiped, and node 5 became a voter in its place",
+    "Node 3 was wiped, and node 4 became a voter in its place",
+  ]);
+});
+
+test("a lock's handover has a line, and a new waiter has none", () => {
+  const leases = (...names: readonly string[]): ObservationSpec => [
+    1,
+    {
+      kind: "leases-changed",
+      otherCount: 0,
+      expired: [],
+      leases: names.map((leaseId, revision) => ({
+        leaseId,
+        ttlMs: 1,
+        leftMs: 1,
+        keyCount: 1,
+        client: { address: "127.0.0.1:1", agent: leaseId },
+        keys: [{ key: `db/${leaseId}`, value: "", revision }],
+      })),
+    },
+  ];
+  const { titlesAt } = storyOf(leases("ann"), leases("ann", "bob"), leases("bob"));
+  expect(titlesAt(-2)).toEqual(["ann acquired the lock db"]);
+  expect(titlesAt(-1)).toEqual(["ann released the lock db: bob holds it now"]);
 });

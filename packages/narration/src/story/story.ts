@@ -5,16 +5,26 @@
  * from the view instead (request-line.ts).
  */
 import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
-import { corroborate, joinTapes, isFromWebUi, PREPARATORY_REQUESTS } from "@raftarium/observer";
+import {
+  corroborate,
+  joinTapes,
+  isCampaigning,
+  isFromWebUi,
+  isParticipating,
+  PREPARATORY_REQUESTS,
+} from "@raftarium/observer";
 import { richText, strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";
 import { ElectionLines, victoryTitle, withCampaignState, withLateVotes } from "./elections.ts";
 import { FaultLines, withRestartState } from "./faults.ts";
 import type { StoryLine } from "./line.ts";
 import { LoadLines, isHousekeeping, type RequestCount } from "./load.ts";
+import { LockLines } from "./locks.ts";
 import { MembershipLines } from "./membership.ts";
 
-const LINES_MAX = 500;
+/** A moment shows its newest lines, and the story keeps those of earlier moments too. */
+const SHOWN_LINES_MAX = 500;
+const LINES_MAX = 20_000;
 const REVISIONS_MAX = 200;
 
 const PREPARATORY = new Set(Object.values(PREPARATORY_REQUESTS));
@@ -30,6 +40,8 @@ const OMISSION: Omit<StoryLine, "atUs"> = {
 export interface StoryDigest {
   readonly lines: readonly StoryLine[];
   readonly requests: readonly RequestCount[];
+  /** True if the period has no line other than those of load. Omitted by versions up to 0.16.0. */
+  readonly isQuiet?: boolean;
 }
 
 interface EarlierPeriod {
@@ -47,10 +59,12 @@ export class Story {
   readonly #revisions = new Map<string, Revision[]>();
   readonly #load = new LoadLines();
   readonly #membership = new MembershipLines();
+  readonly #catchUps = new CatchUpLines();
   readonly #sources = [
     new FaultLines(),
     new ElectionLines(),
-    new CatchUpLines(),
+    this.#catchUps,
+    new LockLines(),
     this.#membership,
     this.#load,
   ];
@@ -79,7 +93,25 @@ export class Story {
         .filter(({ topic }) => ["fault", "membership", "violation"].includes(topic))
         .map(({ replay: _replay, restart: _restart, ...text }) => text),
       requests: this.#load.bursts,
+      isQuiet: lines.every(({ topic }) => topic === "load"),
     };
+  }
+
+  /** Returns true if a line is open, so that the observations after this view may complete it. */
+  isUnfinished({ nodes }: ClusterView): boolean {
+    const isChanging = nodes.some(
+      (node) => node.health === "starting" || (isParticipating(node) && isCampaigning(node)),
+    );
+    return isChanging || this.#catchUps.isOpen;
+  }
+
+  /** Passes over a period whose requests and log entries are not taken. */
+  skip(requests: readonly RequestCount[] = []): void {
+    this.#catchUps.abandon();
+    for (const count of requests) {
+      const line = this.#load.takeCount(count);
+      if (line !== null) this.#revise(line, line.atUs);
+    }
   }
 
   /** @param viewBefore returns the view before the observation. Few observations need it. */
@@ -88,8 +120,8 @@ export class Story {
     if (observation.body.kind.startsWith("message-")) return;
     const checked = corroborate(observation, viewBefore);
     for (const source of this.#sources) {
-      const line = source.take(checked, viewBefore);
-      if (line !== null) this.#revise(line, this.#timeUs);
+      const taken = source.take(checked, viewBefore);
+      if (taken !== null) for (const line of [taken].flat()) this.#revise(line, this.#timeUs);
     }
   }
 
@@ -97,6 +129,7 @@ export class Story {
   linesAt(view: ClusterView): readonly StoryLine[] {
     return [...this.#revisions.values()]
       .flatMap((all) => all.findLast(({ sinceUs }) => sinceUs <= view.timeUs)?.line ?? [])
+      .slice(-SHOWN_LINES_MAX)
       .map((line) =>
         line.topic === "campaign" ? withCampaignState(line, view) : withLateVotes(line, view),
       )

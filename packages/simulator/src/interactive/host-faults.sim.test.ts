@@ -52,6 +52,20 @@ test("the first put fails once all disks are full, as the summary says", () => {
   expect(spansToText(clusterSummaryOf(sim.view))).toContain("Puts fail");
 });
 
+test("the summary follows the leader's knowledge of full disks, in both directions", () => {
+  const { sim } = startCluster();
+  const summary = () => spansToText(clusterSummaryOf(sim.view));
+  for (const nodeId of sim.cluster.nodeIds) sim.act({ kind: "disk", nodeId, disk: FULL });
+  expect(summary()).not.toContain("Puts fail");
+  sim.run(2);
+  for (const nodeId of sim.cluster.nodeIds) sim.act({ kind: "disk", nodeId, disk: NO_DISK_FAULT });
+  expect(summary()).toContain("accepts no puts");
+  for (let step = 0; step < 2000 && !summary().includes("Writes succeed"); step += 1)
+    sim.run(0.001);
+  expect(summary()).toContain("Writes succeed");
+  expect(sim.ask(PUT_REQUEST)?.outcome).toBe("ok");
+});
+
 test("the failed campaigns of a fast clock share a line, which a later victory leaves in place", () => {
   const { sim, followerId: nodeId, leaderId, titles } = startCluster();
   const skippedCount = sim.observations.length;

@@ -1,7 +1,7 @@
 /** Computes where two simulation branches diverge, and formats their differences. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { ViewDifference } from "@raftarium/observer";
-import { formatNodes } from "@raftarium/narration";
+import { formatNodes, formatValueLabel } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
 
 /** Returns the time at which two simulation branches diverge. */
@@ -43,8 +43,8 @@ export function formatDifference(difference: ViewDifference): Row {
       const { key, here, there } = difference;
       return [
         sanitizeForDisplay(key),
-        sanitizeForDisplay(here ?? "–"),
-        sanitizeForDisplay(there ?? "–"),
+        sanitizeForDisplay(formatValueLabel(here ?? "–")),
+        sanitizeForDisplay(formatValueLabel(there ?? "–")),
       ];
     }
   }

@@ -87,7 +87,7 @@ describe("request validation", () => {
   });
 
   test("a request above the size limit is invalid, measured in UTF-8 bytes", () => {
-    const valueBytesMax = REQUEST_BYTES_MAX - 2 - 1;
+    const valueBytesMax = REQUEST_BYTES_MAX - 6 - 1;
     expect(validateRequest("put", "k", "v".repeat(valueBytesMax))).toBe(null);
     expect(validateRequest("put", "k", "v".repeat(valueBytesMax + 1))).toContain("by 1 byte.");
     expect(validateRequest("put", "k", "ü".repeat(valueBytesMax / 2 + 1))).toContain("1.5 MiB");
@@ -100,26 +100,18 @@ describe("request admission", () => {
   const put = (key: string): TrackedRequest => ({ ...tracked, key });
 
   test("a request is admitted below the limit of pending requests, and completed requests do not count", () => {
-    expect(admitRequest(put("d"), [put("a"), get("b")])).toEqual({ kind: "free" });
+    expect(admitRequest([put("a"), get("b")])).toEqual({ kind: "free" });
     const answered = [put("a"), put("b"), put("c")].map((request) => ({ ...request, response }));
-    expect(admitRequest(put("d"), answered)).toEqual({ kind: "free" });
-  });
-
-  test("an identical pending read is reused, but an identical write is sent again", () => {
-    const open = get("a");
-    expect(admitRequest(get("a"), [put("b"), open])).toEqual({ kind: "again", tracked: open });
-    expect(admitRequest({ ...get("a"), nodeId: 2 }, [open])).toEqual({ kind: "free" });
-    expect(admitRequest({ ...get("a"), serializable: true }, [open])).toEqual({ kind: "free" });
-    expect(admitRequest(put("a"), [put("a")])).toEqual({ kind: "free" });
+    expect(admitRequest(answered)).toEqual({ kind: "free" });
   });
 
   test("at the limit of pending requests, a new request cancels the oldest read, or is rejected if only writes are pending", () => {
     const [newer, older] = [get("a"), get("b")];
-    expect(admitRequest(put("d"), [newer, put("c"), older])).toEqual({
+    expect(admitRequest([newer, put("c"), older])).toEqual({
       kind: "giveUp",
       tracked: older,
     });
-    expect(admitRequest(get("d"), [put("a"), put("b"), put("c")])).toMatchObject({
+    expect(admitRequest([put("a"), put("b"), put("c")])).toMatchObject({
       kind: "refused",
     });
   });

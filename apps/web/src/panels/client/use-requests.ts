@@ -4,6 +4,7 @@ import type { ClientRequest } from "@raftarium/faults";
 import { WEB_UI_REQUESTS_KEPT, nodeById, isDueForResend } from "@raftarium/observer";
 import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, responseOfError, type ClusterCommands } from "../../commands/types.ts";
+import { NOT_SENT } from "../../commands/concurrency-limit.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import {
   useCommands,
@@ -19,7 +20,7 @@ import type { Timeline } from "../../state/timeline.ts";
 import { showFailure } from "../../state/failures.ts";
 import { createStore } from "../../base/store.ts";
 import { admitRequest, requestTimeoutMs } from "./client-model.ts";
-import { saveRead } from "./saved-reads.ts";
+import { saveUnloadedRequests } from "./unloaded-requests.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
@@ -28,8 +29,8 @@ type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | 
 
 const abortControllers = new Map<string, AbortController>();
 
-export function stopWaiting(requestId: string): void {
-  abortControllers.get(requestId)?.abort("you stopped waiting");
+export function stopWaiting(requestId: string, reason = "you stopped waiting"): void {
+  abortControllers.get(requestId)?.abort(reason);
 }
 
 /** Returns true in a lesson or a challenge, whose steps and solutions rely on the nodes' retries. */
@@ -64,7 +65,7 @@ async function sendUntilCanceled(
     timeout.end();
     abortControllers.delete(requestId);
   });
-  if (!signal.aborted) return { response };
+  if (!signal.aborted || response.message.includes(NOT_SENT)) return { response };
   const isCanceled = !isGuided();
   // As an action, the cancellation reaches a simulated node and is repeated by links and replays.
   if (isCanceled) void source.commands.act({ kind: "cancel-request", requestId });
@@ -95,8 +96,10 @@ export function useRequestsReset(): void {
       if (restartCount !== seenCount) pageRequests.set([]);
       seenCount = restartCount;
     });
+    addEventListener("pagehide", saveUnloadedRequests);
     return () => {
       unsubscribe?.();
+      removeEventListener("pagehide", saveUnloadedRequests);
       refusalStore.set(null);
       pageRequests.set([]);
     };
@@ -195,7 +198,6 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     // A refusal because of too many pending writes no longer holds.
     if (refusalStore.get()?.field === undefined) refusalStore.set(null);
     const completed = { ...tracked, ...result, respondedAtUs: timeline.recording().lastUs() };
-    saveRead(completed);
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
 
@@ -207,14 +209,11 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     if (unavailable !== null) return refusalStore.set({ message: unavailable });
     if (invalid !== null) return refusalStore.set(invalid);
     const input = { ...fields, ...settings };
-    const admission = admitRequest(input, pageRequests.get());
+    const admission = admitRequest(pageRequests.get());
     if (admission.kind === "refused") return refusalStore.set(admission);
     refusalStore.set(null);
-    if (admission.kind === "again") {
-      const { tracked } = admission;
-      return setRequests((before) => [tracked, ...before.filter((other) => other !== tracked)]);
-    }
-    if (admission.kind === "giveUp") stopWaiting(admission.tracked.requestId);
+    if (admission.kind === "giveUp")
+      stopWaiting(admission.tracked.requestId, "a newer request took its place");
     void send(input);
   };
   return {

@@ -273,6 +273,7 @@ export function LogGrid() {
               rowIndex={at + 2}
               firstIndex={firstIndex}
               visibleRange={visibleRange}
+              leftIndex={printing ? firstIndex : scrolled.leftIndex}
               activeIndex={active?.nodeId === row.node.nodeId ? active.index : 0}
               flashing={!busy}
               cellWidth={cellWidth}

@@ -1,5 +1,6 @@
 /** The label of a key or value, which opens the whole content if it is shortened or has escapes. */
 import { parseLabel, sanitizeForDisplay } from "@raftarium/bytes";
+import { formatValueLabel } from "@raftarium/narration";
 import { useState } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
@@ -16,8 +17,7 @@ interface BytesLabelProps {
 
 export function BytesLabel({ name, label, load }: BytesLabelProps) {
   const [bytes, setBytes] = useState<Uint8Array | null>();
-  if (label === "") return <i className="muted">empty</i>;
-  if (!/\\|…#/u.test(label)) return sanitizeForDisplay(label);
+  if (!/\\|…#/u.test(label)) return sanitizeForDisplay(formatValueLabel(label));
   const open = async (): Promise<void> => {
     const { head, tail } = parseLabel(label);
     setBytes(tail === null ? head : await load());

@@ -1,5 +1,6 @@
 /** A table that shows the key-value stores of all nodes side by side. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
+import { formatValueLabel } from "@raftarium/narration";
 import { ROWS_IN_VIEW_MAX, customMachineOf, hasProcess } from "@raftarium/observer";
 import { createContext, memo, use } from "react";
 import {
@@ -35,15 +36,18 @@ function PendingValue({ value }: { readonly value: string | null }) {
   return value === null ? (
     <em>to be deleted</em>
   ) : (
-    <em translate="no">→ {sanitizeForDisplay(value)}</em>
+    <em translate="no">→ {sanitizeForDisplay(formatValueLabel(value))}</em>
   );
 }
+
+/** A longer value gets a wider column. */
+const SHORT_VALUE_LENGTH_MAX = 24;
 
 /** Renders a key's value on the node with the highest applied index. */
 function Value({ row }: { readonly row: StoreRow }) {
   const { value, pending } = row;
   return (
-    <td className="value">
+    <td className={(value?.length ?? 0) > SHORT_VALUE_LENGTH_MAX ? "value long" : "value"}>
       {value === null ? (
         <span className="absent">–</span>
       ) : (
@@ -69,7 +73,11 @@ function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps
     <td className={`${state}${faint ? " faint" : ""}`}>
       {value === null ? null : (
         <span translate="no">
-          {state === "same" ? sanitizeForDisplay(value) : <Stored row={row} value={value} />}
+          {state === "same" ? (
+            sanitizeForDisplay(formatValueLabel(value))
+          ) : (
+            <Stored row={row} value={value} />
+          )}
         </span>
       )}
       {value === null && state === "same" ? <span className="absent">–</span> : null}

@@ -26,3 +26,13 @@ test.each(["pre-vote", "PreVote"])("the query '%s' matches a PreVote reply", (qu
   const flight = { ...REPLY, message: { ...REPLY.message, kind: "pre-vote" } } as MessageFlight;
   expect(createMessageMatcher(query)?.(flight)).toBe(true);
 });
+
+test.each(["vote no", "vote rejected"])("the query '%s' matches only a rejected vote", (query) => {
+  const matches = [true, false].map((success) =>
+    createMessageMatcher(query)?.({
+      ...REPLY,
+      message: { ...REPLY.message, kind: "vote", success },
+    }),
+  );
+  expect(matches).toEqual([false, true]);
+});

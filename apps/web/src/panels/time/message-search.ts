@@ -58,6 +58,9 @@ const PHRASES = /\b(?:term|node|index|commit) \d+\b|\S+/g;
  * `term 30`.
  */
 function containsPhrase(text: string, phrase: string): boolean {
+  // As parts of other words, "no" would match every "node".
+  if (phrase === "no") return /\brejected\b/.test(text);
+  if (phrase === "yes") return /\b(?:granted|accepted)\b/.test(text);
   if (!phrase.includes(" ")) return text.includes(phrase);
   return text.split(phrase).some((after, at) => at > 0 && !/^\d/.test(after));
 }

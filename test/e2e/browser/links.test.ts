@@ -1,0 +1,34 @@
+/** Tests what a link keeps of a simulation, and that each click is a request of its own. */
+import type { ClusterAction } from "@raftarium/faults";
+import { expect, test } from "vitest";
+import { button, page, story } from "./current-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+
+const open = useSimulatedPage();
+
+const linesWith = (hasText: string | RegExp) => story().getByRole("listitem").filter({ hasText });
+
+function request(operation: "put" | "get", key: string, value = ""): ClusterAction {
+  const requestId = `page-${operation}-${key}`;
+  const settings = { nodeId: null, serializable: false, once: false, timeoutMs: 5000 };
+  return { kind: "request", request: { ...settings, requestId, operation, key, value } };
+}
+
+test("a link has what each get returned, and a repeated get is a request of its own", async () => {
+  const puts = [request("put", "fruit", "pear"), request("put", "blank")];
+  const gets = ["fruit", "blank", "other"].map((key) => request("get", key));
+  await open(frozenUrl(3, [...puts, ...gets]));
+  for (const text of ["fruit = pear", 'blank = ""', "other: no such key"])
+    await linesWith(`Read ${text}`).waitFor();
+
+  await button("Get").click();
+  await button("Get").click();
+  await expect.poll(() => linesWith(/Waiting.*get fruit/).count()).toBe(2);
+});
+
+test("a link that is cut off says so in the page's words, and stops loading", async () => {
+  await open(frozenUrl(3));
+  await page.goto(new URL("?simulate=42&actions=abcde", page.url()).href);
+  await page.getByText("This link is damaged, or was cut off. Ask for it again.").first().waitFor();
+  expect(await page.locator("body").innerText()).not.toMatch(/atob|loading…/);
+});
