@@ -108,11 +108,13 @@ export function whenReadyForBackup(
         return done(failed(Status.DATA_LOSS, divergenceText(id, hosted.replica)));
     }
     if (hasRead || hasAllItKnows()) return done(null);
-    const text = allowsStale
-      ? `cannot take a backup: expected node ${id} to have the cluster's data, found that it has ` +
-        "not caught up; try again, or use another endpoint"
-      : `cannot take a backup: expected node ${id} to reach a quorum, found that it cannot, so it may ` +
-        `lack acknowledged writes; try again, use another endpoint, or accept that loss: ${RESCUE_COMMAND}`;
+    // A node without data has nothing that the operator could save instead.
+    const text =
+      allowsStale || appliedIndex === 0
+        ? `cannot take a backup: expected node ${id} to have the cluster's data, found that it has ` +
+          "not caught up; try again, or use another endpoint"
+        : `cannot take a backup: expected node ${id} to reach a quorum, found that it cannot, so it may ` +
+          `lack acknowledged writes; try again, use another endpoint, or accept that loss: ${RESCUE_COMMAND}`;
     done(failed(Status.UNAVAILABLE, text));
   };
   if (node.basicStatus().leaderId === null || hasAllItKnows()) node.atRest(() => check(false));
