@@ -8,7 +8,13 @@
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 import { crc32c, knob } from "@raftarium/bytes";
 import type { Steps } from "../steps.ts";
-import { isObject, objectKindOf, unsupportedValueError, type PlainObject } from "./values.ts";
+import {
+  isObject,
+  objectKindOf,
+  unsupportedValueError,
+  type ObjectKind,
+  type PlainObject,
+} from "./values.ts";
 
 /** The work of one step. A unit of work is one value, or 32 bytes of a long one. */
 export const STEP_WORK = knob("stateHash.stepWork", 16_384, [4, 32]);
@@ -17,6 +23,8 @@ export const STEP_WORK = knob("stateHash.stepWork", 16_384, [4, 32]);
  * hash of a state with a cycle depends on this value.
  */
 const CACHED_WORK_MIN = knob("stateHash.cachedWorkMin", 256, [2, 8]);
+
+type Check = (object: object, kind: ObjectKind) => void;
 
 /** A shallow copy of an object. */
 interface Contents {
@@ -48,6 +56,12 @@ export class StateHasher {
   #work = 0;
   /** The fields of the last object. Most of its neighbors have the same ones. */
   #shape = shapeOf([]);
+  readonly #check: Check | undefined;
+
+  /** @param check is called with each object before it is read */
+  constructor(check?: Check) {
+    this.#check = check;
+  }
 
   /** Must be called before an object of the state changes. */
   preserve(object: object): void {
@@ -111,6 +125,7 @@ export class StateHasher {
 
   #copy(object: object): Contents {
     const kind = objectKindOf(object);
+    this.#check?.(object, kind);
     const hash = mixText(0, kind);
     switch (kind) {
       case "object":

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { EntryContext } from "../apply-context.ts";
+import { runSteps } from "../steps.ts";
 import type { DefinedReplica } from "./defined-replica.ts";
 import { decodeOutcome, defineStateMachine, encodeValue } from "./index.ts";
 import { checkInitialState } from "./initial-state.ts";
@@ -116,13 +117,16 @@ test("an iterator still ends early in cluster version 3", () => {
   expect(run((state) => resume(state.set.values()), 3).outcome).toEqual({ value: [1] });
 });
 
-test("initial() and migrate follow the same rule", () => {
+test("initial(), migrate and its trial follow the same rule", () => {
   const lossy = () => ({ cart: withGetter });
   expect(() => checkInitialState({ initial: lossy })).toThrow("cannot store state.cart");
   const previous = defineStateMachine({ name: "a", initial: () => ({}), apply() {} });
   const definition = defineStateMachine({ ...previous, version: 2, previous, migrate: lossy });
-  const { versions } = definition.create() as DefinedReplica;
+  const machine = definition.create() as DefinedReplica;
+  const { versions } = machine;
   versions.begin(1);
+  const trial = machine.prepareTrial(2, new EntryContext(1, 1, 1));
+  expect(() => runSteps(trial())).toThrow("cannot migrate to version 2: cannot store state.cart");
   expect(() => versions.migrate(2, false, new EntryContext(1, 1, 1))).toThrow(
     "cannot store state.cart",
   );

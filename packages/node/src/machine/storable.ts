@@ -79,14 +79,17 @@ export function assertStorable(state: object, resolve = (value: object): object 
 /** Copies a whole state. @throws TypeError as `assertStorable` does */
 export function copyExactly(state: object): object {
   try {
-    return deepCopy(state, undefined, (value, kind) => {
-      const loss = findLoss(value, kind);
-      if (loss !== null) throw new TypeError(`expected plain data, got ${loss}`);
-    });
+    return deepCopy(state, undefined, refuseLoss);
   } catch (error) {
     assertStorable(state);
     throw error;
   }
+}
+
+/** @throws TypeError if a copy of the object itself would lack something */
+export function refuseLoss(value: object, kind: ObjectKind): void {
+  const loss = findLoss(value, kind);
+  if (loss !== null) throw new TypeError(`expected plain data, got ${loss}`);
 }
 
 const MAP_KEY = Symbol("key");
