@@ -14,14 +14,14 @@ const COMMAND_BYTES_MAX = 1024 * 1024;
 const NO_CHANGES: TimerChanges = new Map();
 
 export class TimerDraft implements TimerAccess {
-  readonly #clusterVersion: number;
+  readonly #context: LoggedContext;
   /** The timers before the changes, or null if they must not be listed. */
   readonly #base: readonly Timer[] | null;
   #changes: Map<string, Timer | null> | null = null;
   #isEnded = false;
 
   constructor(context: LoggedContext, base: readonly Timer[] | null = null) {
-    this.#clusterVersion = context.clusterVersion ?? LATEST_CLUSTER_VERSION;
+    this.#context = context;
     this.#base = base;
   }
 
@@ -80,8 +80,15 @@ export class TimerDraft implements TimerAccess {
   }
 
   #checkUsable(): void {
-    if (this.#clusterVersion < CLUSTER_VERSION.deterministicGlobals)
-      throw timersUnavailableError(this.#clusterVersion);
+    const { clusterVersion = LATEST_CLUSTER_VERSION, isByteLevel } = this.#context;
+    if (clusterVersion < CLUSTER_VERSION.deterministicGlobals)
+      throw timersUnavailableError(clusterVersion);
+    if (isByteLevel === true) {
+      throw new Error(
+        "cannot use timers: expected the node to run the definition, found it inside a byte-level state " +
+          "machine, where they would never fire; pass the result of defineStateMachine instead of its create()",
+      );
+    }
     if (!this.#isEnded) return;
     throw new TypeError(
       "expected timers to be used during apply or migrate, found a call after its end; propose a command that uses them",

@@ -136,6 +136,23 @@ test("a timer whose command throws is reported and removed, and its changes are 
   expect(onTimerRejected).toHaveBeenCalledExactlyOnceWith(3, "key", expect.any(Uint8Array));
 });
 
+test("a definition inside a byte-level state machine cannot set a timer, which would never fire", () => {
+  const machine = defineStateMachine({
+    name: "wrapped",
+    initial: () => ({}),
+    apply: (_state, command, { schedule }) => schedule("key", 0, command),
+  }).create();
+  const { replicated } = new Replica(machine, {
+    nodeId: 1,
+    isDefined: false,
+    monotonicMs: () => 0,
+  });
+  const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: 1 };
+  replicated.apply(versionSwitchEntry(versions, 9, 0), 1);
+  const { result } = replicated.apply(timestampedEntry(1, encodeValue("a")), 2);
+  expect(messageOf(decodeOutcome(result as Uint8Array))).toContain("byte-level state machine");
+});
+
 test("a timer keeps a copy of its command, which may be a part of the state", () => {
   const rig = new Rig();
   rig.run(({ schedule }, { fired }) => [fired.push("1"), schedule("a", 1, fired), fired.push("2")]);
