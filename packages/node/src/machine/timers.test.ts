@@ -4,6 +4,8 @@ import { expect, test, vi } from "vitest";
 import { EntryContext, type CommandContext, type MigrationContext } from "../apply-context.ts";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import { createRandom } from "../random.ts";
+import { REJECTED_CHECKSUM } from "../replica/checksums.ts";
+import { EMPTY_CHECKPOINT, checkpointEntry } from "../replica/entries.ts";
 import { timerEntry, timestampedEntry, versionSwitchEntry } from "../replica/entries.ts";
 import { Replica } from "../replica/replica.ts";
 import type { Timer } from "../replica/versions.ts";
@@ -21,6 +23,7 @@ class Rig {
   readonly machine: DefinedReplica;
   readonly replica: Replica;
   index = 0;
+  monotonicMs = 0;
   #action: Action = () => {};
 
   constructor(
@@ -45,7 +48,11 @@ class Rig {
       migrate: (state, context) => (migrate?.(context), state),
     });
     this.machine = second.create() as DefinedReplica;
-    this.replica = new Replica(this.machine, { nodeId: 1, isDefined: true, monotonicMs: () => 0 });
+    this.replica = new Replica(this.machine, {
+      nodeId: 1,
+      isDefined: true,
+      monotonicMs: () => this.monotonicMs,
+    });
     this.apply(versionSwitchEntry({ clusterVersion, version: 1 }, 9, 0));
   }
 
@@ -134,6 +141,34 @@ test("a timer whose command throws is reported and removed, and its changes are 
   rig.fire(10, "fail");
   expect([rig.fired, rig.keys]).toEqual([[], []]);
   expect(onTimerRejected).toHaveBeenCalledExactlyOnceWith(3, "key", expect.any(Uint8Array));
+});
+
+test("at most 100 rejected timers are reported per minute, and all are removed and counted", () => {
+  const rig = new Rig();
+  const onTimerRejected = vi.fn<() => void>();
+  rig.replica.listeners.add({ onTimerRejected });
+  rig.run(({ schedule }) => {
+    for (let key = 0; key < 150; key += 1) schedule(String(key), 10, "fail");
+  });
+  for (let count = 0; count < 149; count += 1) rig.fire(10, "fail");
+  expect(onTimerRejected).toHaveBeenCalledTimes(100);
+  rig.monotonicMs += 60_000;
+  rig.fire(10, "fail");
+  expect(onTimerRejected).toHaveBeenCalledTimes(101);
+  expect([rig.keys, rig.replica.exceptions.rejectedCount]).toEqual([[], 150]);
+});
+
+test("a replay removes a timer whose rejection the log records, without reporting it again", () => {
+  const rig = new Rig();
+  const onTimerRejected = vi.fn<() => void>();
+  rig.replica.listeners.add({ onTimerRejected });
+  rig.run(({ schedule }) => schedule("key", 10, "fail"));
+  const checkpoint = { ...EMPTY_CHECKPOINT, firstIndex: 3, checksums: [REJECTED_CHECKSUM] };
+  const data = checkpointEntry(checkpoint, LATEST_CLUSTER_VERSION);
+  rig.replica.appended([{ kind: "command", index: 4, term: 1, data }]);
+  rig.fire(10, "fail");
+  expect(rig.keys).toEqual([]);
+  expect(onTimerRejected).not.toHaveBeenCalled();
 });
 
 test("a definition inside a byte-level state machine cannot set a timer, which would never fire", () => {

@@ -1,8 +1,10 @@
-/** Counts a state machine's exceptions, and reports its bugs at a bounded rate. */
+/** Counts a state machine's exceptions, and reports its bugs and rejected timers at a bounded rate. */
+import type { LogIndex } from "@raftarium/raft";
 import { isProgrammingError } from "../machine/bugs.ts";
 
 /** Each window reports this many different stacks, and each of them once. */
 const REPORTS_PER_WINDOW_MAX = 10;
+const TIMERS_PER_WINDOW_MAX = 100;
 const WINDOW_MS = 60_000;
 /** The message is cut to this length, because it may quote a command. */
 const MESSAGE_CHARACTERS_MAX = 1000;
@@ -10,6 +12,8 @@ const MESSAGE_CHARACTERS_MAX = 1000;
 export interface ExceptionListener {
   /** @param error has the name, the message and the stack of the exception */
   onBug?(message: string, error: Error): void;
+  /** The command of a timer has thrown, and the timer was removed. */
+  onTimerRejected?(index: LogIndex, key: string, result: Uint8Array): void;
 }
 
 export class ExceptionMonitor {
@@ -19,6 +23,7 @@ export class ExceptionMonitor {
   readonly #listeners: Iterable<ExceptionListener>;
   readonly #monotonicMs: () => number;
   readonly #reportedStacks = new Set<string>();
+  #reportedTimerCount = 0;
   #windowEndMs = -Infinity;
 
   constructor(listeners: Iterable<ExceptionListener>, monotonicMs: () => number) {
@@ -32,16 +37,27 @@ export class ExceptionMonitor {
     const bug = copyBug(thrown);
     if (bug === null) return;
     this.bugCounts[source] += 1;
-    const nowMs = this.#monotonicMs();
+    this.#advanceWindow();
     const stacks = this.#reportedStacks;
-    if (nowMs >= this.#windowEndMs) {
-      this.#windowEndMs = nowMs + WINDOW_MS;
-      stacks.clear();
-    }
     if (stacks.size >= REPORTS_PER_WINDOW_MAX || stacks.has(bug.stack!)) return;
     stacks.add(bug.stack!);
     const message = `the state machine has a bug in ${source}: ${bug.name}: ${bug.message}`;
     for (const listener of this.#listeners) listener.onBug?.(message, bug);
+  }
+
+  reportTimer(index: LogIndex, key: string, result: Uint8Array): void {
+    this.#advanceWindow();
+    if (this.#reportedTimerCount >= TIMERS_PER_WINDOW_MAX) return;
+    this.#reportedTimerCount += 1;
+    for (const listener of this.#listeners) listener.onTimerRejected?.(index, key, result);
+  }
+
+  #advanceWindow(): void {
+    const nowMs = this.#monotonicMs();
+    if (nowMs < this.#windowEndMs) return;
+    this.#windowEndMs = nowMs + WINDOW_MS;
+    this.#reportedStacks.clear();
+    this.#reportedTimerCount = 0;
   }
 }
 
