@@ -262,7 +262,7 @@ export class ReplicaLeader {
     const reporting = votersOf(configuration).filter((id) => this.#polls.resultOf(id) !== null);
     this.sharesSource =
       isQuorum(configuration, [this.#id, ...reporting]) &&
-      reporting.every((id) => this.#polls.resultOf(id)!.report.sourceHash === replica.sourceHash);
+      reporting.every((id) => hasSameSource(this.#polls.resultOf(id)!.report, replica));
   }
 
   #updateClock(): void {
@@ -287,4 +287,10 @@ export class ReplicaLeader {
       this.#offsetMs = agreedOffsetOf([...offsets.values()], loggedOffsetMs, roundTripMs);
     }
   }
+}
+
+/** A node that was given its definition knows no module, and can share a cluster with nodes that do. */
+function hasSameSource({ sourceHash, moduleHash }: Report, own: Replica): boolean {
+  const isComparable = moduleHash !== 0 && own.moduleHash !== 0;
+  return sourceHash === own.sourceHash && (!isComparable || moduleHash === own.moduleHash);
 }

@@ -31,6 +31,7 @@ export interface Report {
   readonly isUnverifiable: boolean;
   readonly isAheadOfLog: boolean;
   readonly sourceHash: number;
+  readonly moduleHash: number;
 }
 
 export interface StateRequest {
