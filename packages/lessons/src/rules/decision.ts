@@ -1,7 +1,59 @@
 /** Defines a decision, which is one application of a rule by one node. */
+import type { Mark } from "@raftarium/narration";
 import type { ClusterNode, MessageSummary } from "@raftarium/observer";
-import type { RefusedVote } from "@raftarium/raft";
+import type { LogIndex, NodeId, RefusedVote, Term } from "@raftarium/raft";
+import type { CodeName } from "../walkthrough/code.ts";
+import type { Comparison, StepMessage } from "./evidence.ts";
 import type { RuleName } from "./rules.ts";
+
+/**
+ * The texts continue a sentence whose subject is the deciding node. In a text that several nodes
+ * can share, `{one|many}` gives both forms of a word.
+ */
+export interface Decision {
+  readonly action: string;
+  /** The rest of the sentence, including its leading punctuation. */
+  readonly reason?: string;
+  /** Omitted for a fault, or for an action that no rule of Raft governs. */
+  readonly rule?: RuleName;
+  /** The code that the node ran. It is omitted unless the observations leave only one path. */
+  readonly code?: CodeName | undefined;
+  /** The time of the input that caused the decision, if that is not the moment or its request. */
+  readonly fromUs?: number;
+  /** Whole sentences with background that the decision's own sentence has no room for. */
+  readonly note?: string | undefined;
+  /** True if the nodes that make this same decision independently may share one step. */
+  readonly isShareable?: boolean;
+  /** More general texts, under which the similar decisions of one round share a step. */
+  readonly summary?: { readonly action: string; readonly reason: string };
+  /** The followers whose matchIndex decided, or the one whose nextIndex did too. */
+  readonly progressOf?: "all" | NodeId;
+  /** The node's caption on the stage. */
+  readonly mark: Mark;
+  readonly comparisons?: readonly Comparison[];
+  /** The messages on which the node decided. */
+  readonly messages?: readonly StepMessage[];
+  /** The reply that the node sent as a result. */
+  readonly reply?: StepMessage | undefined;
+  /** The way of a forwarded request or of its response, which are not Raft messages. */
+  readonly relayed?: Pick<StepMessage, "source" | "target">;
+  /** `formerTerm` is the term of an entry that the decision replaced. */
+  readonly entries?: readonly Readonly<{ nodeId: NodeId; index: LogIndex; formerTerm?: Term }>[];
+  /** A node's decisions in one series are repetitions, of which the first and last are shown. */
+  readonly series?: string | undefined;
+  /** True if the decision is a count that includes the earlier ones of its series. */
+  readonly isCount?: boolean;
+  /** True if the decision is inferred from several observations, so that none may be missing. */
+  readonly isInferred?: boolean;
+  /** Replaces the parts that may be wrong if a busy node has reported only its latest values. */
+  readonly ifBusy?: Partial<Decision>;
+  /** True if the decision ends the walkthrough, even if a node reported one of its causes later. */
+  readonly isOutcome?: boolean;
+  /** Replaces the sentence if the node broke the rule. */
+  readonly violation?: string;
+  /** The check that failed during this step. Its sentence replaces all others. */
+  readonly failedCheck?: { readonly invariant: string; readonly sentence: string };
+}
 
 export interface RuleVerdict {
   /** The rules that decided, the most specific one first. */

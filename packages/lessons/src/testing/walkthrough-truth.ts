@@ -5,7 +5,8 @@
  */
 import { nodeById, summarize, type MessageSummary } from "@raftarium/observer";
 import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
-import type { Operand, TimedDecision } from "../walkthrough/decision.ts";
+import type { Operand } from "../rules/evidence.ts";
+import type { TimedDecision } from "../walkthrough/decision.ts";
 import type { Walkthrough } from "../walkthrough/index.ts";
 
 interface CoreState extends RaftStatus {

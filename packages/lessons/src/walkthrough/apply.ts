@@ -1,7 +1,8 @@
 /** Describes how a node learns that an entry is committed, and how its state machine reaches it. */
 import type { LogIndex } from "@raftarium/raft";
-import { formatEntries } from "../rules/decision.ts";
-import { mark, operand, type Decision, type Moment } from "./decision.ts";
+import { formatEntries, type Decision } from "../rules/decision.ts";
+import { mark, operand } from "../rules/evidence.ts";
+import type { Moment } from "./decision.ts";
 
 /** Returns the decision if AppendEntries raises a follower's commitIndex to `index` or beyond. */
 export function followedCommit(

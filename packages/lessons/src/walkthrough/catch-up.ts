@@ -1,8 +1,9 @@
 /** Selects the decisions with which a leader repairs one follower's log. */
 import { nodeById, type BodyOf, type Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { decided, mark, operand } from "./decision.ts";
-import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
+import type { Decision } from "../rules/decision.ts";
+import { mark, operand } from "../rules/evidence.ts";
+import { decided, type Moment, type Selector, type TimedDecision } from "./decision.ts";
 import { applyDecision } from "./apply.ts";
 import { replyDecision } from "./replies.ts";
 import { roleDecision } from "./roles.ts";

@@ -1,8 +1,9 @@
 /** Follows one log entry from its leader until it is committed, or overwritten and deleted. */
 import { entryAt, leaderOf, nodeById, termAt, type BodyOf } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { check, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
-import type { Decision, Moment } from "./decision.ts";
+import type { Decision } from "../rules/decision.ts";
+import { check, majorityOf, mark, operand, receivedFrom } from "../rules/evidence.ts";
+import type { Moment } from "./decision.ts";
 import { replyDecision } from "./replies.ts";
 import { leadershipChange, lossOf } from "./roles.ts";
 

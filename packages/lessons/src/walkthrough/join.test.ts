@@ -1,7 +1,8 @@
 /** Tests which decisions share a step. */
 import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { mark, type Decision } from "./decision.ts";
+import type { Decision } from "../rules/decision.ts";
+import { mark } from "../rules/evidence.ts";
 import { stepsOf } from "./join.ts";
 import { Meanwhile } from "./meanwhile.ts";
 

@@ -2,8 +2,9 @@
 import { formatSubject } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import type { RuleName } from "../rules/rules.ts";
+import type { Comparison, Operand } from "../rules/evidence.ts";
 import type { CodeName } from "./code.ts";
-import type { Comparison, Operand, TimedDecision } from "./decision.ts";
+import type { TimedDecision } from "./decision.ts";
 import type { Meanwhile } from "./meanwhile.ts";
 
 export interface WalkthroughStep {

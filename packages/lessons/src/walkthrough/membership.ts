@@ -1,9 +1,10 @@
 /** Selects the decisions of a membership change, which takes one or more configuration entries. */
 import { formatMembers, formatNodes } from "@raftarium/narration";
 import type { Configuration, LogIndex, NodeId } from "@raftarium/raft";
+import type { Decision } from "../rules/decision.ts";
+import { mark } from "../rules/evidence.ts";
 import { repairOf } from "./catch-up.ts";
-import { decided, mark } from "./decision.ts";
-import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
+import { decided, type Moment, type Selector, type TimedDecision } from "./decision.ts";
 import { FollowedEntry, takeForAll } from "./entry.ts";
 
 export class MembershipSelector implements Selector {

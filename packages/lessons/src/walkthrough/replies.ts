@@ -8,10 +8,11 @@ import {
   type MessageSummary,
 } from "@raftarium/observer";
 import { membersOf } from "@raftarium/raft";
-import { formatEntries, type ReceivedRequest } from "../rules/decision.ts";
+import { formatEntries, type Decision, type ReceivedRequest } from "../rules/decision.ts";
 import { refusalOf } from "../rules/replies.ts";
 import type { RuleName } from "../rules/rules.ts";
-import { check, mark, operand, type Comparison, type Decision, type Moment } from "./decision.ts";
+import { check, mark, operand, type Comparison } from "../rules/evidence.ts";
+import type { Moment } from "./decision.ts";
 
 type Receipt = Pick<ReceivedRequest, "senderId" | "message" | "receiver">;
 

@@ -8,9 +8,16 @@ import {
   type RequestView,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
+import type { Decision } from "../rules/decision.ts";
+import { mark } from "../rules/evidence.ts";
 import { applyDecision, followedCommit } from "./apply.ts";
-import { decided, mark, reachableFrom } from "./decision.ts";
-import type { Decision, Moment, Selector, TimedDecision } from "./decision.ts";
+import {
+  decided,
+  reachableFrom,
+  type Moment,
+  type Selector,
+  type TimedDecision,
+} from "./decision.ts";
 import { FollowedEntry, takeForAll } from "./entry.ts";
 import { compareApplied, FollowedRead } from "./read.ts";
 import { failureOf, leadershipChange } from "./roles.ts";

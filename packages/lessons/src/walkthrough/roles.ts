@@ -9,8 +9,9 @@ import {
   type BodyOf,
 } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { check, decided, majorityOf, mark, operand, receivedFrom } from "./decision.ts";
-import type { Decision, Moment, Selector } from "./decision.ts";
+import type { Decision } from "../rules/decision.ts";
+import { check, majorityOf, mark, operand, receivedFrom } from "../rules/evidence.ts";
+import { decided, type Moment, type Selector } from "./decision.ts";
 import { compareRequest } from "./replies.ts";
 
 type RoleChange = BodyOf<"role-changed">;
