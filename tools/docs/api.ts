@@ -1,4 +1,5 @@
 /** Generates the client API's lists of methods and limits from the server's own definitions. */
+import { formatSize } from "@raftarium/bytes";
 import { RenewalService } from "@raftarium/protocol/machine";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
@@ -32,7 +33,7 @@ import {
   REQUESTS_PER_CONNECTION_MAX,
 } from "../../packages/transport/src/exchange.ts";
 import { defaultOf } from "./configuration.ts";
-import { code, formatBytes, formatCount, table } from "./markdown.ts";
+import { code, formatCount, table } from "./markdown.ts";
 
 const CALLERS: Readonly<Record<AuthRequirement, string>> = {
   none: "anyone",
@@ -71,7 +72,7 @@ const TOO_MANY_REQUESTS = "`too many requests`";
 const TOO_MANY_OPERATIONS = "`too many operations in txn request`";
 
 const { sessionsMax, bytesMax, answersPerSessionMax, bytesPerSessionMax } = SESSION_LIMITS;
-const SMALL = formatBytes(SMALL_BYTES_MAX.value);
+const SMALL = formatSize(SMALL_BYTES_MAX.value);
 
 const LIMITS: readonly (readonly [limit: string, value: string, consequence: string])[] = [
   [
@@ -79,8 +80,8 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
     setting("limits.requestBytesMax"),
     "`request is too large`",
   ],
-  ["gRPC message, decompressed", formatBytes(FRAME_BYTES_MAX), EXHAUSTED],
-  ["JSON body", formatBytes(BODY_BYTES_MAX), `${EXHAUSTED}, HTTP 429`],
+  ["gRPC message, decompressed", formatSize(FRAME_BYTES_MAX), EXHAUSTED],
+  ["JSON body", formatSize(BODY_BYTES_MAX), `${EXHAUSTED}, HTTP 429`],
   [
     "operations in a txn's list, plus those of enclosing txns",
     setting("limits.txnOperationsMax"),
@@ -103,7 +104,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   ["revisions, versions and node ids", "2^53 - 1", "a larger revision is a future revision"],
   [
     "health, observer or control request",
-    formatBytes(GRPC_JS_MESSAGE_BYTES_MAX),
+    formatSize(GRPC_JS_MESSAGE_BYTES_MAX),
     "`RESOURCE_EXHAUSTED`",
   ],
   [
@@ -138,7 +139,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
     "`request timed out`",
   ],
   ["uncommitted writes", setting("limits.uncommittedBytesMax"), TOO_MANY_REQUESTS],
-  ["one response", formatBytes(RESPONSE_BYTES_MAX), EXHAUSTED],
+  ["one response", formatSize(RESPONSE_BYTES_MAX), EXHAUSTED],
   [
     "memory for building and sorting responses",
     setting("limits.responseBytesMax"),
@@ -179,16 +180,16 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
     setting("limits.quotaBytes"),
     "`database space exceeded` and the NOSPACE alarm",
   ],
-  ["users, roles and permissions", formatBytes(AUTH_STORE_BYTES_MAX), EXHAUSTED],
+  ["users, roles and permissions", formatSize(AUTH_STORE_BYTES_MAX), EXHAUSTED],
   ["active alarms", formatCount(ALARMS_MAX), EXHAUSTED],
   [
     "[sessions](#sessions)",
-    `${formatCount(sessionsMax)}, with ${formatBytes(bytesMax)} of responses`,
+    `${formatCount(sessionsMax)}, with ${formatSize(bytesMax)} of responses`,
     "the least recently used one is evicted",
   ],
   [
     "cached responses of a session",
-    `${formatCount(answersPerSessionMax)}, up to ${formatBytes(bytesPerSessionMax)}`,
+    `${formatCount(answersPerSessionMax)}, up to ${formatSize(bytesPerSessionMax)}`,
     "a retry gets `ALREADY_EXISTS`",
   ],
 ];

@@ -1,6 +1,7 @@
 /** Generates the table of configuration keys from the schema that validates a node's file. */
+import { formatSize } from "@raftarium/bytes";
 import { configSchema } from "../../packages/server/src/config/schema.ts";
-import { code, codeList, formatBytes, formatCount, table } from "./markdown.ts";
+import { code, codeList, formatCount, table } from "./markdown.ts";
 
 /** The part of JSON Schema that the table uses, and the schema's own `defaultText`. */
 interface Schema {
@@ -30,7 +31,7 @@ function keysOf({ properties = {}, required = [] }: Schema, prefix: string): [st
 const KEYS = new Map(keysOf(configSchema.toJSONSchema({ io: "input" }) as Schema, ""));
 
 const formatNumber = (path: string, value: number): string =>
-  /bytes/i.test(path) ? formatBytes(value) : formatCount(value);
+  /bytes/i.test(path) ? formatSize(value) : formatCount(value);
 
 /** Returns the default of a key such as `limits.quotaBytes`, as the reference shows it. */
 export function defaultOf(path: string): string {

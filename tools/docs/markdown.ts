@@ -1,22 +1,12 @@
 /** Formats Markdown for the generated parts of the reference, and inserts it into a page. */
 
 const GENERATED = /(<!-- generated: (.+?) -->\n)[^]*?(<!-- end generated -->)/g;
-const BYTE_UNITS = [
-  ["GiB", 2 ** 30],
-  ["MiB", 2 ** 20],
-  ["KiB", 2 ** 10],
-] as const;
 
 export const code = (text: string): string => `\`${text}\``;
 
 export const codeList = (names: readonly string[]): string => names.map(code).join(", ");
 
 export const formatCount = (count: number): string => count.toLocaleString("en-US");
-
-export function formatBytes(bytes: number): string {
-  const [unit, size] = BYTE_UNITS.find(([, least]) => bytes >= least) ?? [];
-  return size === undefined ? String(bytes) : `${Number((bytes / size).toFixed(1))} ${unit}`;
-}
 
 /** Returns a table without padding, so that a changed row changes only its own line. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

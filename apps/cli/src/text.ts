@@ -184,9 +184,3 @@ export function formatTableLines(
 function widthOf(cell: string): number {
   return cell.replaceAll(/[\u2068\u2069]/g, "").length;
 }
-
-export function formatSize(bytes: number): string {
-  if (bytes < 1024) return `${bytes} B`;
-  if (bytes < 1024 ** 2) return `${(bytes / 1024).toFixed(1)} KiB`;
-  return `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
-}

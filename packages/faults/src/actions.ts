@@ -2,7 +2,7 @@
  * Defines the RPC name, description and validation of each action. Actions that take only a node id
  * are listed in node-actions.ts, and host faults have descriptors.
  */
-import { bytesOf, labelOf } from "@raftarium/bytes";
+import { bytesOf, labelOf, pluralize } from "@raftarium/bytes";
 import type { NodeId } from "@raftarium/raft";
 import { setsOnlyElections, type HostFaultKind } from "@raftarium/observer";
 import type {
@@ -101,7 +101,7 @@ const ACTIONS = {
         links.some((other) => other.source === target && other.target === source),
       );
       const count = isTwoWay ? links.length / 2 : links.length;
-      return `${what} ${count} ${isTwoWay ? "" : "one-way "}link${count === 1 ? "" : "s"}`;
+      return `${what} ${pluralize(count, isTwoWay ? "link" : "one-way link")}`;
     },
     check: ({ links }, nodeIds) => links.forEach((link) => validateLink(link, nodeIds)),
   },

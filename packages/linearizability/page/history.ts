@@ -1,6 +1,7 @@
 /**
  * Loads the history that is embedded in the HTML report, and indexes its bars by client and lane.
  */
+import { formatNanoseconds } from "@raftarium/bytes";
 import type { OperationBar, ReportData } from "../src/report/report-data.ts";
 
 export const elementById = (id: string): HTMLElement => document.getElementById(id)!;
@@ -28,28 +29,18 @@ export const historyStartTime = bars.length === 0 ? 0 : barsByCall[0]!.from;
 const last = bars.reduce((latest, { from, to }) => Math.max(latest, to ?? from), historyStartTime);
 export const historyEndTime = last === historyStartTime ? historyStartTime + 1 : last;
 
-/** Formats a duration in nanoseconds, such as "1.25 ms". */
-export function formatDuration(time: number): string {
-  const size = Math.abs(time);
-  const inUnit = (unit: number, name: string) => `${Number((time / unit).toFixed(3))} ${name}`;
-  if (size >= 1e9) return inUnit(1e9, "s");
-  if (size >= 1e6) return inUnit(1e6, "ms");
-  if (size >= 1e3) return inUnit(1e3, "µs");
-  return time === 0 ? "0" : inUnit(1, "ns");
-}
-
 /** Returns a one-line description of an operation. */
 export function describeBar(bar: OperationBar): string {
   const { from, to, outcome, line, at } = bar;
   const parts = [
     `client ${clients[bar.c]}`,
     bar.text,
-    `called at ${formatDuration(from - historyStartTime)}`,
+    `called at ${formatNanoseconds(from - historyStartTime)}`,
   ];
   const returned =
     to === null
       ? ""
-      : `returned at ${formatDuration(to - historyStartTime)} (after ${formatDuration(to - from)})`;
+      : `returned at ${formatNanoseconds(to - historyStartTime)} (after ${formatNanoseconds(to - from)})`;
   parts.push(returned || "no response");
   if (outcome === "unknown") parts.push("outcome unknown");
   if (outcome === "fail") parts.push("failed: no effect");
@@ -58,7 +49,7 @@ export function describeBar(bar: OperationBar): string {
   else if (bar.window) parts.push("in the window");
   if (at !== undefined) {
     parts.push(
-      `takes effect at ${formatDuration(at - historyStartTime)} in the order that was found`,
+      `takes effect at ${formatNanoseconds(at - historyStartTime)} in the order that was found`,
     );
   }
   return parts.join(" · ");

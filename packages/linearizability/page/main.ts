@@ -1,4 +1,5 @@
 /** Script of the HTML history report: zooming, scrolling and selection of an operation. */
+import { formatNanoseconds } from "@raftarium/bytes";
 import type { OperationBar } from "../src/report/report-data.ts";
 import {
   bars,
@@ -13,7 +14,6 @@ import {
   laneOf,
   barsByClient,
   historyStartTime,
-  formatDuration,
   describeBar,
 } from "./history.ts";
 import { COLORS, GUTTER_WIDTH, ROW_HEIGHT, TOP_MARGIN, paintTimeline } from "./paint.ts";
@@ -190,7 +190,7 @@ elementById("jump").addEventListener("click", () => {
   stage.focus();
 });
 for (const cell of document.querySelectorAll<HTMLElement>("[data-time]")) {
-  cell.textContent = formatDuration(Number(cell.dataset["time"]) - historyStartTime);
+  cell.textContent = formatNanoseconds(Number(cell.dataset["time"]) - historyStartTime);
 }
 for (const button of document.querySelectorAll<HTMLElement>("[data-bar]")) {
   button.setAttribute("aria-label", `Show the operation of line ${button.textContent}`);
@@ -224,8 +224,15 @@ elementById("all").addEventListener("toggle", () => {
   };
   add("th", "client", "call", "return", "outcome", "operation");
   for (const { c, from, to, outcome, text } of barsByCall) {
-    const returned = to === null ? "" : formatDuration(to - historyStartTime);
-    add("td", String(clients[c]), formatDuration(from - historyStartTime), returned, outcome, text);
+    const returned = to === null ? "" : formatNanoseconds(to - historyStartTime);
+    add(
+      "td",
+      String(clients[c]),
+      formatNanoseconds(from - historyStartTime),
+      returned,
+      outcome,
+      text,
+    );
   }
   elementById("table").append(table);
 });

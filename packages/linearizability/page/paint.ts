@@ -2,6 +2,7 @@
  * Draws the operation bars. The canvas covers only the viewport, so that scrolling stays fast with
  * tens of thousands of operations.
  */
+import { formatNanoseconds } from "@raftarium/bytes";
 import type { OperationBar } from "../src/report/report-data.ts";
 import {
   clientOfLane,
@@ -14,7 +15,6 @@ import {
   laneOf,
   barsByClient,
   historyStartTime,
-  formatDuration,
 } from "./history.ts";
 
 /** Layout in pixels: the left margin, the top margin, the lane height and the bar height. */
@@ -93,7 +93,7 @@ class Painter {
     if (impossibleBar !== undefined) this.#paintBar(impossibleBar);
     this.#fill(ground, 0, 0, width, TOP_MARGIN - 12);
     for (const time of this.#gridTimes()) {
-      this.#write(formatDuration(time - historyStartTime), this.#x(time) + 3, 18, muted, CODE);
+      this.#write(formatNanoseconds(time - historyStartTime), this.#x(time) + 3, 18, muted, CODE);
     }
     this.#fill(ground, 0, 0, GUTTER_WIDTH - 4, height);
     this.#context.textAlign = "right";

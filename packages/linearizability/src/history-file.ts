@@ -17,7 +17,7 @@
  *     {"note":"keys left out, because others wrote them: x"}
  *     {"doubt":"two writes may be missing"}
  */
-import { JsonError, linesOf, parseJson } from "@raftarium/bytes";
+import { agree, JsonError, linesOf, parseJson } from "@raftarium/bytes";
 import type { Action, FaultBand, KeyValue, Operation, Outcome, Value } from "./history.ts";
 import { createTimeMapping } from "./history-times.ts";
 
@@ -146,7 +146,7 @@ function faultOf(fields: LineFields): ParsedFault {
 
 function formatNodes(nodes: readonly number[]): string {
   if (nodes.length === 0) return "";
-  return `(${nodes.length === 1 ? "node" : "nodes"} ${nodes.join(", ")})`;
+  return `(${agree(nodes.length, "node")} ${nodes.join(", ")})`;
 }
 
 function operationOf(fields: LineFields, line: number): ParsedLine {

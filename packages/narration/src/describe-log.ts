@@ -1,4 +1,5 @@
 /** Describes observations about log entries, snapshots, reads and membership. */
+import { pluralize } from "@raftarium/bytes";
 import {
   committedIndex,
   voterSetsAt,
@@ -179,7 +180,7 @@ export const logDescribers: ObservationDescribers = {
       ? ": it is the only voter"
       : by === 0
         ? " by its leader lease, which relies on clocks"
-        : ` with ${by} ${by === 1 ? "follower" : "followers"} (ReadIndex)`;
+        : ` with ${pluralize(by, "follower")} (ReadIndex)`;
     const isUnconfirmed = by === 0 && !isAlone && !isLeaseRead(body, node);
     const words = (count: number) => {
       const reads = count === 1 ? "a linearizable read" : `${count} linearizable reads`;

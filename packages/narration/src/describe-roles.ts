@@ -1,4 +1,5 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
+import { agree } from "@raftarium/bytes";
 import { EDITED, isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
 import { traceOnlyEvent, feedEvent, sharedEvent } from "./feed-event.ts";
@@ -74,7 +75,7 @@ function describeVictory(change: Change): FeedEvent {
   if (why?.kind !== "won") {
     return feedEvent(nodeId, richText`leads ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
-  const votes = why.votes.length === 1 ? "the vote" : "the votes";
+  const votes = agree(why.votes.length, "the vote");
   const voters = votersText(why.votes, nodeId);
   return feedEvent(nodeId, richText`won ${strongTerm(term)} with ${votes} of ${voters}`);
 }

@@ -19,7 +19,6 @@ import type { NodeId } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { formatDiagnosis } from "./format-diagnosis.ts";
 import { headlineOf, nodeLabel, formatNodeStatus, clusterSummaryOf, speedText } from "./index.ts";
-import { formatDuration } from "./format.ts";
 
 type Given = Partial<NodeView & Pick<ClusterNode, "health" | "cause">>;
 
@@ -275,10 +274,4 @@ test.each([
   [0.7, "0.7×"],
 ])("speed %d is formatted as %s", (speed, text) => {
   expect(speedText(speed)).toBe(text);
-});
-
-test("the precision of a formatted duration depends on its magnitude", () => {
-  expect([0.42, 5, 41.3, 410, 999.7, 12_345].map(formatDuration).join(", ")).toBe(
-    "0.4 ms, 5 ms, 41 ms, 410 ms, 1.0 s, 12.3 s",
-  );
 });

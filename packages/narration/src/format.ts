@@ -1,4 +1,5 @@
 /** Formats node status labels and other phrases that several views share. */
+import { agree, formatDuration, pluralize } from "@raftarium/bytes";
 import {
   activeHostFaults,
   hasObservedTerm,
@@ -127,11 +128,7 @@ export function speedText(speed: number): string {
   return `${Number(speed.toPrecision(2))}×`;
 }
 
-/** Formats a duration, such as "0.4 ms", "410 ms" or "12.3 s". */
-export function formatDuration(ms: number): string {
-  const rounded = Number(ms.toFixed(ms < 10 ? 1 : 0));
-  return rounded < 1000 ? `${rounded} ms` : `${(ms / 1000).toFixed(1)} s`;
-}
+export { formatDuration };
 
 /** Formats how long a viewer waits for some cluster time, as " (3.1 s at 0.05×)", in slow motion. */
 export function formatWait(clusterMs: number, speed = 1): string {
@@ -153,7 +150,7 @@ export function capitalized(text: string): string {
 
 /** Formats a list of nodes, such as "node 3" or "nodes 1, 2 and 3". */
 export function formatNodes(nodeIds: readonly NodeId[]): string {
-  return `${nodeIds.length === 1 ? "node" : "nodes"} ${formatList(nodeIds)}`;
+  return `${agree(nodeIds.length, "node")} ${formatList(nodeIds)}`;
 }
 
 /** Formats nodes as the subject of a sentence, in ascending order, such as "Nodes 1 and 3". */
@@ -162,11 +159,11 @@ export function formatSubject(nodeIds: readonly NodeId[]): string {
 }
 
 export function formatEntryCount(count: number): string {
-  return count === 1 ? "1 entry" : `${count} entries`;
+  return pluralize(count, "entry", "entries");
 }
 
 function formatCounted(noun: string, nodeIds: readonly NodeId[]): string {
-  return `${noun}${nodeIds.length === 1 ? "" : "s"} ${nodeIds.join(", ")}`;
+  return `${agree(nodeIds.length, noun)} ${nodeIds.join(", ")}`;
 }
 
 /**

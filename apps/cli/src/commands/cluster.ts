@@ -1,5 +1,6 @@
 /** Defines the `status`, `move-leader` and `member` commands. */
 import { setTimeout } from "node:timers/promises";
+import { formatSize } from "@raftarium/bytes";
 import { formatCallFailure } from "@raftarium/client";
 import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
 import type { Member, MemberAddResponse } from "@raftarium/protocol/etcd";
@@ -9,7 +10,7 @@ import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
 import type { RunCommand, CommandContext } from "../context.ts";
-import { parseNodeIds, parseInteger, formatSize, formatTableLines } from "../text.ts";
+import { parseNodeIds, parseInteger, formatTableLines } from "../text.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 /** The default timeout of `status` is short, because one paused node delays the whole table. */

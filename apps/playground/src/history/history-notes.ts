@@ -1,4 +1,5 @@
 /** Formats the remarks that say which operations the linearizability verdict does not cover. */
+import { pluralize } from "@raftarium/bytes";
 import type { Value } from "@raftarium/linearizability";
 import type { ClientHistory, UncheckedRequestKind } from "./client-history.ts";
 import type { StaleRead } from "./stale-reads.ts";
@@ -26,7 +27,7 @@ export function historyCoverageNotes(clients: ClientHistory): readonly string[] 
   const excludedKeys = clients.excludedKeys();
   const unchecked = [...clients.unchecked()].map(([kind, count]) => {
     const [one, many] = UNCHECKED_LABELS[kind];
-    return `${count} ${count === 1 ? one : many}`;
+    return pluralize(count, one, many);
   });
   const notes: string[] = [];
   if (excludedKeys.length > 0) {

@@ -1,4 +1,5 @@
 /** Remembers in this browser which challenges are solved, and with how few actions. */
+import { pluralize } from "@raftarium/bytes";
 import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 
 const keyOf = (name: string): string => `raftarium.challenge.${name}`;
@@ -14,5 +15,5 @@ export function recordSolved(name: string, count: number): void {
 }
 
 export function formatActionCount(count: number): string {
-  return count === 1 ? "1 action" : `${count} actions`;
+  return pluralize(count, "action");
 }

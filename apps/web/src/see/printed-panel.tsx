@@ -2,6 +2,7 @@
  * Lists the lines that the program printed, either around the displayed moment or filtered by a
  * search.
  */
+import { pluralize } from "@raftarium/bytes";
 import { useMemo, useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { nodeName } from "../state/node-names.ts";
@@ -50,7 +51,7 @@ export function PrintedLinesPanel({ opened }: { readonly opened: RunDetails }) {
           }}
         />
         <span className="muted">
-          {found.length === 1 ? "1 line" : `${found.length} lines`}
+          {pluralize(found.length, "line")}
           {opened.isTruncated ? "; later ones are not kept" : ""}
         </span>
       </p>

@@ -1,12 +1,6 @@
 /** Tests for the display formats of times, sizes and ranges. */
 import { expect, test } from "vitest";
-import {
-  formatAge,
-  formatBytes,
-  formatClock,
-  formatIndexRange,
-  formatFsyncLatency,
-} from "./format.ts";
+import { formatAge, formatClock, formatIndexRange, formatFsyncLatency } from "./format.ts";
 
 test("elapsed time is formatted as minutes, seconds and tenths, and is never negative", () => {
   expect(formatClock(0)).toBe("00:00.0");
@@ -25,17 +19,6 @@ test("an age is rounded to seconds, minutes or hours", () => {
     "99 s",
     "3 min",
     "2 h",
-  ]);
-});
-
-test("byte sizes are formatted in decimal units", () => {
-  expect([0, 999, 1_200, 41_000, 34_603_008, 5e12].map(formatBytes)).toEqual([
-    "0 B",
-    "999 B",
-    "1.2 kB",
-    "41 kB",
-    "35 MB",
-    "5 TB",
   ]);
 });
 

@@ -1,4 +1,5 @@
 /** Formats times, durations, sizes and ranges for display. */
+import { agree } from "@raftarium/bytes";
 
 /** Formats the part of a clock before its seconds, such as "01", or "8:03" after the first hour. */
 export function formatClockMinutes(minutes: number): string {
@@ -22,22 +23,9 @@ export function formatAge(us: number): string {
   return `${Math.round(seconds / 3600)} h`;
 }
 
-/** Formats a size in decimal units, such as "41 kB" or "1.2 MB". */
-export function formatBytes(bytes: number): string {
-  const units = ["B", "kB", "MB", "GB", "TB"];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1000 && unit < units.length - 1) {
-    value /= 1000;
-    unit += 1;
-  }
-  const shown = unit === 0 || value >= 10 ? Math.round(value) : Math.round(value * 10) / 10;
-  return `${shown} ${units[unit]}`;
-}
-
 /** Formats a size without rounding, such as "1,024 bytes". */
 export function formatExactBytes(bytes: number): string {
-  return `${bytes.toLocaleString("en")} ${bytes === 1 ? "byte" : "bytes"}`;
+  return `${bytes.toLocaleString("en")} ${agree(bytes, "byte")}`;
 }
 
 /** Formats an fsync latency, such as "0.6 ms" or "12 ms". */

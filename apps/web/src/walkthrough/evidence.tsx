@@ -1,4 +1,5 @@
 /** Shows why a step happened: its rule, the values that were compared, and the code that ran. */
+import { agree } from "@raftarium/bytes";
 import { INVARIANTS, type Invariant } from "@raftarium/checker";
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
@@ -22,7 +23,7 @@ function relationOf({ left: { value: a }, right: { value: b }, isUnordered }: Co
 }
 
 function OperandName({ name, nodeIds, isCount }: Operand) {
-  const nodes = `${isCount ? "" : "at "}node${nodeIds.length === 1 ? "" : "s"} ${nodeIds.join(", ")}`;
+  const nodes = `${isCount ? "" : "at "}${agree(nodeIds.length, "node")} ${nodeIds.join(", ")}`;
   return (
     <td>
       <GlossaryText isTabStop={false}>{name}</GlossaryText>{" "}

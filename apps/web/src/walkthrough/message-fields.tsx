@@ -1,4 +1,5 @@
 /** Names the messages of a step, with their fields as Figure 2 of the paper calls them. */
+import { agree } from "@raftarium/bytes";
 import type { StepMessage } from "@raftarium/lessons/walkthrough";
 import { formatNodes, messageName } from "@raftarium/narration";
 import { Glyph } from "../stage/glyphs.tsx";
@@ -25,7 +26,7 @@ export function MessageFields({ messages, replyCount }: MessageFieldsProps) {
         <Glyph kind={last.kind} reply={last.reply} entries={last.entryCount} />{" "}
         <b translate="no">{name}</b> from {nodes("source")} to {nodes("target")}
         {replyCount === 0 ? null : (
-          <span className="wide-only">, and the {replyCount === 1 ? "reply" : "replies"}</span>
+          <span className="wide-only">, and the {agree(replyCount, "reply", "replies")}</span>
         )}
       </span>{" "}
       <code translate="no">

@@ -1,4 +1,5 @@
 /** Explains violations in which a committed entry is missing from a log or differs in it. */
+import { pluralize } from "@raftarium/bytes";
 import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalized, plainTerm, richText } from "@raftarium/narration";
@@ -176,7 +177,7 @@ export function explainCommittedEntryConflict(
     const payload =
       entryCount === 0
         ? "no entries"
-        : `${entryCount} ${entryCount === 1 ? "entry" : "entries"} after index ${prevLogIndex}`;
+        : `${pluralize(entryCount, "entry", "entries")} after index ${prevLogIndex}`;
     const words = richText`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${payload}, with leaderCommit ${leaderCommit}.`;
     lastSteps.push({ atUs: last.atUs, nodeId: last.sourceId, words, messageId: last.messageId });
   }

@@ -10,7 +10,7 @@ import { Period } from "./period.ts";
 import type { ProgressRecorder, StateRecord } from "./recorder.ts";
 import { missingApplies, stalledReplication, unreadApplies } from "./replication.ts";
 import { heldLocks, ignoredTerms, silentNodes } from "./responses.ts";
-import { formatDuration, type Stall } from "./stall.ts";
+import { formatMicroseconds, type Stall } from "./stall.ts";
 
 export interface RunEnd {
   readonly nodeCount: number;
@@ -88,7 +88,7 @@ export function analyzeProgress(
     messages.length > 0 &&
     toUs === end.lastUs
   ) {
-    const sentence = `All nodes fell silent about ${formatDuration(end.silentUs)} before the test timed out. Go's stacks show where they wait.`;
+    const sentence = `All nodes fell silent about ${formatMicroseconds(end.silentUs)} before the test timed out. Go's stacks show where they wait.`;
     return { name: "deadlock", sentence, evidence: messages.slice(-running.length) };
   }
   for (const stall of brokenLinks(period)) {
@@ -107,7 +107,7 @@ export function analyzeProgress(
       : `${naming.nodes(connected.map(({ nodeId }) => nodeId))} were connected, and ${led}`;
   const load = period.isSteady(fromUs, toUs)
     ? ""
-    : ` The host delayed the test for ${formatDuration(toUs - fromUs - period.promptUs(fromUs, toUs))} of the last ${formatDuration(toUs - fromUs)}, so run it again with less load.`;
+    : ` The host delayed the test for ${formatMicroseconds(toUs - fromUs - period.promptUs(fromUs, toUs))} of the last ${formatMicroseconds(toUs - fromUs)}, so run it again with less load.`;
   const wait = leader === undefined ? "" : describeWait(period, leader, end);
   return { ending: `At the end, ${state}.${wait}${load}`, isLeaderWaiting: wait !== "" };
 }

@@ -2,7 +2,7 @@
 import { isUpToDate } from "../explain/timeline.ts";
 import { REPEATS, isReplication, type Period } from "./period.ts";
 import type { MessageRecord, StateRecord } from "./recorder.ts";
-import { formatDuration, type Stall } from "./stall.ts";
+import { formatMicroseconds, type Stall } from "./stall.ts";
 
 /** The first state of a node in a role and a term. */
 export interface Tenure extends StateRecord {
@@ -63,7 +63,7 @@ export function* failedElections(period: Period): Generator<Stall> {
   );
   if (hasty.length >= Math.max(SPLITS_MIN, attempts.length / 2)) {
     const { nodeId, atUs, untilUs } = hasty.at(-1)!;
-    const sentence = `${naming.Node(nodeId)} starts its next election after only ${formatDuration(untilUs - atUs)}. At least ${hasty.length} elections were abandoned as quickly, and none was won.`;
+    const sentence = `${naming.Node(nodeId)} starts its next election after only ${formatMicroseconds(untilUs - atUs)}. At least ${hasty.length} elections were abandoned as quickly, and none was won.`;
     yield { name: "runaway term", sentence, evidence: hasty.slice(-REPEATS) };
   }
   yield* splitVotes(period, votes);
@@ -139,7 +139,7 @@ function* missingRequests(
   if (lostUs < graceUs || partial.length < long.length / 2) return;
   if (!period.isOverdue(partial[0]!.attempt.atUs, REPEATS)) return;
   const { attempt, own, unasked } = partial.at(-1)!;
-  const sentence = `${naming.Node(attempt.nodeId)} was a candidate in term ${attempt.term} for ${formatDuration(attempt.untilUs - attempt.atUs)}, but sent ${naming.nodes(unasked)} no RequestVote for that term.`;
+  const sentence = `${naming.Node(attempt.nodeId)} was a candidate in term ${attempt.term} for ${formatMicroseconds(attempt.untilUs - attempt.atUs)}, but sent ${naming.nodes(unasked)} no RequestVote for that term.`;
   yield { name: "missing vote requests", sentence, evidence: [attempt, ...own.slice(-REPEATS)] };
 }
 
@@ -207,7 +207,7 @@ function* missingTimeouts(period: Period, ledUs: number): Generator<Stall> {
   const attempt = tenures(period, "candidate").findLast(({ nodeId }) => idleIds.includes(nodeId));
   const sinceUs = Math.max(ledUs, reset?.atUs ?? 0, attempt?.atUs ?? 0);
   if (idle.length === 0 || !period.isOverdue(sinceUs, REPEATS)) return;
-  const sentence = `For the last ${formatDuration(period.toUs - sinceUs)}, ${naming.nodes(idleIds)} heard from no leader and could have won an election, but did not start one.`;
+  const sentence = `For the last ${formatMicroseconds(period.toUs - sinceUs)}, ${naming.nodes(idleIds)} heard from no leader and could have won an election, but did not start one.`;
   // The line of a reply says nothing about the timer, which a change of role or term should start.
   const replies = own.slice(-REPEATS).map((each) => ({ ...each, source: null }));
   const changes = idle.map(({ nodeId, role, term }) =>

@@ -1,7 +1,7 @@
 /** The link that keeps a leader in place: its heartbeats hold off the election timers. */
 import { shortTimeoutUs, tenures, type Tenure } from "./elections.ts";
 import { REPEATS, isReplication, type Period } from "./period.ts";
-import { formatDuration, type Stall } from "./stall.ts";
+import { formatMicroseconds, type Stall } from "./stall.ts";
 
 /** Reports the reason for which most leaders of the period were deposed, if that is a mistake. */
 export function* deposedLeaders(period: Period): Generator<Stall> {
@@ -44,7 +44,7 @@ function whyDeposed(period: Period, leader: Tenure, attempts: readonly Tenure[])
   const isRegular =
     gapUs < graceUs / 4 && period.runningUs(rival.atUs - graceUs / 4, rival.atUs) > graceUs / 5;
   if (rival.atUs - heardUs < shortTimeoutUs(period) && isRegular) {
-    const sentence = `${naming.Node(rival.nodeId)} starts an election ${formatDuration(rival.atUs - heardUs)} after it heard from ${naming.node(nodeId)}, the leader of term ${term}.`;
+    const sentence = `${naming.Node(rival.nodeId)} starts an election ${formatMicroseconds(rival.atUs - heardUs)} after it heard from ${naming.node(nodeId)}, the leader of term ${term}.`;
     return { name: "needless election", sentence, evidence: [...sent.slice(-REPEATS), rival] };
   }
   const last = sent.at(-1) ?? leader;
@@ -59,6 +59,6 @@ function whyDeposed(period: Period, leader: Tenure, attempts: readonly Tenure[])
     const sentence = `${naming.Node(nodeId)} has compacted the entries that ${naming.node(rival.nodeId)} needs, but sends no snapshot, so that node starts an election.`;
     return { name: "left behind", sentence, evidence: [rival, last] };
   }
-  const sentence = `${naming.Node(nodeId)} leads term ${term}, but sends ${naming.node(rival.nodeId)} nothing for ${formatDuration(rival.atUs - last.atUs)}, so that node starts an election.`;
+  const sentence = `${naming.Node(nodeId)} leads term ${term}, but sends ${naming.node(rival.nodeId)} nothing for ${formatMicroseconds(rival.atUs - last.atUs)}, so that node starts an election.`;
   return { name: "silent leader", sentence, evidence: [rival, last] };
 }

@@ -1,9 +1,10 @@
 /** The links under a stable leader: matching logs, replicas, the commit, and the apply. */
+import { pluralize } from "@raftarium/bytes";
 import { capitalized } from "@raftarium/narration";
 import type { LogEnd } from "../printed-log.ts";
 import { REPEATS, isReplication, trailing, type Period } from "./period.ts";
 import type { MessageRecord, StateRecord } from "./recorder.ts";
-import { formatDuration, type Stall } from "./stall.ts";
+import { formatMicroseconds, type Stall } from "./stall.ts";
 
 type Replies = readonly MessageRecord[];
 
@@ -142,7 +143,7 @@ function* stuckSearch(period: Period, rejections: Replies): Generator<Stall> {
         each.ownPrevTerm === lows[at]!.ownPrevTerm && probeOf(lows[at]!) - probeOf(each) <= REPEATS,
     );
   if (slow.length < Math.max(DECREMENTS_MIN, lows.length / 2) || !period.persists(lows)) return;
-  const sentence = `${from} lowers its nextIndex for ${to} entry by entry, from ${probeOf(lows[0]!) + 1} to ${probeOf(lowest) + 1} in ${formatDuration(lowest.atUs - atUs)}, and the logs still do not match.`;
+  const sentence = `${from} lowers its nextIndex for ${to} entry by entry, from ${probeOf(lows[0]!) + 1} to ${probeOf(lowest) + 1} in ${formatMicroseconds(lowest.atUs - atUs)}, and the logs still do not match.`;
   const evidence = period
     .exchanges(lows.slice(-2 * REPEATS))
     .filter(({ summary }) => !summary.reply);
@@ -207,11 +208,11 @@ export function* unreadApplies(period: Period): Generator<Stall> {
     const { backlog, applied } = period.recorder.nodes.get(nodeId)!;
     if (backlog === null || !period.isOverdue(backlog.sinceUs)) continue;
     const { queuedCount, sinceUs } = backlog;
-    const duration = formatDuration(period.toUs - sinceUs);
+    const duration = formatMicroseconds(period.toUs - sinceUs);
     const problem =
       queuedCount === 0
         ? `has applied ${formatLastApplied(applied.index)} for ${duration}. Raft waits to send`
-        : `has applied nothing for ${duration}. Raft has put ${queuedCount} ${queuedCount === 1 ? "message" : "messages"} into the buffer of applyCh`;
+        : `has applied nothing for ${duration}. Raft has put ${pluralize(queuedCount, "message")} into the buffer of applyCh`;
     const sentence = `${period.naming.Node(nodeId)} has committed index ${commitIndex}, but ${problem}, but your service does not receive.`;
     const latest = period.since(nodeId, (state) => state.commitIndex === commitIndex);
     // The line that changed the commit index is not at fault.
@@ -238,7 +239,7 @@ export function* missingApplies(period: Period): Generator<Stall> {
     const latest = period.since(nodeId, (state) => state.commitIndex === commitIndex)!;
     if (!period.isOverdue(Math.max(sinceUs, latest.atUs))) continue;
     const last = formatLastApplied(applied.index);
-    const sentence = `${period.naming.Node(nodeId)} has committed index ${commitIndex}, but has applied ${last} for ${formatDuration(period.toUs - sinceUs)}.`;
+    const sentence = `${period.naming.Node(nodeId)} has committed index ${commitIndex}, but has applied ${last} for ${formatMicroseconds(period.toUs - sinceUs)}.`;
     yield { name: "missing apply", sentence, evidence: [committed, latest] };
   }
 }

@@ -3,7 +3,7 @@ import { isJsonObject } from "../events.ts";
 import { nodeNameOf } from "../fields.ts";
 import { REPEATS, overlapUs, type Period } from "./period.ts";
 import type { LockHold, MessageRecord } from "./recorder.ts";
-import { formatDuration, type Stall } from "./stall.ts";
+import { formatMicroseconds, type Stall } from "./stall.ts";
 
 /** The states in which the holder of a lock waits, as Go or the tracer names them. */
 const WAITS = new Map([
@@ -51,7 +51,7 @@ export function* heldLocks(period: Period): Generator<Stall> {
   const [first, ...others] = stuck.toSorted((a, b) => a.hold.fromUs - b.hold.fromUs);
   if (first === undefined) return;
   const { node, hold, isDeadlock } = first;
-  const duration = formatDuration(Math.min(hold.toUs, toUs) - hold.fromUs);
+  const duration = formatMicroseconds(Math.min(hold.toUs, toUs) - hold.fromUs);
   const time = hold.toUs >= toUs ? `for the last ${duration}` : `for ${duration} at a time`;
   const otherIds = others.map((other) => other.node.nodeId).toSorted((a, b) => a - b);
   const also = others.length === 0 ? "" : ` The lock is also stuck on ${naming.nodes(otherIds)}.`;
@@ -78,7 +78,7 @@ export function* silentNodes(period: Period, which: "received" | "was sent"): Ge
     const isIdle = role === "follower" && period.isOverdue(activeUs, REPEATS);
     const requests = which === "was sent" && isIdle && !recorder.isTraced ? sent : got;
     if (!period.persists(requests) || !period.isOverdue(requests[0]!.atUs, REPEATS)) continue;
-    const sentence = `${naming.Node(nodeId)} has answered none of the ${requests.length} requests that it ${which} in the last ${formatDuration(period.toUs - requests[0]!.atUs)}.`;
+    const sentence = `${naming.Node(nodeId)} has answered none of the ${requests.length} requests that it ${which} in the last ${formatMicroseconds(period.toUs - requests[0]!.atUs)}.`;
     yield { name: "silent node", sentence, evidence: [...requests.slice(0, REPEATS), last] };
   }
 }

@@ -1,4 +1,5 @@
 /** Turns a broken link of the chain of progress into a finding, with its evidence as steps. */
+import { formatDuration } from "@raftarium/bytes";
 import { richText } from "@raftarium/narration";
 import { LIKELY_CAUSES } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
@@ -66,11 +67,7 @@ const PROBLEMS: Readonly<Record<LivenessProblem, readonly [Link, string]>> = {
   ],
 };
 
-/** Formats a duration: "12 ms", or "1.5 s". */
-export function formatDuration(us: number): string {
-  if (us < 1000) return "less than 1 ms";
-  return us < 1_000_000 ? `${Math.round(us / 1000)} ms` : `${(us / 1_000_000).toFixed(1)} s`;
-}
+export const formatMicroseconds = (us: number): string => formatDuration(us / 1000);
 
 /** Returns the description of a message, and its short label in the timeline. */
 function describeMessage({ rpc, summary }: MessageRecord): readonly [string, string] {

@@ -1,4 +1,5 @@
 /** Marks each node's part in an election: a candidate's votes, and a voter's decision. */
+import { pluralize } from "@raftarium/bytes";
 import {
   formatList,
   isCampaigning,
@@ -15,7 +16,7 @@ type NodeNamer = (nodeId: NodeId) => string;
 function candidateMark(view: ClusterView, node: ClusterNode): Mark {
   const tally = tallyOf(view, node, node.votesGranted);
   const { has, needed, half } = tally;
-  const votes = `${has} ${node.role === "candidate" ? "vote" : "PreVote"}${has === 1 ? "" : "s"}`;
+  const votes = pluralize(has, node.role === "candidate" ? "vote" : "PreVote");
   return { wordings: [`${votes}${half && ` of ${half} voters`}, needs ${needed}`, votes], tally };
 }
 

@@ -1,4 +1,5 @@
 /** Marks a get from the page: the leader's tally while it waits, and then the value that it read. */
+import { pluralize } from "@raftarium/bytes";
 import {
   isLeaseRead,
   nodeById,
@@ -70,7 +71,7 @@ function markWait(view: ClusterView, node: ClusterNode, read: FollowedRead): Mar
   const tally = tallyOf(view, node, confirmers);
   const { has, needed, half } = tally;
   const noun = half === "" ? "node" : `${half} voter`;
-  const confirmed = `read confirmed by ${has} ${noun}${has === 1 ? "" : "s"}`;
+  const confirmed = `read confirmed by ${pluralize(has, noun)}`;
   if (has >= needed) return { wordings: [confirmed, "read confirmed", "confirmed"], tally };
   const needs = `needs ${needed}`;
   return {

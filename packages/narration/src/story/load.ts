@@ -1,4 +1,5 @@
 /** Counts other clients' requests in one line while there are too many to list. */
+import { pluralize } from "@raftarium/bytes";
 import {
   MEMBERSHIP_REQUEST_PREFIX,
   isFromWebUi,
@@ -76,7 +77,7 @@ export class LoadLines {
     burst.toUs = toUs;
     if (burst.count < COUNTED_MIN && !this.#isLoadOn && burst.countedSinceUs > timeUs) return null;
     burst.countedSinceUs = Math.min(burst.countedSinceUs, timeUs);
-    const title = richText`${strong(burst.count === 1 ? "1 request" : `${burst.count} requests`)} from other clients`;
+    const title = richText`${strong(pluralize(burst.count, "request"))} from other clients`;
     return { id: `load ${burst.fromUs}`, topic: "load", atUs: toUs, title, steps: [] };
   }
 }

@@ -1,4 +1,5 @@
 /** Collects a run's faults and node events as the lines of a human-readable trace. */
+import { agree } from "@raftarium/bytes";
 import { createFold, type Observation } from "@raftarium/observer";
 import { describeObservation, messageText, spansToText } from "@raftarium/narration";
 
@@ -113,7 +114,7 @@ export class EventTrace {
 function formatEvent({ source, text, nodeIds }: Line): string {
   if (nodeIds.length === 0) return text;
   if (source !== SIMULATOR) return `→ ${nodeIds.join(" ")}  ${text}`;
-  return `${nodeIds.length === 1 ? "node" : "nodes"} ${nodeIds.join(", ")} ${text}`;
+  return `${agree(nodeIds.length, "node")} ${nodeIds.join(", ")} ${text}`;
 }
 
 /** Formats microseconds as seconds with six decimals, such as `12.345678`. */

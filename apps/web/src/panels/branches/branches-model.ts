@@ -1,5 +1,5 @@
 /** Computes where two simulation branches diverge, and formats their differences. */
-import { sanitizeForDisplay } from "@raftarium/bytes";
+import { agree, sanitizeForDisplay } from "@raftarium/bytes";
 import type { ViewDifference } from "@raftarium/observer";
 import { formatNodes, formatValueLabel } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
@@ -35,7 +35,7 @@ export function formatDifference(difference: ViewDifference): Row {
     }
     case "log": {
       const { nodeIds, index } = difference;
-      const logs = `${nodeIds.length === 1 ? "Log" : "Logs"} of ${formatNodes(nodeIds)}`;
+      const logs = `${agree(nodeIds.length, "Log")} of ${formatNodes(nodeIds)}`;
       const label = `${logs}, from index ${index}`;
       return [label, formatEntry(difference.here), formatEntry(difference.there)];
     }
