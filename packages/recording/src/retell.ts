@@ -44,11 +44,11 @@ export async function retell(
     const requests = packed?.summary.story?.requests;
     // A line may begin in the chunk before its own, or end in the one after it.
     if ([all[at - 1], all[at], all[at + 1]].every(isQuiet) && !story.isUnfinished(view)) {
-      story.skip(requests);
+      story.passOver(requests);
       continue;
     }
     view = takeChunk(story, chunk ?? (await decompressChunk(packed!)));
-    if (packed?.summary.thinnedTimes !== undefined) story.skip(requests);
+    if (packed?.summary.thinnedTimes !== undefined) story.passOver(requests);
     if (at === all.length - 1) return onComplete(story);
     await pause();
   }

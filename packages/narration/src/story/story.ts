@@ -106,7 +106,7 @@ export class Story {
   }
 
   /** Passes over a period whose requests and log entries are not taken. */
-  skip(requests: readonly RequestCount[] = []): void {
+  passOver(requests: readonly RequestCount[] = []): void {
     this.#catchUps.abandon();
     for (const count of requests) {
       const line = this.#load.takeCount(count);
