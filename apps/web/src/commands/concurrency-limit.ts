@@ -4,27 +4,10 @@
  * at most three, so that commands that repair the cluster always get a connection.
  */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { createStore } from "../base/store.ts";
+import { NOT_SENT, listAsQueued } from "./queued-requests.ts";
 
 const BLOCKING_CALLS_MAX = 3;
 const NEVER = new AbortController().signal;
-/** Even a free lock takes a moment to acquire. */
-const QUEUED_AFTER_MS = 200;
-
-/** The ids of this tab's requests that wait for the concurrency limit. */
-export const queuedRequestIds = createStore<readonly string[]>([]);
-
-/** Lists a request as queued until `waiting` aborts. */
-function listAsQueued(requestId: string, waiting: AbortSignal): void {
-  const { get, set } = queuedRequestIds;
-  const timer = setTimeout(() => waiting.aborted || set([...get(), requestId]), QUEUED_AFTER_MS);
-  waiting.addEventListener("abort", () => {
-    clearTimeout(timer);
-    if (get().includes(requestId)) set(get().filter((id) => id !== requestId));
-  });
-}
-
-export const NOT_SENT = "it was not sent: other requests of this browser wait for the cluster, too";
 
 /**
  * Runs `call` once the concurrency limit, which all tabs share, allows it. If `signal` aborts

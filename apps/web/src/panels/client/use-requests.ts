@@ -4,7 +4,7 @@ import type { ClientRequest } from "@raftarium/faults";
 import { WEB_UI_REQUESTS_KEPT, nodeById, isDueForResend } from "@raftarium/observer";
 import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, responseOfError, type ClusterCommands } from "../../commands/types.ts";
-import { NOT_SENT } from "../../commands/concurrency-limit.ts";
+import { NOT_SENT } from "../../commands/queued-requests.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import {
   useCommands,
