@@ -61,3 +61,11 @@ export function createLoadMeter(requestsPerSecond: number, startUs: number): Loa
     },
   };
 }
+
+/** The number of keys that the load overwrites, small enough for the web UI to show them all. */
+export const LOAD_KEY_COUNT = 20;
+
+/** Returns the key of the load's put with this sequence number. */
+export function loadKey(number: number): string {
+  return `load-${number % LOAD_KEY_COUNT}`;
+}

@@ -12,6 +12,7 @@ import {
   isKnownViolation,
   linksByKey,
   setsOnlyElections,
+  timingOf,
   siteOf,
   sitesOf,
   type BodyOf,
@@ -152,7 +153,7 @@ export const clusterDescribers: ObservationDescribers = {
     const { preVote = true, checkQuorum = true, entriesPerAppendMax } = timing;
     const missing = [preVote ? [] : "PreVote", checkQuorum ? [] : "CheckQuorum"].flat();
     const without = `without ${missing.join(" and ")}`;
-    if (setsOnlyElections(timing, view.timing)) {
+    if (setsOnlyElections(timing, timingOf(view))) {
       const rules = missing.length === 0 ? "with PreVote and CheckQuorum" : without;
       const paper = preVote || checkQuorum ? "" : ", as in the paper";
       return feedEvent(null, richText`${strong("Elections now run")} ${rules}${paper}`);

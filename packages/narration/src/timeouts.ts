@@ -3,9 +3,9 @@
  * each verdict against failovers.
  */
 import {
-  DEFAULT_TIMING,
   baseLatencyMs,
   canRoundTrip,
+  configuredTimingOf,
   electionRulesOf,
   hasSameTimeouts,
   isAttached,
@@ -13,6 +13,7 @@ import {
   isSimulated,
   leaderOf,
   linkKey,
+  timingOf,
   votersOf,
   type ClusterNode,
   type ClusterView,
@@ -22,10 +23,7 @@ import { formatDuration } from "./format.ts";
 import { sentences } from "./story/line.ts";
 
 /** Returns the timeouts that the nodes use for `chosen`. Simulated ones wait for two heartbeats. */
-export function resolveTiming(
-  view: ClusterView,
-  chosen: RaftTiming = view.timing ?? DEFAULT_TIMING,
-): RaftTiming {
+export function resolveTiming(view: ClusterView, chosen: RaftTiming = timingOf(view)): RaftTiming {
   const floorMs = isSimulated(view) ? 2 * chosen.heartbeatMs : 0;
   return {
     ...chosen,
@@ -98,9 +96,12 @@ function assessTimeouts(view: ClusterView, shortestMs: number, longestMs: number
 
 /** States the election timeout that applies, and warns if it does not suit the network. */
 export function describeTimeouts(view: ClusterView): string {
-  const [chosen, timing] = [view.timing ?? DEFAULT_TIMING, resolveTiming(view)];
-  if (view.nodes.some(isAttached) && hasSameTimeouts(chosen, DEFAULT_TIMING))
-    return "These are the defaults. Until you change one, attached nodes use their own configuration.";
+  const [chosen, timing] = [timingOf(view), resolveTiming(view)];
+  if (view.nodes.some(isAttached) && hasSameTimeouts(chosen, configuredTimingOf(view))) {
+    const source = view.nodes.find((node) => node.configuredTiming !== undefined);
+    const values = source === undefined ? "the defaults" : `the values of node ${source.nodeId}`;
+    return `These are ${values}. Until you change one, attached nodes use their own configuration.`;
+  }
   const { electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
   const range = shortestMs === longestMs ? shortestMs : `${shortestMs} to ${longestMs}`;
   return sentences(

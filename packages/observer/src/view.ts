@@ -121,6 +121,8 @@ export interface ClusterNode extends NodeView, HostFaults {
    * started.
    */
   readonly clockErrorUs?: number;
+  /** The timeouts and rules of an attached node's own configuration, if the node reports them. */
+  readonly configuredTiming?: RaftTiming;
   /**
    * The name and version of the server if it is not Raftarium, such as "etcd 3.4.23". Such servers
    * report less.
@@ -393,6 +395,11 @@ export function isExcluded(node: ClusterNode): boolean {
 /** Returns true if the playground only observes the node, and did not start it. */
 export function isAttached({ clockErrorUs }: Pick<ClusterNode, "clockErrorUs">): boolean {
   return clockErrorUs !== undefined;
+}
+
+/** Returns true for a node that is down or silent, and has never reported its state. */
+export function isUnobserved({ known, term, health }: ClusterNode): boolean {
+  return !known && term === 0 && health !== "running" && health !== "starting";
 }
 
 /** Returns true if the nodes run without a process. */

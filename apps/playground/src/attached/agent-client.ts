@@ -44,6 +44,8 @@ export interface AgentClient {
    * respond.
    */
   healthOf(nodeId: number): Promise<Health | undefined>;
+  /** Returns true if the agent runs a node with this id at the port of the node's address. */
+  runs(nodeId: number): Promise<boolean>;
 }
 
 /**
@@ -79,6 +81,11 @@ export function createAgentClient(
     });
     return createClient(PlaygroundService, transport);
   };
+  async function findNode(nodeId: number) {
+    const response = connect().getCluster({}, { timeoutMs: PROBE_MS_MAX });
+    const { nodes } = await response.catch(() => ({ nodes: [] }));
+    return nodes.find(({ id }) => id === BigInt(nodeId));
+  }
   return {
     async perform(action, nodeId) {
       const request = { nodeId: BigInt(nodeId) };
@@ -98,10 +105,12 @@ export function createAgentClient(
       }
     },
     async healthOf(nodeId) {
-      const response = connect().getCluster({}, { timeoutMs: PROBE_MS_MAX });
-      const { nodes } = await response.catch(() => ({ nodes: [] }));
-      const node = nodes.find(({ id }) => id === BigInt(nodeId));
+      const node = await findNode(nodeId);
       return node && (healths.fromWire(node.health) ?? undefined);
+    },
+    async runs(nodeId) {
+      const node = await findNode(nodeId);
+      return node !== undefined && splitAddress(node.address).port === splitAddress(address).port;
     },
   };
 }

@@ -3,13 +3,15 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
-import { leaderOf } from "@raftarium/observer";
+import { DEFAULT_TIMING, leaderOf, timingOf } from "@raftarium/observer";
 import { Auth } from "@raftarium/protocol/etcd";
 import { startCluster, startNode } from "@raftarium/server/embedded";
 import { freePorts } from "@raftarium/supervisor";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { AttachOptions } from "../base/options.ts";
 import { createAttachedRun, type ClusterRun } from "../cluster-run.ts";
+import { createLoadGenerator } from "../cluster/load.ts";
+import { createLiveSteadyWriter } from "../cluster/steady-writer.ts";
 
 const token = "a-token-that-is-long-enough";
 const POLL = { timeout: 60_000 };
@@ -70,6 +72,29 @@ test("faults stay off after the host of attach has slept, but a new fault applie
   expect(stream.view()).toMatchObject({ frozen: false, speed: 0.5 });
   expect(stream.view().links.size).toBe(0);
   expect(output()).toContain("The injected faults have expired");
+});
+
+test("load and steady writes need attach.control", async () => {
+  await using nodes = await startCluster({ nodes: 1, attach: { token } });
+  const { cluster, stream } = await attach(nodes.endpoints[0]!);
+  const setLoad = createLoadGenerator(cluster, stream, null);
+  expect(() => setLoad(10)).toThrow("attach.control");
+  setLoad(0);
+  const setSteadyWrites = createLiveSteadyWriter(cluster, stream, new AbortController().signal);
+  expect(() => setSteadyWrites(true)).toThrow("attach.control");
+});
+
+test("the nodes' own timeouts are shown, outlast other changes, and return after an undo", async () => {
+  const timing = { heartbeatMs: 200, electionTimeoutMinMs: 4000, electionTimeoutMaxMs: 5000 };
+  await using nodes = await startCluster({ nodes: 1, timing, attach: { token, control: true } });
+  const { cluster, stream } = await attach(nodes.endpoints[0]!);
+  await expect.poll(() => timingOf(stream.view()), POLL).toMatchObject(timing);
+  await cluster.setTiming({ ...timing, preVote: false });
+  expect(cluster.timingFor(1)).toEqual({ ...timing, preVote: false, checkQuorum: true });
+  await cluster.setTiming(DEFAULT_TIMING);
+  expect(cluster.timingFor(1)).toMatchObject(DEFAULT_TIMING);
+  await cluster.setTiming(timing);
+  expect(cluster.timingFor(1)).toBeNull();
 });
 
 test("a new cluster at the same address gets a new run", async () => {

@@ -42,8 +42,12 @@ export function manualActionMessage(
   reported: ReportedProcess | null,
   isEtcd: boolean,
 ): string {
+  const reason =
+    reported === null && !isEtcd
+      ? "it has not responded yet, so its agent is unknown. If it has one, restart that agent. Otherwise, on"
+      : "it was not started by an agent. On";
   return (
-    `cannot ${action} node ${nodeId} from here: it was not started by an agent. On its host ` +
+    `cannot ${action} node ${nodeId} from here: ${reason} its host ` +
     `(${address}), run: ${commandOf(action, address, reported, isEtcd)}`
   );
 }

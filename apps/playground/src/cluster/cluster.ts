@@ -4,7 +4,7 @@
 import { endedTermOf } from "@raftarium/observer";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { createNodeConnections, type NodeConnections } from "./connections.ts";
-import type { AttachedHooks } from "./processes.ts";
+import type { AttachedHooks, ProcessController } from "./processes.ts";
 import { awaitNodeCall, failedPrecondition } from "../base/errors.ts";
 import { monitorResponsiveness } from "./responsiveness.ts";
 import { createClusterSettings } from "./settings.ts";
@@ -37,6 +37,16 @@ const UNMANAGED_PROCESS = {
   cause: "the playground did not start this member",
   lastWords: "",
 } as const;
+
+/** Adds the members whose processes the playground did not start, and can neither see nor signal. */
+function createMemberTable(supervisor: Pick<ProcessController, "view" | "views">) {
+  const unmanaged = new Map<number, ProcessView>();
+  return {
+    unmanaged,
+    view: (nodeId: number) => unmanaged.get(nodeId) ?? supervisor.view(nodeId),
+    views: () => [...supervisor.views(), ...unmanaged.values()],
+  };
+}
 
 function superviseNodes(
   { keepRunning, isUnattended }: ClusterOptions,
@@ -75,12 +85,8 @@ export function createClusterController(options: ClusterOptions) {
     sendSettings,
     attached?.linkOptionsOf,
   );
-  /** The members whose processes the playground did not start. It can neither see nor signal them. */
-  const unmanaged = new Map<number, ProcessView>();
-  const members = {
-    view: (nodeId: number) => unmanaged.get(nodeId) ?? supervisor.view(nodeId),
-    views: () => [...supervisor.views(), ...unmanaged.values()],
-  };
+  const members = createMemberTable(supervisor);
+  const { unmanaged } = members;
   const settings = createClusterSettings(members, connections, options);
   for (const spec of nodes) supervisor.add(spec);
   // Attached nodes have their own monitor, and a drill reports only the faults that it injects.

@@ -60,7 +60,7 @@ export function createClusterSettings(
     linkTo: (nodeId) => (takesSettings(nodeId) ? connections.to(nodeId) : undefined),
     send(nodeId, link): Promise<void> {
       options.attached?.expireSettings();
-      const timing = time.timing();
+      const timing = time.timingFor(nodeId);
       return sendSettings(link, {
         speed: time.speed(),
         frozen: time.frozen(),
@@ -84,7 +84,7 @@ export function createClusterSettings(
    * Otherwise its lease would outlast the period in which followers withhold their votes.
    */
   const { announce, resetTime, ...time } = createTimeSettings(
-    { ...options, requireControl },
+    { ...options, requireControl, isAttached: options.attached !== undefined },
     async (goesFaster) => {
       if (!options.leaseReads) return configureAll(nodeIds());
       const leaderId = connections.leaderId();
@@ -118,6 +118,8 @@ export function createClusterSettings(
 
   return {
     ...time,
+    /** Throws if a node is attached and does not allow remote control. */
+    requireControl: (operation: string) => options.attached?.requireControl(operation, nodeIds()),
     /** Sets the faults of the given links, and leaves the other links unchanged. */
     setLinks(some: readonly LinkView[]): Promise<void> {
       const named = some.flatMap(({ source, target }) => [source, target]);

@@ -10,7 +10,7 @@ import type { ClusterController } from "./cluster.ts";
 
 /** Returns a function that starts or stops the writer. The writer also stops once `ended` aborts. */
 export function createLiveSteadyWriter(
-  cluster: Pick<ClusterController, "processes" | "route" | "onRateChange">,
+  cluster: Pick<ClusterController, "processes" | "route" | "onRateChange" | "requireControl">,
   stream: Pick<ObservationStream, "emit" | "view">,
   ended: AbortSignal,
 ): (running: boolean) => void {
@@ -35,6 +35,7 @@ export function createLiveSteadyWriter(
   });
   ended.addEventListener("abort", () => setRunning(false));
   return (running) => {
+    if (running) cluster.requireControl("start steady writes");
     if (running && customMachineOf(stream.view()) !== undefined) {
       throw failedPrecondition(
         "cannot start steady writes: expected the key-value store, found a custom state machine",

@@ -49,9 +49,14 @@ export function stateAsObservations(
     ofProcess({ kind: "health-changed", health, pid, address, cause, lastWords, ...bug });
     for (const fault of HOST_FAULTS) ofProcess(fault.toObservation(fault.fromFields(node)));
     if (node.clockErrorUs !== undefined) {
-      const { clockErrorUs, program, trouble } = node;
+      const { clockErrorUs, configuredTiming, program, trouble } = node;
       const member = program === undefined ? {} : { program, trouble: trouble ?? "" };
-      ofProcess({ kind: "attached", clockErrorUs, ...member });
+      ofProcess({
+        kind: "attached",
+        clockErrorUs,
+        ...member,
+        ...(configuredTiming && { configuredTiming }),
+      });
     }
     if (node.term === 0 && !node.known) continue;
     if (node.lostCount > 0) add({ kind: "gap", droppedCount: node.lostCount });

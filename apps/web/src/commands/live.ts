@@ -23,13 +23,23 @@ const REQUEST_MS_MAX = 600_000;
 /**
  * Runs an RPC and converts a failure to a `CommandResult`.
  * @param description describes the operation in error messages, for example "crash node 3".
+ * @param outlastsCall true if the playground continues the operation when the connection breaks.
  */
-async function command(description: string, call: () => Promise<unknown>): Promise<CommandResult> {
+async function command(
+  description: string,
+  call: () => Promise<unknown>,
+  outlastsCall = false,
+): Promise<CommandResult> {
   try {
     await call();
     return COMMAND_SUCCEEDED;
   } catch (error) {
-    const isRefused = ConnectError.from(error).code === Code.FailedPrecondition;
+    const { code, metadata } = ConnectError.from(error);
+    if (outlastsCall && !metadata.has("grpc-message")) {
+      const message = `The request to ${description} has an unknown outcome: the connection to the playground broke`;
+      return { ok: false, message };
+    }
+    const isRefused = code === Code.FailedPrecondition;
     return { ok: false, message: capitalized(formatRpcError(error, description)), isRefused };
   }
 }
@@ -74,7 +84,8 @@ export function createLiveCommands(transport: Transport): ClusterCommands {
         pending.get(action.requestId)?.abort();
         return COMMAND_SUCCEEDED;
       }
-      return command(formatAction(action), () => send({ ...action, ...options }));
+      const outlastsCall = ACTIONS_WITHOUT_DEADLINE.has(action.kind);
+      return command(formatAction(action), () => send({ ...action, ...options }), outlastsCall);
     },
     sendRequest,
     readKeys: createKeyReader(transport),

@@ -1,19 +1,14 @@
 /** Derives the actions that undo injected faults, for one category or for all of them. */
+import { hostFaultAction, NO_LINK_FAULT, isFaulty, type ClusterAction } from "@raftarium/faults";
+import type { ClusterNode, ClusterView } from "@raftarium/observer";
 import {
-  hostFaultAction,
-  DEFAULT_TIMING,
-  NO_LINK_FAULT,
-  isFaulty,
-  type ClusterAction,
-} from "@raftarium/faults";
-import type { ClusterNode, ClusterView, RaftTiming } from "@raftarium/observer";
-import { activeHostFaults, hasSameTimeouts } from "@raftarium/observer";
+  activeHostFaults,
+  configuredTimingOf,
+  hasSameTimeouts,
+  timingOf,
+} from "@raftarium/observer";
 
 export type FaultCategory = "network" | "hosts" | "timing" | "load";
-
-export function timingOf(view: ClusterView): RaftTiming {
-  return view.timing ?? DEFAULT_TIMING;
-}
 
 export function hasDiskFault({ disk }: ClusterNode): boolean {
   return disk.delayMs > 0 || disk.fail || disk.full;
@@ -43,10 +38,12 @@ export function resetActions(category: FaultCategory, view: ClusterView): readon
         activeHostFaults(node).map((fault) => hostFaultAction(fault, node.nodeId)),
       );
     case "timing": {
-      if (hasSameTimeouts(timingOf(view), DEFAULT_TIMING)) return [];
+      const configured = configuredTimingOf(view);
+      if (hasSameTimeouts(timingOf(view), configured)) return [];
       // The rules of elections are no fault, so they stay.
       const { entriesPerAppendMax: _entries, ...timing } = timingOf(view);
-      return [{ kind: "timing", timing: { ...timing, ...DEFAULT_TIMING } }];
+      const { preVote: _preVote, checkQuorum: _checkQuorum, ...timeouts } = configured;
+      return [{ kind: "timing", timing: { ...timing, ...timeouts } }];
     }
     case "load": {
       const { requestsPerSecond = 0 } = view.load ?? {};

@@ -3,9 +3,8 @@
  * timeouts, so one that is derived from an outdated view would undo the previous change.
  */
 import { NO_LINK_FAULT, type ClusterAction, type LinkView } from "@raftarium/faults";
-import { linkKey, type ClusterView } from "@raftarium/observer";
+import { linkKey, timingOf, type ClusterView } from "@raftarium/observer";
 import { wait } from "../base/wait.ts";
-import { timingOf } from "../commands/reset-faults.ts";
 import { combineResults } from "../commands/types.ts";
 import { isJsonEqual, useCommands, useServices } from "../state/hooks.ts";
 import { showError, showNotice } from "../state/ui.ts";

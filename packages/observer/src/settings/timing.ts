@@ -11,12 +11,28 @@ export const DEFAULT_TIMING: RaftTiming = {
   electionTimeoutMaxMs: 600,
 };
 
+/** Returns the timing that applies without an override. The first attached node stands for all. */
+export function configuredTimingOf({ nodes }: Pick<ClusterView, "nodes">): RaftTiming {
+  return (
+    nodes.find((node) => node.configuredTiming !== undefined)?.configuredTiming ?? DEFAULT_TIMING
+  );
+}
+
+/** Returns the timing that is in effect. */
+export function timingOf(view: ClusterView): RaftTiming {
+  return view.timing ?? configuredTimingOf(view);
+}
+
 /** Returns the rules of elections that are in effect. */
-export function electionRulesOf({ timing, basicElections = false }: ClusterView): {
+export function electionRulesOf(view: ClusterView): {
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
 } {
-  const { preVote = !basicElections, checkQuorum = !basicElections } = timing ?? {};
+  const { basicElections = false } = view;
+  const { preVote = !basicElections, checkQuorum = !basicElections } = {
+    ...configuredTimingOf(view),
+    ...view.timing,
+  };
   return { preVote, checkQuorum };
 }
 

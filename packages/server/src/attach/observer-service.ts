@@ -1,4 +1,5 @@
 /** Implements ObserverService, which streams a node's observations. */
+import type { RaftTiming } from "@raftarium/faults";
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
 import type { NodeApi } from "@raftarium/node";
 import type { ObserverService } from "@raftarium/protocol/observer";
@@ -18,6 +19,7 @@ export interface ProcessInfo {
   readonly incarnation: number;
   readonly configFile: string;
   readonly controlled: boolean;
+  readonly configuredTiming: RaftTiming;
 }
 
 export function observerService(

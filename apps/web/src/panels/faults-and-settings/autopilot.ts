@@ -6,6 +6,7 @@ import {
   leaderOf,
   votersOf,
   majorityOf,
+  timingOf,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
@@ -14,7 +15,6 @@ import {
   hasDiskFault,
   reconnectAction,
   resumeOrRestartAction,
-  timingOf,
 } from "../../commands/reset-faults.ts";
 
 /** A random number generator that returns values in [0, 1). */

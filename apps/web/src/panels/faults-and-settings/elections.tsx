@@ -1,6 +1,5 @@
 /** The setting that chooses between the paper's elections and those with the thesis's additions. */
-import { electionRulesOf } from "@raftarium/observer";
-import { timingOf } from "../../commands/reset-faults.ts";
+import { electionRulesOf, timingOf } from "@raftarium/observer";
 import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { NumberSelect } from "../../ui/number-select.tsx";
 import { useSettingChange } from "../../ui/use-setting-change.ts";

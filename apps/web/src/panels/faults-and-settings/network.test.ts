@@ -94,3 +94,14 @@ test("resetting all faults keeps the rules of elections", () => {
     { kind: "timing", timing: paper },
   ]);
 });
+
+test("resetting the timeouts of attached nodes returns to their own, even from the defaults", () => {
+  const own = { heartbeatMs: 200, electionTimeoutMinMs: 4000, electionTimeoutMaxMs: 5000 };
+  const attached: ObservationSpec = [
+    1,
+    { kind: "attached", clockErrorUs: 1, configuredTiming: own },
+  ];
+  expect(resetAllActions(five(attached))).toEqual([]);
+  const changed = five(attached, [0, { kind: "timing-changed", timing: DEFAULT_TIMING }]);
+  expect(resetAllActions(changed)).toEqual([{ kind: "timing", timing: own }]);
+});

@@ -2,6 +2,7 @@
 import {
   hasProcess,
   isAttached,
+  isUnobserved,
   leaderOf,
   canRoundTrip,
   type ClusterNode,
@@ -80,6 +81,8 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
 }
 
 export function nodeSentences(view: ClusterView, node: ClusterNode): readonly Sentence[] {
+  if (isUnobserved(node))
+    return [richText`Has not been observed, so its role and log are unknown.`];
   const isSilent = node.health === "silent";
   const staleNote = isSilent ? richText`Does not respond: this is its last known state.` : null;
   return [
