@@ -49,6 +49,10 @@ function* advance(current: Current): Generator<LessonMove, boolean> {
       () => current().progress.attempt.obstacle?.text === obstacle.text,
     );
   }
+  if (progress.attempt.eventNames !== undefined) {
+    yield { kind: "freeze" };
+    return true;
+  }
   const task = nextTaskOf(progress);
   if (task?.moves === undefined) {
     yield { kind: "time" };

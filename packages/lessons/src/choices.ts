@@ -61,7 +61,8 @@ export function predictionChoiceOf(progress: LessonProgress): PredictionChoice |
   const { prediction } = currentStepOf(progress);
   const option = prediction && optionOf(prediction, choices[at] ?? -1);
   if (option === undefined) return null;
-  const result = results[at];
+  // A skipped step has not shown the answer.
+  const result = results[at]?.skipped === undefined ? results[at] : undefined;
   const { names, view } = result ?? { names: progress.names, view: progress.start };
   const text = fillTemplate(option.text, names, view);
   if (result === undefined) return { text, isRight: null, misconception: [] };

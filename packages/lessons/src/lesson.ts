@@ -4,27 +4,44 @@
  */
 import type { ClusterAction } from "@raftarium/faults";
 import type { StartingLogs } from "@raftarium/simulator/cluster";
-import type { Condition } from "./condition.ts";
-import { leader } from "./conditions/nodes.ts";
+import { any, type Condition } from "./condition.ts";
+import { cutOff, leader, noNewTerm } from "./conditions/nodes.ts";
 import type { Prediction } from "./prediction.ts";
 import type { Sketch } from "./sketch.ts";
 import type { Task } from "./task.ts";
 import type { Marker } from "./view/marks.ts";
 import type { StageLayout, StageSymbol } from "./view/stage-view.ts";
 
+/** A statement of a step's result or evidence, which is checked before either is shown. */
+export interface StepFact {
+  readonly condition: Condition;
+  /** Says what happened instead if the condition does not hold. */
+  readonly text: string;
+}
+
+export function fact(condition: Condition, text: string): StepFact {
+  return { condition, text };
+}
+
 /** One of several possible results of a step. The first whose `when` condition holds is shown. */
 export interface StepOutcome {
   readonly when: Condition;
   readonly text: string;
+  /** The facts that only this result states. */
+  readonly facts?: readonly StepFact[];
 }
 
-export function when(condition: Condition, text: string): StepOutcome {
-  return { when: condition, text };
+export function when(
+  condition: Condition,
+  text: string,
+  ...facts: readonly StepFact[]
+): StepOutcome {
+  return { when: condition, text, facts };
 }
 
 /** The last outcome of a list, which is shown if no other applies. */
-export function otherwise(text: string): StepOutcome {
-  return when(() => ({}), text);
+export function otherwise(text: string, ...facts: readonly StepFact[]): StepOutcome {
+  return when(() => ({}), text, ...facts);
 }
 
 /** A button that removes an obstacle. */
@@ -33,12 +50,9 @@ export interface ObstacleFix {
   readonly actions: readonly ClusterAction[];
 }
 
-/** A condition that must hold throughout a step. */
-export interface StepRequirement {
-  readonly condition: Condition;
-  /** Explains what went wrong if the condition does not hold. */
-  readonly text: string;
-  /** If omitted, the only way out is to restart the step. */
+/** A fact that must hold throughout a step, and not only at its end. */
+export interface StepRequirement extends StepFact {
+  /** If omitted, the step needs a restart, even if the condition holds again later. */
   readonly fix?: ObstacleFix;
 }
 
@@ -55,6 +69,14 @@ export function stillLeads(node: string): StepRequirement {
   return stepRequirement(
     leader({ node }),
     `This step needs node {${node}} as the leader, and it no longer is.`,
+  );
+}
+
+/** Requires that a node is isolated before a later term can wait among its unread messages. */
+export function isolatedBeforeElection(node: string): StepRequirement {
+  return stepRequirement(
+    any(cutOff(node), noNewTerm),
+    `An election began before you isolated node {${node}}.`,
   );
 }
 
@@ -92,13 +114,18 @@ export interface LessonStep {
   readonly until?: Condition;
   readonly requires?: readonly StepRequirement[];
   /**
+   * Everything that the result and the evidence state beyond the tasks, `until` and `requires`. If a
+   * fact is false when the step would complete, the step needs a restart.
+   */
+  readonly facts?: readonly StepFact[];
+  /**
    * A condition that may hold briefly before the step completes. The names that it binds can still
    * be used in the result.
    */
   readonly meanwhile?: Condition;
   /**
    * If true, time is frozen when the step completes, because the next step starts from exactly that
-   * state.
+   * state. A simulation stops at the very event.
    */
   readonly freezes?: true;
   /** The text that is shown when the step is complete, filled in with values from this run. */

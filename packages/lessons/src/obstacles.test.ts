@@ -1,6 +1,6 @@
 /** Tests the explanations and fixes that a lesson offers when a step cannot complete. */
 import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
-import { EDITED } from "@raftarium/observer";
+import { EDITED, leaderOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { autoplayStep } from "./autoplay.ts";
 import { LESSONS } from "./lessons/index.ts";
@@ -144,4 +144,41 @@ test("the setup of a lesson gives up if no leader is elected", () => {
   let move = moves.next();
   for (let left = 10_000; left > 0 && move.done !== true; left -= 1) move = moves.next(leaderless);
   expect(move).toEqual({ done: true, value: null });
+});
+
+test("a warning that needs a rewind stays when a later item makes its condition true again", () => {
+  const student = start("no-answer", 5);
+  student.perform({ kind: "thaw" });
+  student.wait(2);
+  student.act({ kind: "crash", nodeId: leaderOf(student.view)!.nodeId });
+  student.wait(10);
+  expect(student.obstacle).toContain("the client has already received its response");
+});
+
+test("the third rewind for the same obstacle returns to the previous step", () => {
+  const student = start("no-answer", 1);
+  const steps = [1, 2, 3].map(() => {
+    student.perform({ kind: "thaw" });
+    student.wait(1);
+    student.perform({ kind: "restart" });
+    return student.progress.at;
+  });
+  expect(steps).toEqual([1, 1, 0]);
+});
+
+test("the put at a minority stays checked when its node refuses it", () => {
+  const student = start("two-sides", 1);
+  student.wait(5);
+  put(student, "drink", "tea", 3);
+  student.wait(20);
+  expect([...student.view.requests.values()].map(({ outcome }) => outcome)).toEqual(["failed"]);
+  expect([checksOf(student)[0], student.obstacle]).toEqual([true, ""]);
+});
+
+test("a completed step does not check an optional item that the user left out", () => {
+  const student = start("a-leader", 2);
+  student.act({ kind: "crash", nodeId: 2 });
+  put(student, "color", "black", 3);
+  student.wait(10);
+  expect([student.isDone, ...checksOf(student)]).toEqual([true, false, true, true, true, true]);
 });

@@ -18,7 +18,8 @@ import {
 } from "@raftarium/observer";
 import { requestsOfStep } from "./conditions/requests.ts";
 import type { ObstacleFix, LessonStep } from "./lesson.ts";
-import type { RequestMismatch, Task, TaskContext } from "./task.ts";
+import type { NameBindings } from "./names.ts";
+import type { ClientFormValues, RequestMismatch, Task, TaskContext } from "./task.ts";
 import { opensSession } from "./tasks/requests.ts";
 
 export interface Obstacle {
@@ -29,6 +30,10 @@ export interface Obstacle {
    * explanation.
    */
   readonly wayOut: ObstacleFix | "restart" | null;
+  /** True if the step's result can no longer become true, so that only a restart ends the obstacle. */
+  readonly isFinal?: true;
+  /** The names that the step has bound. Set if it reached its event, but a fact was false there. */
+  readonly names?: NameBindings;
 }
 
 /** Returns the actions that the step's tasks would perform at its start. */
@@ -204,23 +209,25 @@ export function requestMistakeOf(
   return (closest ?? checks[0])?.mismatchOf(requestId, context) ?? null;
 }
 
-/**
- * Returns an obstacle if the user made a write that no task asks for. `mistake` says what was wrong
- * with the write.
- */
+/** Returns an obstacle if the user made a write that no task asks for. */
 export function strayWriteObstacle(
-  done: readonly Task[],
-  mistake: RequestMismatch | null,
+  step: LessonStep,
+  open: readonly Task[],
   context: TaskContext,
 ): Obstacle | null {
-  const expectedCount = done
-    .map((task) => task.control(context))
-    .flatMap((control) => (control?.kind === "request" ? [control.request] : []))
-    .filter(({ operation }) => operation === "put")
-    // A retried put also opens a session.
-    .reduce((sum, { once }) => sum + (once ? 2 : 1), 0);
-  if (requestsOfStep(context).filter(({ write }) => write).length <= expectedCount) return null;
-  const reason = mistake?.reason ?? "You sent an extra write.";
+  const putsOf = (tasks: readonly Task[]): readonly ClientFormValues[] =>
+    tasks
+      .map((task) => task.control(context))
+      .flatMap((control) => (control?.kind === "request" ? [control.request] : []))
+      .filter(({ operation }) => operation === "put");
+  const writes = requestsOfStep(context).filter(({ write }) => write);
+  // A retried put first opens a session, which may complete before the put itself is seen.
+  const sessionCount = Math.min(
+    writes.filter(opensSession).length,
+    putsOf(step.tasks).filter(({ once }) => once).length,
+  );
+  if (writes.length <= sessionCount + putsOf(step.tasks).length - putsOf(open).length) return null;
+  const reason = requestMistakeOf(step, open, context)?.reason ?? "You sent an extra write.";
   return { text: `${reason} This lesson needs exactly the listed writes.`, wayOut: "restart" };
 }
 

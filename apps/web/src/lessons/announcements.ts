@@ -32,7 +32,8 @@ function describeTask(progress: LessonProgress): string {
       choice.isRight === false && "Not quite",
       spansToText(choice.misconception),
     ];
-    return sentences("Done", spansToText(result.pieces), ...(feedback ?? [])).join(" ");
+    const verdict = result.skipped === undefined ? "Done" : "Skipped";
+    return sentences(verdict, spansToText(result.pieces), ...(feedback ?? [])).join(" ");
   }
   const prediction = openPredictionOf(progress);
   if (prediction !== null) return `Predict: ${spansToText(prediction.question)}`;

@@ -5,8 +5,8 @@ import {
   autoplayStep,
   nextStep,
   setUp,
+  skipStep,
   stallAdviceOf,
-  currentStepOf,
   stepsBefore,
   updateProgress,
   type Lesson,
@@ -74,6 +74,8 @@ export async function replayLesson(
   const current = () => {
     const view = latestClusterView(cluster);
     progress = updateProgress(progress, view);
+    // A replay shows no results, so it needs the steps' events but not their facts.
+    if (progress.attempt.obstacle?.names !== undefined) progress = skipStep(progress, view);
     return { progress, view };
   };
   while (progress.at < stepsBefore(target)) {
@@ -85,7 +87,6 @@ export async function replayLesson(
       await executeMove(cluster, move);
       if (cluster.signal.aborted) return null;
     }
-    if (currentStepOf(progress).freezes === true) await executeMove(cluster, { kind: "freeze" });
     progress = nextStep(progress);
   }
   // The node placeholders in the lesson's text may now refer to different nodes.

@@ -1,6 +1,6 @@
 /** The interface of a simulated cluster, which `sources/simulation.ts` implements. */
 import type { TimedAction } from "@raftarium/faults";
-import type { NameBindings } from "@raftarium/lessons";
+import type { NameBindings, TrackedStep } from "@raftarium/lessons";
 import type { Goal, GoalReached, RunWithEndTime } from "@raftarium/lessons/challenges";
 import type { Referee } from "@raftarium/lessons/referee";
 import type { ClusterView } from "@raftarium/observer";
@@ -64,6 +64,11 @@ export interface Simulation extends ObservationSource {
   moment(shownUs: number | null): Promise<Moment>;
   /** Sets up the frozen cluster for a lesson. */
   arrange(lesson: string): Promise<NameBindings | null>;
+  /**
+   * Makes the current branch deliver every view that changes a lesson's step, and stop at the event
+   * that completes a step with `freezes`. Null ends the tracking.
+   */
+  trackStep(step: TrackedStep | null): void;
   /** Returns the data needed to restore the session's current state. */
   saveSession(): Promise<SavedSession>;
   /** Replaces the run and all its branches, and freezes the new run at its end. */

@@ -33,13 +33,22 @@ export function hasWatch(
 }
 
 /**
- * Holds if the client has received a watch event for this key and value. Binds the sending node to
- * `as`.
+ * Holds if the client has received a watch event for this key and value during the step, from the
+ * node `from` if that is given. Binds the sending node to `as`.
  */
-export function receivedEvent(client: string, key: string, value: string, as?: string): Condition {
-  return ({ view: { notified = [] } }) => {
-    const found = notified.findLast(
-      (event) => isNamed(event.client, client) && event.description === `${key}=${value}`,
+export function receivedEvent(
+  client: string,
+  key: string,
+  value: string,
+  { from, as }: { readonly from?: NodeRef; readonly as?: string } = {},
+): Condition {
+  return (context) => {
+    const found = context.view.notified?.findLast(
+      (event) =>
+        isNamed(event.client, client) &&
+        event.description === `${key}=${value}` &&
+        (from === undefined || event.nodeId === resolveNodeId(from, context)) &&
+        !context.start.notified?.some(({ atUs }) => atUs === event.atUs),
     );
     return bindName(found && { kind: "node", nodeId: found.nodeId }, as);
   };

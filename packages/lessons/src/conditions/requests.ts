@@ -1,7 +1,7 @@
 /** Conditions on client requests. A task binds the request that it asks for to a name. */
 import { hasProcess, nodeById, type RequestOutcome, type RequestView } from "@raftarium/observer";
 import { bindName, holds, type Condition, type ConditionContext } from "../condition.ts";
-import { bindingOf, type LessonContext } from "../names.ts";
+import { bindingOf, resolveNode, type LessonContext, type NodeRef } from "../names.ts";
 
 /** Returns false for the requests with which long-lived clients maintain leases and locks. */
 function isFromClientForm({ write, key, intent }: RequestView): boolean {
@@ -60,4 +60,22 @@ export function putInFlight(key: string, as: string): Condition {
     );
     return bindName(request && { kind: "request", requestId: request.requestId }, as);
   };
+}
+
+/** Holds if the named request was refused, so that it definitely had no effect. */
+export function requestFailed(name: string): Condition {
+  return holds((context) => requestOf(name, context)?.outcome === "failed");
+}
+
+/** Holds if the entry of the write `first` precedes that of the write `second`. */
+export function writtenBefore(first: string, second: string): Condition {
+  return holds(
+    (context) =>
+      (requestOf(first, context)?.index ?? Infinity) < (requestOf(second, context)?.index ?? 0),
+  );
+}
+
+/** Holds if the named write was appended in the current term of the node. */
+export function writtenInTermOf(name: string, node: NodeRef): Condition {
+  return holds((context) => requestOf(name, context)?.term === resolveNode(node, context)?.term);
 }

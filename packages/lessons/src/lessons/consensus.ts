@@ -1,9 +1,9 @@
 /** A lesson on why a replicated service needs a log, and therefore consensus. */
 import { all, any, isBound, not } from "../condition.ts";
-import { storesValue } from "../conditions/logs.ts";
+import { hasEntryOnDisk, putAppended, storesValue } from "../conditions/logs.ts";
 import { converged, nodeHasHealth, leader, hasVoterCount } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
-import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { deliveredInSameOrder, deliverInOppositeOrders } from "./sketch-task.ts";
 import { addNode, crash, restart } from "../tasks/faults.ts";
@@ -49,6 +49,12 @@ export const consensusLesson: Lesson = {
         stepRequirement(
           any(nodeHasHealth("leader", "running"), isBound("pear")),
           "The node stopped before it received the put.",
+        ),
+      ],
+      facts: [
+        fact(
+          all(putAppended("leader", "fruit", "pear", "entry"), hasEntryOnDisk("leader", "entry")),
+          "The node stopped before it had stored the pear.",
         ),
       ],
       result:

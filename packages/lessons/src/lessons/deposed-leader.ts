@@ -2,6 +2,7 @@
 import { all, any } from "../condition.ts";
 import { putAppended, hasEntryOnDisk } from "../conditions/logs.ts";
 import {
+  termAhead,
   converged,
   follows,
   nodeHasHealth,
@@ -11,7 +12,14 @@ import {
   twoLeaders,
 } from "../conditions/nodes.ts";
 import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
-import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import {
+  isolatedBeforeElection,
+  stepRequirement,
+  otherwise,
+  stillLeads,
+  when,
+  type Lesson,
+} from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -51,6 +59,7 @@ export const staleLeaderLesson: Lesson = {
           ),
           "Node {leader} lost its leadership before you paused it.",
         ),
+        isolatedBeforeElection("leader"),
       ],
       result:
         "Node {heir} leads {heir.term}. Node {leader} is a **stale leader**: no time has " +
@@ -100,7 +109,13 @@ export const staleLeaderLesson: Lesson = {
       },
       tasks: [reconnect("leader"), stepUntil("it follows node {heir}")],
       until: follows("leader", "heir"),
-      requires: [stillLeads("heir")],
+      requires: [
+        stillLeads("heir"),
+        stepRequirement(
+          any(twoLeaders, termAhead("leader", "heir", 0)),
+          "Node {leader} stepped down for lack of replies, before it saw the higher term.",
+        ),
+      ],
       result:
         "Node {leader} saw {heir.term} and follows node {heir}. Two leaders can exist at " +
         "once, but never in the same term, and a quorum rejects the AppendEntries of the " +

@@ -1,10 +1,10 @@
 /** A lesson on lease expiry, and on why a lock needs a fencing token. */
-import { all, any, not } from "../condition.ts";
+import { isBound, all, any, not } from "../condition.ts";
 import { hasLock, hasFencingToken, waitsForLock } from "../conditions/clients.ts";
 import { storesValue } from "../conditions/logs.ts";
-import { nodeHasHealth } from "../conditions/nodes.ts";
-import { requestSucceeded } from "../conditions/requests.ts";
-import { stepRequirement, type Lesson } from "../lesson.ts";
+import { converged, leader, nodeHasHealth } from "../conditions/nodes.ts";
+import { writtenBefore, requestSucceeded } from "../conditions/requests.ts";
+import { fact, stepRequirement, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { clientSetupAction } from "../setup.ts";
 import { crash } from "../tasks/faults.ts";
@@ -76,8 +76,12 @@ export const locksLesson: Lesson = {
           clientNote("Alice, whose lease expired: put report = old", "applied"),
         ],
       },
-      tasks: [put("report", "new"), put("report", "old", { as: "report" })],
+      tasks: [put("report", "new", { as: "bobReport" }), put("report", "old", { as: "report" })],
       until: requestSucceeded("report"),
+      facts: [
+        fact(writtenBefore("bobReport", "report"), "Alice's write was appended before Bob's."),
+        fact(hasLock("Bob", "job"), "Bob no longer holds the lock."),
+      ],
       result:
         "Alice overwrote Bob's report, although Bob holds the lock. Checking the lock before the " +
         "write would not help, because she could stall between the check and the write.",
@@ -139,6 +143,8 @@ export const locksLesson: Lesson = {
         "Alice's lease expired before node {leader} crashed.",
       ),
     ],
+    meanwhile: all(leader({ not: ["leader"], as: "heir" }), converged, hasLock("Alice", "job")),
+    facts: [fact(isBound("heir"), "Alice's lease expired before a new leader could restart it.")],
     result:
       "Later than before. The new leader does not know when Alice last renewed, so it " +
       "restarts the full 2 seconds of every lease. A lease can last longer than promised, " +

@@ -10,7 +10,7 @@ import {
   entryTruncated,
 } from "../conditions/logs.ts";
 import { converged, leader } from "../conditions/nodes.ts";
-import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { setTiming } from "../setup.ts";
 import { crash, isolate, partition, reconnect, restart } from "../tasks/faults.ts";
@@ -89,6 +89,9 @@ export const figure8Lesson: Lesson = {
       view: { shows: "both", marks: [votes], evidence: [writesOf("pear", "one index, two terms")] },
       tasks: [stepUntil("one of them leads")],
       until: leader({ not: ["leader", "a"], as: "rival" }),
+      facts: [
+        fact(not(replicatedBy("rival")), "Time ran on, and node {rival} replicated its no-op."),
+      ],
       freezes: true,
       result:
         "Node {rival} leads {rival.term} and appended its no-op. Do not step further: the no-op " +
@@ -212,6 +215,7 @@ export const figure8Lesson: Lesson = {
           "Node {rival} won and overwrote the pear, although a quorum had it. Voters compare " +
             "the terms of their last entries, and {plum.term} beats {pear.term}. Had the client " +
             "been told that the pear was committed, that would have been false.",
+          stillLeads("rival"),
         ),
         otherwise(
           "The pear survived, because time ran on until the entry after it was replicated too. " +
@@ -241,6 +245,12 @@ export const figure8Lesson: Lesson = {
       stepRequirement(
         any(entryCommitted("pear"), leader({ node: "again" })),
         "Node {again} lost its leadership before it committed the pear.",
+      ),
+    ],
+    facts: [
+      fact(
+        not(leader({ node: "rival" })),
+        "Node {rival} caught up before the election, so it could win.",
       ),
     ],
     result:

@@ -1,8 +1,8 @@
 /** A lesson on how the leader puts all writes into a single order. */
 import { all, isBound } from "../condition.ts";
 import { converged, leader, noLeader } from "../conditions/nodes.ts";
-import { putInFlight, requestSucceeded } from "../conditions/requests.ts";
-import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { writtenInTermOf, putInFlight, requestSucceeded } from "../conditions/requests.ts";
+import { fact, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -99,6 +99,12 @@ export const leaderLesson: Lesson = {
     ],
     until: all(leader({ not: ["leader"], as: "heir" }), requestSucceeded("black")),
     meanwhile: all(noLeader, putInFlight("color", "waiting")),
+    facts: [
+      fact(
+        writtenInTermOf("black", "heir"),
+        "The write was appended before node {heir} was elected.",
+      ),
+    ],
     result: [
       when(
         isBound("waiting"),
@@ -107,8 +113,8 @@ export const leaderLesson: Lesson = {
           "{black.index}.",
       ),
       otherwise(
-        "This write did not wait, because node {heir} already led {heir.term} when you sent " +
-          "it. To see a write wait, try again and freeze time first.",
+        "Node {heir} appended this write in {heir.term}. To see a write wait for the election, " +
+          "try again and freeze time first.",
       ),
     ],
   },

@@ -1,9 +1,9 @@
 /** A lesson on the consistency check of AppendEntries, and on the Log Matching property. */
 import { entryAt, leaderOf, nodeById } from "@raftarium/observer";
 import { all, not } from "../condition.ts";
-import { firstOwnEntry, hasEntryOnDisk, rejectedAppend } from "../conditions/logs.ts";
+import { replicatedBy, firstOwnEntry, hasEntryOnDisk, rejectedAppend } from "../conditions/logs.ts";
 import { converged, lostElection, leader, noLeader } from "../conditions/nodes.ts";
-import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
 import { predict, predictNodes, rightOption, wrongOption } from "../prediction.ts";
 import { timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -80,6 +80,12 @@ export const logMatchingLesson: Lesson = {
       until: all(leader({ node: "leader" }), firstOwnEntry("leader", "noOp")),
       requires: [
         stepRequirement(not(leader({ not: ["leader"] })), "Another node won the election."),
+      ],
+      facts: [
+        fact(
+          not(replicatedBy("leader")),
+          "Time ran on, and a follower already has the first entry of node {leader}.",
+        ),
       ],
       freezes: true,
       result:

@@ -1,9 +1,9 @@
 /** A lesson on how a leader repairs follower logs that diverge from its own. */
 import { all, any, not } from "../condition.ts";
 import { putAppended, entryCommitted, hasEntryOnDisk, entryTruncated } from "../conditions/logs.ts";
-import { termAhead, leader, leaderForgotten } from "../conditions/nodes.ts";
+import { votedForItself, termAhead, leader, leaderForgotten } from "../conditions/nodes.ts";
 import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
-import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { resolveNode } from "../names.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import type { Task } from "../task.ts";
@@ -12,7 +12,7 @@ import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
 import { copiesOf, note, overwrites, writesOf } from "../view/marks.ts";
 
-const timeOutD = timeOut("d", "node {d}", termAhead("d", "heir", 1));
+const timeOutD = timeOut("d", "node {d}", all(termAhead("d", "heir", 1), votedForItself("d")));
 /**
  * Makes node `d` campaign in a term above the current leader's. Node `d` missed the leader's term,
  * and in that term the other nodes would reject it regardless of its log.
@@ -22,7 +22,9 @@ const campaignInNewTerm: Task = {
   text: `${timeOutD.text} Repeat this until it has passed {heir.term}.`,
   moves(context) {
     const [from = 0, to = 0] = ["d", "heir"].map((node) => resolveNode(node, context)?.term);
-    return Array.from({ length: to + 1 - from }, () => timeOutD.moves!(context)).flat();
+    return Array.from({ length: Math.max(1, to + 1 - from) }, () =>
+      timeOutD.moves!(context),
+    ).flat();
   },
 };
 
@@ -61,6 +63,7 @@ export const logRepairLesson: Lesson = {
           "The fig reached a follower before node {leader} was isolated.",
         ),
       ],
+      facts: [fact(not(requestSettled("order")), "Time ran on, and the client no longer waits.")],
       result: "Node {leader} has the fig at index {fig} and cannot replicate it. The client waits.",
     },
     {
@@ -85,6 +88,12 @@ export const logRepairLesson: Lesson = {
         putAppended("heir", "drink", "tea", "tea"),
         entryCommitted("tea", "heir"),
       ),
+      requires: [
+        stepRequirement(
+          not(putAppended("d", "drink", "tea", "tea")),
+          "Node {d} received the tea before it crashed.",
+        ),
+      ],
       result:
         "Nodes {tea.holders} have the tea, and node {d} missed it. Compare index {fig}: node " +
         "{leader} has the fig from {fig.term} there, but node {heir} has an entry from a " +
@@ -155,18 +164,16 @@ export const logRepairLesson: Lesson = {
       waitUntil("a node leads"),
     ],
     until: all(leader({ not: ["leader", "heir"], as: "third" }), hasEntryOnDisk("third", "tea")),
-    freezes: true,
-    result: [
-      when(
-        leader({ node: "d" }),
-        "Node {d} won, but only because it had already received the tea. Try again and " +
-          "crash node {heir} first to see it lose.",
-      ),
-      otherwise(
-        "Node {third} leads and has the tea. This is the **election restriction**: a node " +
-          "rejects a RequestVote from a candidate whose log is less up to date than its own. " +
-          "Every quorum includes a node with the tea, so a candidate without it cannot win.",
+    requires: [
+      stepRequirement(
+        not(hasEntryOnDisk("d", "tea")),
+        "Node {d} has received the tea, so its log is no longer behind.",
       ),
     ],
+    freezes: true,
+    result:
+      "Node {third} leads and has the tea. This is the **election restriction**: a node " +
+      "rejects a RequestVote from a candidate whose log is less up to date than its own. " +
+      "Every quorum includes a node with the tea, so a candidate without it cannot win.",
   },
 };

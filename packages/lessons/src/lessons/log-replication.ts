@@ -1,5 +1,5 @@
 /** A lesson on how a write is replicated and committed. */
-import { all } from "../condition.ts";
+import { not, all } from "../condition.ts";
 import {
   putAppended,
   entryCommitted,
@@ -9,12 +9,17 @@ import {
 } from "../conditions/logs.ts";
 import { leader, noMessageInFlight } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
-import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 import { acknowledgments, copiesOf, markIf, note } from "../view/marks.ts";
+
+const NOT_COMMITTED = fact(
+  not(entryCommitted("entry")),
+  "Time ran on, and the entry is already committed.",
+);
 
 export const logReplicationLesson: Lesson = {
   name: "a-write",
@@ -41,6 +46,10 @@ export const logReplicationLesson: Lesson = {
         hasEntryOnDisk("leader", "entry"),
       ),
       requires: [stillLeads("leader")],
+      facts: [
+        NOT_COMMITTED,
+        fact(not(entryOnMajority("entry")), "Time ran on, and a majority already has the entry."),
+      ],
       freezes: true,
       result:
         "Node {leader} appended an entry at index {entry} and has not responded yet. The " +
@@ -53,6 +62,7 @@ export const logReplicationLesson: Lesson = {
       tasks: [stepUntil("two of the messages have arrived")],
       until: entryOnMajority("entry"),
       requires: [stillLeads("leader")],
+      facts: [NOT_COMMITTED],
       freezes: true,
       result:
         "Nodes {entry.holders} have the entry on disk. Any {majority} of {nodes} nodes are a " +
@@ -109,6 +119,7 @@ export const logReplicationLesson: Lesson = {
         get("fruit", { to: "any", as: "read" }),
       ],
       until: requestSucceeded("read"),
+      facts: [stillLeads("newLeader")],
       result: [
         when(
           storesValue("newLeader", "fruit", "pear"),
@@ -158,6 +169,12 @@ export const logReplicationLesson: Lesson = {
       get("fruit", { to: "any", as: "read" }),
     ],
     until: requestSucceeded("read"),
+    requires: [
+      stepRequirement(
+        not(entryCommitted("entry", "leader")),
+        "Time ran on, and node {leader} committed the entry before it crashed.",
+      ),
+    ],
     result: [
       when(
         hasEntryOnDisk("heir", "entry"),

@@ -9,8 +9,9 @@ import {
   hasVoterCount,
 } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
-import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
 import { resolveNodeId, resolveNode, type LessonContext } from "../names.ts";
+import { putAppended } from "../conditions/logs.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { act, type LessonMove, type Task } from "../task.ts";
 import { addNode, cutAround, healAll } from "../tasks/faults.ts";
@@ -115,7 +116,12 @@ export const membershipLesson: Lesson = {
           any(inJointConsensus("leader"), leader({ node: "leader" })),
           stillLeads("leader").text,
         ),
-        stepRequirement(not(knowNewVoters("c")), "The change reached node {c} before the split."),
+        ...["c", "d"].map((node) =>
+          stepRequirement(
+            not(knowNewVoters(node)),
+            `The change reached node {${node}} before the split.`,
+          ),
+        ),
       ],
       freezes: true,
       result:
@@ -134,12 +140,18 @@ export const membershipLesson: Lesson = {
         ],
       },
       tasks: [
-        put("drink", "tea", { to: "leader", as: "tea", response: "none" }),
+        put("drink", "tea", { to: "leader", as: "tea", response: "no-success" }),
         unfreeze,
         waitUntil("node {c} or {d} leads", leader({ not: ["leader", "a", "b"], as: "heir" })),
         put("fruit", "pear", { to: "c", as: "pear" }),
       ],
       until: requestSucceeded("pear"),
+      facts: [
+        fact(
+          putAppended("leader", "drink", "tea", "teaEntry"),
+          "Node {leader} stepped down before it received the tea.",
+        ),
+      ],
       result:
         "Node {heir} still counts nodes {a+b} as learners, and committed the pear. The tea " +
         "is stuck, because node {leader}'s entry holds both configurations, C-old,new. During " +

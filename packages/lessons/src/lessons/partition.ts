@@ -1,8 +1,9 @@
 /** A lesson on network partitions, in which only the majority side makes progress. */
 import { all, any, not } from "../condition.ts";
 import { converged, cutOff, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
-import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import { requestFailed, requestSettled, requestSucceeded } from "../conditions/requests.ts";
 import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
+import { storesValue } from "../conditions/logs.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { healAll, isolate, partition } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -56,11 +57,17 @@ export const partitionLesson: Lesson = {
       ),
       view: { shows: "both", marks: [copiesOf("pear")], evidence: [sides] },
       tasks: [
-        put("drink", "tea", { to: "a", as: "tea", response: "none" }),
+        put("drink", "tea", { to: "a", as: "tea", response: "no-success" }),
         put("fruit", "pear", { to: "heir", as: "pear", inAnyOrder: true }),
         waitUntil("one of them completes"),
       ],
       until: all(requestSucceeded("pear"), not(twoLeaders)),
+      requires: [
+        stepRequirement(
+          not(storesValue("heir", "drink", "tea")),
+          "The tea went to the majority side, which committed it.",
+        ),
+      ],
       result:
         "The pear is committed at index {pear.index}. The tea is not, because two nodes are " +
         "no quorum. Node {leader} noticed that too few followers respond, and stepped down.",
@@ -83,6 +90,11 @@ export const partitionLesson: Lesson = {
           requestSucceeded("tea"),
           "All nodes follow node {heir} and have the pear. The tea was still waiting at node " +
             "{a}. It was committed only now, at index {tea.index}, by a leader with a quorum.",
+        ),
+        when(
+          requestFailed("tea"),
+          "All nodes follow node {heir} and have the pear. Node {a} refused the tea, because it " +
+            "found no leader: a minority cannot commit anything.",
         ),
         otherwise(
           "All nodes follow node {heir} and have the pear. The client of the tea gave up " +

@@ -1,8 +1,9 @@
 /** A lesson on quorum sizes. */
-import { all, holds } from "../condition.ts";
+import { not, all, holds } from "../condition.ts";
 import { noLeader, hasVoterCount } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
-import { stillLeads, type Lesson } from "../lesson.ts";
+import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { storesValue } from "../conditions/logs.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, removeNode } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -50,10 +51,16 @@ export const quorumLesson: Lesson = {
       view: { shows: "ring", marks: [sides], evidence: [note("leader", "stepped down")] },
       tasks: [
         crash("b"),
-        put("fruit", "plum", { response: "none" }),
+        put("fruit", "plum", { response: "no-success" }),
         waitUntil("node {leader} steps down"),
       ],
       until: noLeader,
+      requires: [
+        stepRequirement(
+          not(storesValue("leader", "fruit", "plum")),
+          "The plum was committed while node {b} was still running.",
+        ),
+      ],
       result:
         "The write was not committed, and node {leader} stepped down. Nodes {leader+c} " +
         "cannot tell a crash from a broken network. If half were a quorum, both halves could " +

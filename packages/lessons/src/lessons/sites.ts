@@ -8,8 +8,9 @@ import {
   nodeHasHealth,
   noLeader,
 } from "../conditions/nodes.ts";
-import { requestSucceeded } from "../conditions/requests.ts";
+import { writtenInTermOf, requestSucceeded } from "../conditions/requests.ts";
 import {
+  fact,
   stepRequirement,
   stillLeads,
   type Lesson,
@@ -223,6 +224,9 @@ export const sitesLesson: Lesson = {
       put("fruit", "kiwi", { to: "a", as: "kiwi" }),
     ],
     until: all(requestSucceeded("kiwi"), leader({ as: "distant" })),
+    facts: [
+      fact(writtenInTermOf("kiwi", "distant"), "The put was appended before the leader had moved."),
+    ],
     requires: keepsSites(TWO_SITES),
     result:
       "Node {a} forwarded the put to node {distant}, which then waited for a copy in site A. " +

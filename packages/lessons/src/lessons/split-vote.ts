@@ -1,6 +1,7 @@
 /** A lesson on split votes and randomized election timeouts. */
-import { any, not } from "../condition.ts";
+import { all, any, not } from "../condition.ts";
 import {
+  noNewTerm,
   candidatesAtLeast,
   leader,
   noLeader,
@@ -9,9 +10,9 @@ import {
   twoCandidates,
   allVotesReceived,
 } from "../conditions/nodes.ts";
-import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
+import { fact, stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
-import { crash, disableRandomTimeouts, timeOut } from "../tasks/faults.ts";
+import { crash, disableRandomTimeouts, hasEqualTimeouts, timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 import { note, timeouts, votes, type Marker } from "../view/marks.ts";
 
@@ -53,6 +54,7 @@ export const splitVoteLesson: Lesson = {
       requires: [
         stepRequirement(not(leader({ not: ["leader"] })), "The election is already over."),
       ],
+      facts: [fact(noNewTerm, "Time ran on, and an election has already begun.")],
       freezes: true,
       result: "Node {first} timed out first and started a PreVote.",
     },
@@ -91,6 +93,7 @@ export const splitVoteLesson: Lesson = {
       until: allVotesReceived,
       requires: [
         stepRequirement(noLeader, "The split vote is over, and a later election has a winner."),
+        stepRequirement(noNewTerm, "The split vote is over, and a later election has begun."),
       ],
       result:
         "Node {one} got {one.votes} and node {other} got {other.votes} of the {majority} " +
@@ -122,6 +125,12 @@ export const splitVoteLesson: Lesson = {
       waitUntil("a node leads, or term 5 begins"),
     ],
     until: any(termAtLeast(5), leader({ not: ["leader"] })),
+    requires: [
+      stepRequirement(
+        any(hasEqualTimeouts, all(noNewTerm, not(candidatesAtLeast(1)))),
+        "A node timed out while the timeouts were still random.",
+      ),
+    ],
     result: [
       when(
         leader({ as: "heir" }),

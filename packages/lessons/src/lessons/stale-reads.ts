@@ -10,12 +10,21 @@ import {
   twoLeaders,
 } from "../conditions/nodes.ts";
 import { requestSucceeded, wasStale } from "../conditions/requests.ts";
-import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import {
+  isolatedBeforeElection,
+  fact,
+  stepRequirement,
+  stillLeads,
+  type Lesson,
+} from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
 import { note, storedValues } from "../view/marks.ts";
+
+const STEPPED_DOWN_EARLY =
+  "Node {leader} stepped down before it received the read. Keep time frozen until then.";
 
 export const staleReadsLesson: Lesson = {
   name: "a-stale-read",
@@ -131,7 +140,9 @@ export const staleReadsLesson: Lesson = {
           ),
           "Node {leader} lost its leadership before you paused it.",
         ),
+        isolatedBeforeElection("leader"),
       ],
+      facts: [stillLeads("heir")],
       freezes: true,
       result:
         "Node {heir} leads {heir.term} and has committed the fig. Node {leader} still believes " +
@@ -172,11 +183,11 @@ export const staleReadsLesson: Lesson = {
       waitUntil("node {leader} steps down"),
     ],
     until: not(nodeHasRole("leader", { node: "leader" })),
-    requires: [
-      stepRequirement(
-        any(twoLeaders, isBound("asked")),
-        "Node {leader} stepped down before it received the read. Keep time frozen until then.",
-      ),
+    requires: [stepRequirement(any(twoLeaders, isBound("asked")), STEPPED_DOWN_EARLY)],
+    meanwhile: all(isBound("asked"), nodeHasRole("leader", { node: "leader", as: "askedLeader" })),
+    facts: [
+      fact(isBound("askedLeader"), STEPPED_DOWN_EARLY),
+      fact(not(requestSucceeded("asked")), "Node {leader} answered the read."),
     ],
     result:
       "No. Node {leader} sent its round of heartbeats, got no replies, and stepped down without " +

@@ -1,9 +1,16 @@
 /** A lesson on writes with an unknown outcome, and on how sessions make retries safe. */
 import { all, any, isBound, not } from "../condition.ts";
-import { putAppended, entryOnMajority, storesValue } from "../conditions/logs.ts";
-import { nodeHasHealth, leader } from "../conditions/nodes.ts";
-import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
 import {
+  entryCommitted,
+  inLogAtLeast,
+  putAppended,
+  entryOnMajority,
+  storesValue,
+} from "../conditions/logs.ts";
+import { nodeHasHealth, leader } from "../conditions/nodes.ts";
+import { writtenBefore, requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import {
+  fact,
   stepRequirement,
   otherwise,
   stillLeads,
@@ -97,6 +104,7 @@ export const unknownOutcomeLesson: Lesson = {
         get("fruit", { to: "any", as: "read" }),
       ],
       until: requestSucceeded("read"),
+      facts: [fact(entryCommitted("entry", "heir"), "Node {heir} has not committed the entry.")],
       result:
         "The write took effect. A quorum had the entry, so node {heir} committed it. A client " +
         "that treats a missing response as a failure is wrong here.",
@@ -134,6 +142,7 @@ export const unknownOutcomeLesson: Lesson = {
       ],
       until: all(requestSucceeded("retry"), storesValue("heir", "fruit", "pear")),
       requires: [stillLeads("heir")],
+      facts: [fact(writtenBefore("plum", "retry"), "The pear was appended before the plum.")],
       result:
         "The plum is lost. One write was applied twice, and its duplicate overwrote a later " +
         "write. A naive retry is not safe either.",
@@ -176,6 +185,7 @@ export const unknownOutcomeLesson: Lesson = {
           RESPONDED,
         ),
       ],
+      facts: [fact(inLogAtLeast("fig", 2), "The client got its response without a second entry.")],
       result:
         "The client retried at node {fig.node} and got its response. The fig is in the log twice, " +
         "but it was applied once. Every node remembers which sequence numbers it has applied. " +

@@ -1,7 +1,8 @@
 /** A lesson on how a watch resumes from a revision after its node crashes. */
-import { all } from "../condition.ts";
+import { any, not, all } from "../condition.ts";
 import { receivedEvent, hasWatch } from "../conditions/clients.ts";
-import { type Lesson } from "../lesson.ts";
+import { stepRequirement, type Lesson } from "../lesson.ts";
+import { allRestarted } from "../conditions/nodes.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { clientSetupAction } from "../setup.ts";
 import { crash, crashAll, restartAll } from "../tasks/faults.ts";
@@ -34,7 +35,7 @@ export const watchesLesson: Lesson = {
         evidence: [clientNote("The reader watches fruit at node {sender}", "received pear", "yes")],
       },
       tasks: [put("fruit", "pear"), waitUntil("the reader receives the change")],
-      until: receivedEvent("reader", "fruit", "pear", "sender"),
+      until: receivedEvent("reader", "fruit", "pear", { as: "sender" }),
       result:
         "Node {sender} sent the event as soon as it applied the entry. Each event carries a " +
         "**revision**, which counts the changes to the store and is the same on every node. " +
@@ -66,9 +67,15 @@ export const watchesLesson: Lesson = {
       },
       tasks: [crash("sender"), put("fruit", "plum"), waitUntil("the reader receives the change")],
       until: all(
-        receivedEvent("reader", "fruit", "plum"),
         hasWatch("reader", { not: ["sender"], as: "next" }),
+        receivedEvent("reader", "fruit", "plum", { from: "next" }),
       ),
+      requires: [
+        stepRequirement(
+          not(receivedEvent("reader", "fruit", "plum", { from: "sender" })),
+          "The reader received the plum before node {sender} crashed.",
+        ),
+      ],
       result:
         "The reader reconnected to node {next} and resumed after its last revision. Every " +
         "node keeps the history of the keys, so it does not matter whether the plum was " +
@@ -92,7 +99,13 @@ export const watchesLesson: Lesson = {
       put("fruit", "plum"),
       waitUntil("the reader receives the change"),
     ],
-    until: all(receivedEvent("reader", "fruit", "plum"), hasWatch("reader", { as: "next" })),
+    until: receivedEvent("reader", "fruit", "plum", { as: "next" }),
+    requires: [
+      stepRequirement(
+        any(allRestarted, not(receivedEvent("reader", "fruit", "plum"))),
+        "The reader received the plum before every node had restarted.",
+      ),
+    ],
     result:
       "Node {next} sent the plum. The nodes rebuilt the history from their disks, with the " +
       "same revisions as before. A watch fails only if its revision has been compacted, and " +

@@ -179,12 +179,14 @@ export const enablePreVote: Task = settingTask(
   },
 );
 
+export const hasEqualTimeouts: Condition = holds((context) => {
+  const { electionTimeoutMinMs, electionTimeoutMaxMs } = timingOf(context);
+  return electionTimeoutMinMs === electionTimeoutMaxMs;
+});
+
 export const disableRandomTimeouts: Task = settingTask(
   ["Random range", 0, "0 ms"],
-  holds((context) => {
-    const { electionTimeoutMinMs, electionTimeoutMaxMs } = timingOf(context);
-    return electionTimeoutMinMs === electionTimeoutMaxMs;
-  }),
+  hasEqualTimeouts,
   (context) => {
     const timing = timingOf(context);
     return {

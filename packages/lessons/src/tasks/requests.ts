@@ -32,9 +32,9 @@ interface RequestOptions {
   readonly as?: string;
   /**
    * By default, a request counts while it is in flight or after it succeeded. With "none", it counts
-   * while it is in flight or after its outcome became unknown.
+   * while it is in flight or after its outcome became unknown. With "no-success", a refusal counts too.
    */
-  readonly response?: "none";
+  readonly response?: "none" | "no-success";
   /** If true, the request counts even if it finished before the preceding tasks were done. */
   readonly inAnyOrder?: boolean;
   /** If true, a put uses a session and is applied exactly once. Defaults to false. */
@@ -154,14 +154,15 @@ function mismatchOf(
   const outcome = requestOutcomeOf(request, context);
   if (
     context.earlyRequestIds.includes(request.requestId) ||
-    (outcome === "ok" && response === "none")
+    (outcome === "ok" && response !== undefined)
   ) {
     return {
       reason: `Your ${operation} came too early.`,
       advice: "Do the items above it first, then send it again.",
     };
   }
-  if (outcome === "failed" || (outcome === "unknown" && response === undefined)) {
+  const isRefused = outcome === "failed" && response !== "no-success";
+  if (isRefused || (outcome === "unknown" && response === undefined)) {
     return { reason: `Your ${operation} did not succeed.`, advice: "Send it again." };
   }
   const { nodeId, forwardedTo } = request;

@@ -17,13 +17,13 @@ import {
   nextStep,
   obstacleOf,
   restartStep,
-  currentStepOf,
   stepTextOf,
   stepsBefore,
   updateProgress,
   type LessonProgress,
 } from "../progress.ts";
 import { lessonRunOf, setUp } from "../setup.ts";
+import { createStepInspector, toTrackedStep } from "../step-inspector.ts";
 import { plainText } from "../template.ts";
 
 /** The simulation speed, which is low enough for transient states to be observed. */
@@ -33,7 +33,7 @@ const MOVES_MAX = 10_000;
 
 export class Student {
   readonly #driver = new SessionDriver();
-  /** The progress through the lesson, or null during setup. */
+  /** The progress through the lesson, or null during the setup and a rewind. */
   #progress: LessonProgress | null = null;
   #lastId = 0;
   /** The latest branch of the simulation, which is the displayed one. */
@@ -52,7 +52,8 @@ export class Student {
     const moves = setUp(lesson, this.view);
     let move = moves.next();
     for (; move.done !== true; move = moves.next(this.view)) this.perform(move.value);
-    this.#progress = updateProgress(move.value, this.view);
+    this.#driver.onView = () => this.#update();
+    this.#show(move.value);
   }
 
   get progress(): LessonProgress {
@@ -96,13 +97,19 @@ export class Student {
     this.#progress = updateProgress(this.#progress, this.view);
     if (wasDone || !this.isDone) return;
     this.#branchIds[this.#progress.results.length] = this.#branchId;
-    if (currentStepOf(this.#progress).freezes === true) this.#setSpeed({ frozen: true });
+  }
+
+  /** Continues from `progress`, and lets the simulation check its step. */
+  #show(progress: LessonProgress): void {
+    this.#progress = progress;
+    const step = toTrackedStep(progress);
+    this.#driver.session.inspectView = step && createStepInspector(step, progress.lesson);
+    this.#update();
+    if (this.progress.attempt.eventNames !== undefined) this.#setSpeed({ frozen: true });
   }
 
   #setSpeed(change: { readonly speed?: number; readonly frozen?: boolean }): void {
-    const { speed, frozen } = this.view;
-    this.#driver.send({ kind: "speed", speed: { speed, frozen, ...change } });
-    this.#update();
+    this.#driver.send({ kind: "speed", speed: change });
   }
 
   act(action: ClusterAction): void {
@@ -115,15 +122,11 @@ export class Student {
       const request = { ...action.request, requestId: `student-${id}` };
       this.#driver.send({ kind: "ask", id, request });
     }
-    this.#update();
   }
 
   /** Waits for the given number of wall-clock seconds. */
   wait(seconds: number): void {
-    for (let frame = 0; frame < seconds / FRAME_S; frame += 1) {
-      this.#driver.wait(FRAME_S);
-      this.#update();
-    }
+    this.#driver.wait(seconds);
   }
 
   perform(move: AutoplayMove): void {
@@ -131,8 +134,7 @@ export class Student {
     else if (move.kind === "speed") this.#setSpeed({ speed: move.speed });
     else if (move.kind === "next") this.next();
     else if (move.kind === "deliver") {
-      this.#progress = deliverInSketch(this.progress, move.delivery);
-      this.#update();
+      this.#show(deliverInSketch(this.progress, move.delivery));
     } else if (move.kind === "restart") {
       this.restarts += 1;
       this.#rewind();
@@ -147,21 +149,21 @@ export class Student {
     const restarted = restartStep(this.progress);
     const { timeUs: shownUs, frozen } = restarted.start;
     const { speed } = this.view;
+    this.#progress = null;
     // A displayed time is exact only on the branch that displayed it.
     const futureId = this.#branchIds[stepsBefore(restarted)]!;
     if (futureId !== this.#branchId) this.#driver.send({ kind: "go", futureId });
     this.#driver.send({ kind: "part", shownUs, speed: { speed, frozen } });
     this.#branchId += 1;
     while (this.#driver.session.advance());
-    this.#progress = restarted;
-    this.#update();
+    this.#show(restarted);
   }
 
   /** Moves on from a completed step. */
   next(): void {
     this.#progress = nextStep(this.progress);
     if (needsRewind(this.#progress) || hasRunOn(this.#progress, this.view)) this.#rewind();
-    else this.#update();
+    else this.#show(this.#progress);
   }
 
   /** Clicks 'Do it for me' and returns the moves that it made. */

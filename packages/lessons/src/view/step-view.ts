@@ -32,7 +32,7 @@ function marksOf(progress: LessonProgress, view: ClusterView): readonly StageMar
   const context = { view, start, names: (result ?? progress).names };
   const found = [
     ...marks.flatMap((marker) => marker(context)),
-    ...(result === undefined
+    ...(result === undefined || result.skipped !== undefined
       ? []
       : evidence
           .flatMap((marker) => marker({ ...context, view: result.view }))

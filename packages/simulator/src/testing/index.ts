@@ -4,3 +4,4 @@ export type { RaftStatus } from "@raftarium/raft";
 export { GroundTruth } from "./truth.ts";
 export { ObservedCluster, PUT_REQUEST } from "./observed-cluster.ts";
 export { SessionDriver } from "./session-driver.ts";
+export { ReplayedRun } from "./replayed-run.ts";

@@ -18,6 +18,8 @@ const SLOW = { speed: 1 / 20, frozen: false };
 export class SessionDriver {
   readonly received: MessageFromSession[] = [];
   nowMs = 1000;
+  /** Called after each batch of observations. */
+  onView = (): void => {};
   #fold = createFold();
   readonly session = new Session(
     (message) => {
@@ -25,6 +27,7 @@ export class SessionDriver {
       if (message.kind === "begun") this.#fold = createFold();
       if (message.kind !== "observations") return;
       for (const observation of message.observations) this.#fold.apply(observation);
+      this.onView();
     },
     () => this.nowMs,
     createClientSide,

@@ -1,0 +1,234 @@
+/**
+ * A careless student takes every lesson: with one bad habit in each step, and despite any warning.
+ * Every result must be true of the simulated run, and the lesson must still reach its end.
+ */
+import {
+  LESSONS,
+  currentStepOf,
+  isStepComplete,
+  obstacleOf,
+  stepViewOf,
+  stepsOf,
+  type Lesson,
+  type LessonMove,
+  type LessonProgress,
+} from "@raftarium/lessons";
+import { spansToText } from "@raftarium/narration";
+import { ReplayedRun, createRng } from "@raftarium/simulator/testing";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { findFalseClaims } from "./lesson-claims.ts";
+import { LessonPage } from "./lesson-page.ts";
+
+// These modules need a browser.
+vi.mock("../state/failures.ts", () => ({}));
+vi.mock("../state/selections.ts", () => ({}));
+vi.mock("../state/compression.ts", () => ({ createCompressor: () => () => new Promise(() => {}) }));
+vi.mock("../state/lesson-navigation.ts", () => ({
+  lessonNavigation: { get: () => ({}), change() {} },
+}));
+vi.mock("../lessons/saved-progress.ts", () => ({ restoreProgress: () => null, saveProgress() {} }));
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "performance"] }));
+afterEach(() => void vi.useRealTimers());
+
+const SEED = Number(process.env["STUDENT_SEED"] ?? 1);
+/** The cluster seconds that outlast a lease, and a node's wait for a leader. */
+const TOO_LONG_S = 3.5;
+/** The cluster seconds that outlast an election. */
+const A_WHILE_S = 1;
+
+type Rng = ReturnType<typeof createRng>;
+
+/** How the student departs from a step's checklist. */
+interface Habit {
+  /** The speed that the student selects. The default is a seeded choice. */
+  readonly speed?: number;
+  /** The cluster seconds for which the student lets time run before the first item. */
+  readonly unfreezesForS?: number;
+  /** The cluster seconds that the student waits after each action. */
+  readonly waitsS?: number;
+  /** Reorders the indexes of the items, given those that are actions. */
+  readonly order?: (items: number[], actions: readonly number[], rng: Rng) => readonly number[];
+  readonly picksAnotherNode?: true;
+}
+
+const beginsWith = (position: number): Habit => ({
+  waitsS: A_WHILE_S,
+  unfreezesForS: 0,
+  order: (items, actions) => [...new Set([actions[position] ?? actions.at(-1) ?? 0, ...items])],
+});
+
+const HABITS: Readonly<Record<string, Habit>> = {
+  "unfreezes first at real time": { speed: 1, unfreezesForS: 0 },
+  "unfreezes first and waits too long": { speed: 1, unfreezesForS: TOO_LONG_S },
+  "waits too long after each action": { speed: 1, waitsS: TOO_LONG_S },
+  "begins with the second action": beginsWith(1),
+  "begins with the third action": beginsWith(2),
+  "swaps the last two actions": {
+    waitsS: A_WHILE_S,
+    order(items, actions) {
+      const [a = 0, b = a] = actions.slice(-2);
+      return items.with(a, b).with(b, a);
+    },
+  },
+  "shuffles the items in a hurry": {
+    order: (items, _, rng) =>
+      items
+        .map((item) => ({ item, rank: rng.integer(0, 1000) }))
+        .toSorted((a, b) => a.rank - b.rank)
+        .map(({ item }) => item),
+  },
+  "picks another node": { picksAnotherNode: true },
+};
+
+/** Redirects a move that names a node to the next one. */
+function toAnotherNode(move: LessonMove, nodeCount: number): LessonMove {
+  if (move.kind !== "act") return move;
+  const { action } = move;
+  const other = (nodeId: number | null): number => ((nodeId ?? 0) % nodeCount) + 1;
+  if (action.kind === "request") {
+    const request = { ...action.request, nodeId: other(action.request.nodeId) };
+    return { kind: "act", action: { ...action, request } };
+  }
+  return "nodeId" in action
+    ? { kind: "act", action: { ...action, nodeId: other(action.nodeId) } }
+    : move;
+}
+
+async function perform(page: LessonPage, move: LessonMove): Promise<void> {
+  const { commands } = page.simulation;
+  if (move.kind === "act") void commands.act(move.action);
+  else if (move.kind === "deliver") page.controller.deliver(move.delivery);
+  else if (move.kind === "freeze" || move.kind === "thaw") void commands[move.kind]();
+  await page.frame();
+}
+
+/** Does every item of the current step, until the page says that the step is done. */
+async function doItems(page: LessonPage, habit: Habit, rng: Rng): Promise<void> {
+  const isDone = (): boolean => isStepComplete(page.progress);
+  const { tasks } = currentStepOf(page.progress);
+  await page.simulation.commands.setSpeed(habit.speed ?? [0.2, 0.5, 1][rng.integer(0, 2)]!);
+  if (habit.unfreezesForS !== undefined && !isDone()) {
+    await perform(page, { kind: "thaw" });
+    await page.wait(habit.unfreezesForS, isDone);
+  }
+  const items = [...tasks.keys()];
+  const actions = items.filter((index) => tasks[index]!.moves !== undefined);
+  for (const index of habit.order?.(items, actions, rng) ?? items) {
+    const { view, progress } = page;
+    const context = { view, names: progress.names, deliveries: progress.attempt.deliveries };
+    const moves = tasks[index]!.moves?.(context);
+    for (const move of moves ?? (view.frozen ? [{ kind: "thaw" } as const] : [])) {
+      if (isDone()) return;
+      const isAstray = habit.picksAnotherNode === true && index === actions[0];
+      await perform(page, isAstray ? toAnotherNode(move, view.nodes.length) : move);
+    }
+    if (isDone()) return;
+    const isTicked = (): boolean =>
+      isDone() || (page.progress.attempt.tasks[index] ?? null) !== null;
+    if (moves === undefined) await page.wait(TOO_LONG_S, isTicked);
+    // Waiting under a load would only cost time.
+    else if (!page.view.load?.requestsPerSecond) await page.wait(habit.waitsS ?? 0, isDone);
+  }
+}
+
+/** Returns the false statements of the result that the page has just shown, and of its marks. */
+async function judge(page: LessonPage, progress: LessonProgress): Promise<readonly string[]> {
+  const { title, freezes, sketch } = currentStepOf(progress);
+  if (sketch !== undefined) return [];
+  const { pieces, view } = progress.results[progress.at]!;
+  // A step that freezes is judged where the simulation stands, because the next one starts there.
+  const moment = await page.simulation.moment(freezes === true ? null : view.timeUs);
+  const marks = stepViewOf(progress)
+    .marksOf(view)
+    .flatMap((mark) =>
+      mark.kind === "node" ? `Node ${mark.nodeId}: ${mark.text}, ${mark.detail}` : [],
+    );
+  const text = [spansToText(pieces), ...marks].join("\n");
+  return findFalseClaims(text, new ReplayedRun(moment)).map((claim) => `${title}: ${claim}`);
+}
+
+/** Takes a whole lesson, and returns the false statements of its results. */
+async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<readonly string[]> {
+  const page = new LessonPage(lesson, () => rng.integer(50, 400));
+  const { controller } = page;
+  const verdicts: Promise<readonly string[]>[] = [];
+  let resultCount = 0;
+  controller.state.subscribe(() => {
+    const { progress } = controller.state.get();
+    if (progress === null) return;
+    const isNew = progress.results.length > resultCount;
+    resultCount = progress.results.length;
+    if (isNew) verdicts.push(judge(page, progress));
+  });
+  await page.idle();
+  for (const [at, { title }] of stepsOf(lesson).entries()) {
+    await doItems(page, habit, rng);
+    // 'Do it for me' follows the lesson's advice, and takes the rewind that it offers.
+    controller.performStep();
+    await page.idle();
+    const { problem } = controller.state.get();
+    expect(page.progress.results.length, `${title}: ${problem}`).toBe(at + 1);
+    controller.next();
+    await page.idle();
+  }
+  return (await Promise.all(verdicts)).flat();
+}
+
+describe.each(LESSONS)("lesson $name", (lesson) => {
+  test.each(Object.keys(HABITS))("shows only true results to a student who %s", async (name) => {
+    const rng = createRng(SEED)
+      .fork(LESSONS.indexOf(lesson))
+      .fork(Object.keys(HABITS).indexOf(name));
+    expect(await takeLesson(lesson, HABITS[name]!, rng)).toEqual([]);
+  });
+});
+
+describe("a write at real time, with a frame every 400 ms", () => {
+  async function putAfterUnfreeze(isReal: boolean): Promise<LessonPage> {
+    const page = new LessonPage(
+      LESSONS.find(({ name }) => name === "a-write")!,
+      () => 400,
+      isReal,
+    );
+    await page.idle();
+    await doItems(page, { speed: 1, unfreezesForS: 0 }, createRng(SEED));
+    await page.wait(A_WHILE_S);
+    return page;
+  }
+
+  test("a simulation stops at the append, and a change of speed leaves it there", async () => {
+    const page = await putAfterUnfreeze(false);
+    await page.simulation.commands.setSpeed(0.5);
+    await page.wait(A_WHILE_S);
+    expect(isStepComplete(page.progress)).toBe(true);
+    expect(page.view).toMatchObject({ speed: 0.5, frozen: true });
+    expect([...page.view.requests.values()].map(({ outcome }) => outcome)).toEqual([null]);
+  });
+
+  test("real processes say what happened instead, and Next continues without a result", async () => {
+    const page = await putAfterUnfreeze(true);
+    expect(spansToText(obstacleOf(page.progress)!.text)).toContain("Time ran on");
+    page.controller.next();
+    await page.idle();
+    expect(page.progress).toMatchObject({ at: 1, results: [{ skipped: "at-its-event" }] });
+  });
+
+  test("real processes replay a step that the student continues from before its event", async () => {
+    const page = new LessonPage(
+      LESSONS.find(({ name }) => name === "a-write")!,
+      () => 50,
+      true,
+    );
+    await page.idle();
+    await perform(page, { kind: "act", action: { kind: "crash", nodeId: 2 } });
+    page.controller.continueWithoutResult();
+    await page.idle();
+    page.controller.performStep();
+    await page.idle();
+    expect(page.progress.results.map(({ skipped }) => skipped)).toEqual([
+      "before-its-event",
+      undefined,
+    ]);
+  });
+});

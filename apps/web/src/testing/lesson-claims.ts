@@ -1,0 +1,295 @@
+/**
+ * Judges the results of the lessons by the simulator's own state. It reads the displayed text, and
+ * shares no condition with the lessons.
+ */
+import type { RaftStatus, ReplayedRun } from "@raftarium/simulator/testing";
+
+/** A pattern of a result or a mark, and its check, which receives the numbers in the match. */
+type Claim = readonly [RegExp, (run: ReplayedRun, ...numbers: number[]) => boolean];
+
+const isCommitted = (run: ReplayedRun, value: string): boolean => run.committed(value).length > 0;
+const isCommittedAt = (run: ReplayedRun, value: string, at: number): boolean =>
+  run.committed(value).some(({ index }) => index === at);
+const lastIndexOf = (run: ReplayedRun, value: string): number =>
+  run.committed(value).at(-1)?.index ?? NaN;
+const hold = (run: ReplayedRun, value: string, ...nodeIds: number[]): boolean =>
+  nodeIds.every((nodeId) => run.holders(value).includes(nodeId));
+const allHold = (run: ReplayedRun, value: string): boolean =>
+  hold(run, value, ...run.live.map(({ id }) => id));
+const all = (run: ReplayedRun, check: (node: RaftStatus) => boolean): boolean =>
+  run.live.every(check);
+const hasNoLeader = (run: ReplayedRun): boolean => run.cluster.leaderId === null;
+const isAlone = (run: ReplayedRun, leaderId: number): boolean =>
+  all(run, ({ id, lastTerm }) => id === leaderId || lastTerm < run.node(leaderId).term);
+const crashedId = (run: ReplayedRun): number =>
+  [...run.truth.statuses.keys()].find((id) => run.isDown(id))!;
+
+const ELECTION_CLAIMS: readonly Claim[] = [
+  [/Node \d (?:in site \w )?(?:still )?leads term \d+/giu, (run, id, term) => run.leads(id, term)],
+  [/Node \d (?:took over|leads,|leads and)/gu, (run, id) => run.leads(id)],
+  [/elected node \d for term \d+/gu, (run, id, term) => run.leads(id, term)],
+  [
+    /Nothing has changed for the followers/gu,
+    (run) => all(run, ({ role }) => role === "follower") && hasNoLeader(run),
+  ],
+  [
+    /Node \d timed out (?:first )?and started a PreVote/gu,
+    (run, id) =>
+      run.node(id).role === "pre-candidate" &&
+      all(run, ({ term }) => term === run.node(crashedId(run)).term),
+  ],
+  [
+    /Node \d became a candidate in term \d+/gu,
+    (run, id, term) => run.node(id).role === "candidate" && run.node(id).term === term,
+  ],
+  [
+    /Nodes [\d, and]+ voted for node \d/gu,
+    (run, ...ids) => ids.every((id) => run.node(id).votedFor === ids.at(-1)),
+  ],
+  [
+    /Node \d (?:saw term \d+ and )?follows node \d/gu,
+    (run, id, ...rest) => run.node(id).leaderId === rest.at(-1),
+  ],
+  [
+    /Node \d: stepped down, saw the higher/gu,
+    (run, id) => [...run.truth.facts].some((fact) => fact.startsWith(`${id} was deposed`)),
+  ],
+  [
+    /Nodes \d and \d are both candidates in term \d+/gu,
+    (run, a, b, term) =>
+      [a, b].every((id) => run.node(id).role === "candidate" && run.node(id).term === term),
+  ],
+  [
+    /Node \d got \d and node \d got \d of the/gu,
+    (run, a, votesA, b, votesB) =>
+      hasNoLeader(run) && votesA + votesB === 3 && run.node(a).term === run.node(b).term,
+  ],
+  [
+    /Small differences in timing|The nodes time out together/gu,
+    (run) =>
+      [...run.last("timing")!.statuses.values()].every(
+        ({ term }) => term === run.node(crashedId(run)).term,
+      ),
+  ],
+  [/there is still no leader|none can lead|cannot elect a leader/gu, hasNoLeader],
+  [
+    /node \d stepped down\.|Node \d noticed that too few/gu,
+    (run, id) => run.node(id).role !== "leader",
+  ],
+  [
+    /Node \d (?:is a stale leader|still believes)/gu,
+    (run, id) => run.node(id).role === "leader" && !run.leads(id),
+  ],
+  [/Node \d: cannot win, its log is less/gu, (run, id) => !hold(run, "tea", id)],
+  [/Node \d: could not win/gu, (run, id) => !run.leads(id)],
+  [
+    /Node \d lost\. Its last entry is from term \d/gu,
+    (run, id, term) => run.node(id).role === "follower" && run.node(id).lastTerm === term,
+  ],
+  [
+    /Node \d starts one election .* reached term \d+/gu,
+    (run, id, term) => run.node(id).term === term && isCommitted(run, "pear"),
+  ],
+  [/Node \d saw the higher term of node/gu, (run, id) => run.truth.facts.has(`${id} stepped down`)],
+  [
+    /Node \d sends PreVote .* stays in term \d+/gu,
+    (run, id, term) =>
+      run.node(id).role === "pre-candidate" && run.leads(run.cluster.leaderId!, term),
+  ],
+];
+
+const LOG_CLAIMS: readonly Claim[] = [
+  [/The pear is on the node's disk/gu, (run) => hold(run, "pear", 1) && run.isDown(1)],
+  [/all three have the same data/gu, (run) => run.live.length === 3 && allHold(run, "pear")],
+  [
+    /at index \d+, and the four followers copied it/gu,
+    (run, index) => isCommittedAt(run, "red", index) && allHold(run, "red"),
+  ],
+  [
+    /gave green index \d+ and blue index \d+/gu,
+    (run, green, blue) => isCommittedAt(run, "green", green) && isCommittedAt(run, "blue", blue),
+  ],
+  [
+    /The write waited, .* term \d+, and the write got index \d+/gu,
+    (run, _, term, index) => run.truth.committedTerms.get(index) === term,
+  ],
+  [
+    /Node \d appended this write in term \d+/gu,
+    (run, _, term) => run.committed("black").at(-1)?.term === term,
+  ],
+  [
+    /it could still be lost/gu,
+    (run) => run.outcome("pear") === "pending" && run.holders("pear").length < 3,
+  ],
+  [
+    /Nodes [\d, and]+ have the entry/gu,
+    (run, ...ids) =>
+      ids.length >= 3 && hold(run, "pear", ...ids) && run.outcome("pear") === "pending",
+  ],
+  [/the entry is committed, .* index \d+/gu, (run, index) => isCommittedAt(run, "pear", index)],
+  [
+    /fruit is still pear|the pear stays|The pear survived|The write took effect/gu,
+    (run) => run.value("fruit") === "pear",
+  ],
+  [/The entry survived/gu, (run) => isCommitted(run, "pear")],
+  [/The entry is lost|The key does not exist/gu, (run) => !isCommitted(run, "pear")],
+  [/The key exists/gu, (run) => isCommitted(run, "pear")],
+  [
+    /Node \d: crashed before committing/gu,
+    (run, id) => run.isDown(id) && run.node(id).commitIndex < run.node(id).lastIndex,
+  ],
+  [
+    /committed although node \d is down/gu,
+    (run, id) => run.isDown(id) && run.outcome("pear") === "ok",
+  ],
+  [/The write was not committed/gu, (run) => !isCommitted(run, "plum")],
+  [
+    /Three nodes also tolerate one crash/gu,
+    (run) => run.live.length === 2 && isCommitted(run, "fig"),
+  ],
+  [
+    /The pear is committed at index \d+\. The tea is not/gu,
+    (run, index) => isCommittedAt(run, "pear", index) && !isCommitted(run, "tea"),
+  ],
+  [
+    /All nodes follow node \d and have the pear/gu,
+    (run, id) => run.leads(id) && allHold(run, "pear"),
+  ],
+  [/committed only now, at index \d+/gu, (run, index) => isCommittedAt(run, "tea", index)],
+  [/gave up without a response/gu, (run) => run.outcome("tea") === "unknown"],
+  [/refused the tea/gu, (run) => run.outcome("tea") === "failed"],
+  [
+    /Node \d (?:appended|has) the fig at index/gu,
+    (run, id) => run.holders("fig").join() === `${id}` && run.outcome("fig") === "pending",
+  ],
+  [
+    /(?:fig is now at|appended again, at) index \d+/gu,
+    (run, index) => isCommittedAt(run, "fig", index),
+  ],
+  [
+    /was replaced\. It was never committed|fig had never been committed/gu,
+    (run) => !isCommitted(run, "fig"),
+  ],
+  [/node \d missed it/gu, (run, id) => !hold(run, "tea", id) && isCommitted(run, "tea")],
+  [/Node \d got what it missed/gu, (run) => allHold(run, "tea")],
+  [
+    /Node \d leads term \d+(?:\. Like every new leader, it| and) appended/gu,
+    (run, id) => isAlone(run, id),
+  ],
+  [
+    /Nodes \d and \d have term 6 at/gu,
+    (run, a, b) => [a, b].every((id) => run.node(id).lastTerm >= 8) && run.node(7).lastTerm < 8,
+  ],
+  [/Node 7 replaced entries 4 to 11/gu, (run) => run.node(7).lastTerm >= 8],
+  [
+    /This is the Log Matching property/gu,
+    (run) => all(run, ({ commitIndex }) => commitIndex >= 11),
+  ],
+  [
+    /have the pear at index \d+, which is no quorum|The logs conflict at/gu,
+    (run) => run.holders("pear").length === 2,
+  ],
+  [
+    /the border is still dashed/gu,
+    (run) => run.holders("pear").length >= 3 && !isCommitted(run, "pear"),
+  ],
+  [/Node \d won and overwrote the pear/gu, (run, id) => run.leads(id) && !hold(run, "pear", id)],
+  [
+    /Node \d saved its state at index \d+/gu,
+    (run, id, index) =>
+      run.node(id).snapshotIndex === index && run.node(crashedId(run)).lastIndex < index,
+  ],
+  [
+    /sent an InstallSnapshot message/gu,
+    (run) => [...run.truth.lastSent.keys()].some((key) => key.endsWith("install-snapshot")),
+  ],
+  [
+    /Node \d replaced its log with the snapshot of index \d+/gu,
+    (run, id, index) => run.node(id).snapshotIndex === index,
+  ],
+  [
+    /Nodes \d and \d know nothing of the change/gu,
+    (run, ...ids) => ids.every((id) => run.node(id).configuration.voters.length === 3),
+  ],
+  [
+    /The tea is stuck, because node \d/gu,
+    (run, id) => hold(run, "tea", id) && !isCommitted(run, "tea") && isCommitted(run, "pear"),
+  ],
+  [
+    /append C-new, with five voters/gu,
+    (run) =>
+      all(
+        run,
+        ({ configuration }) =>
+          configuration.voters.length === 5 && configuration.votersOutgoing.length === 0,
+      ),
+  ],
+  [/Node \d joined as a learner/gu, (run, id) => run.node(id).configuration.voters.includes(id)],
+];
+
+const CLIENT_CLAIMS: readonly Claim[] = [
+  [
+    /but node \d still has the pear/gu,
+    (run, id) => run.value("fruit", id) === "pear" && isCommitted(run, "plum"),
+  ],
+  [/returned pear, although plum/gu, (run) => run.request()?.result?.value === "pear"],
+  [
+    /The read returned the latest value/gu,
+    (run) => run.outcome() === "pending" || run.request()?.result?.value === "plum",
+  ],
+  [
+    /Node \d sent its round of heartbeats/gu,
+    (run, id) => run.request()?.statuses.get(id)?.role === "leader" && run.outcome() !== "ok",
+  ],
+  [
+    /Its local copy has the latest value/gu,
+    (run) => new Set(run.live.map(({ id }) => run.value("load-1", id))).size === 1,
+  ],
+  [
+    /node \d committed the write (?:without waiting|as before)/giu,
+    (run, id) => run.leads(id) && run.last("sites") !== undefined,
+  ],
+  [/where node \d leads/gu, (run, id) => run.leads(id) && isCommitted(run, "fig")],
+  [
+    /forwarded the put to node \d, which then waited/gu,
+    (run, id) => run.committed("kiwi").at(-1)?.term === run.node(id).term,
+  ],
+  [/this is an unknown outcome/gu, (run) => run.outcome("pear") !== "ok"],
+  [
+    /The plum is lost/gu,
+    (run) =>
+      run.committed("pear").length === 2 && lastIndexOf(run, "plum") < lastIndexOf(run, "pear"),
+  ],
+  [/again the client has no response yet/gu, (run) => run.outcome("fig") === "pending"],
+  [/The fig is in the log twice/gu, (run) => run.committed("fig").length >= 2],
+  [/sent the event as soon as it applied/gu, (run) => isCommitted(run, "pear")],
+  [/The reader reconnected to node \d/gu, (run, id) => run.value("fruit", id) === "plum"],
+  [
+    /Node \d sent the plum/gu,
+    (run, id) => run.value("fruit", id) === "plum" && run.last("restart") !== undefined,
+  ],
+  [
+    /The leader revoked the expired lease/gu,
+    (run) => run.cluster.keys(run.cluster.leaderId!, { prefix: "job", after: null })?.count === 1,
+  ],
+  [/Alice overwrote Bob's report/gu, (run) => run.value("report") === "old"],
+  [/applied Bob's write and rejected Alice's/gu, (run) => run.value("report") === "new"],
+  // A restarted lease ends at least 2 s after the crash.
+  [
+    /it restarts the full 2 seconds/gu,
+    (run) => run.cluster.nowUs - run.last("crash")!.atUs > 2_000_000,
+  ],
+];
+
+/** Returns the statements of a text that are false of the run, or the text if it has no known one. */
+export function findFalseClaims(text: string, run: ReplayedRun): readonly string[] {
+  const verdicts = [...ELECTION_CLAIMS, ...LOG_CLAIMS, ...CLIENT_CLAIMS].flatMap(
+    ([pattern, check]) =>
+      [...text.matchAll(pattern)].map(([statement]) => ({
+        statement,
+        isTrue: check(run, ...(statement.match(/\d+/gu) ?? []).map(Number)),
+      })),
+  );
+  if (verdicts.length === 0) return [`No claim matches: ${text}`];
+  return verdicts.filter(({ isTrue }) => !isTrue).map(({ statement }) => statement);
+}
