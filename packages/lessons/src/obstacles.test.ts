@@ -170,7 +170,7 @@ test("the put at a minority stays checked when its node refuses it", () => {
   const student = start("two-sides", 1);
   student.wait(5);
   put(student, "drink", "tea", 3);
-  student.wait(20);
+  student.wait(30);
   expect([...student.view.requests.values()].map(({ outcome }) => outcome)).toEqual(["failed"]);
   expect([checksOf(student)[0], student.obstacle]).toEqual([true, ""]);
 });

@@ -32,8 +32,10 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "performance"] }
 afterEach(() => void vi.useRealTimers());
 
 const SEED = Number(process.env["STUDENT_SEED"] ?? 1);
-/** The cluster seconds that outlast a lease, and a node's wait for a leader. */
-const TOO_LONG_S = 3.5;
+/** The cluster seconds that outlast a node's wait for a leader. */
+const TOO_LONG_S = 5.5;
+/** The cluster seconds that outlast an election and a lease. */
+const LONG_S = 3;
 /** The cluster seconds that outlast an election. */
 const A_WHILE_S = 1;
 
@@ -50,6 +52,8 @@ interface Habit {
   /** Reorders the indexes of the items, given those that are actions. */
   readonly order?: (items: number[], actions: readonly number[], rng: Rng) => readonly number[];
   readonly picksAnotherNode?: true;
+  /** If true, the student knows the next step, and does its items before pressing Next. */
+  readonly isAhead?: true;
 }
 
 const beginsWith = (position: number): Habit => ({
@@ -60,7 +64,7 @@ const beginsWith = (position: number): Habit => ({
 
 const HABITS: Readonly<Record<string, Habit>> = {
   "unfreezes first at real time": { speed: 1, unfreezesForS: 0 },
-  "unfreezes first and waits too long": { speed: 1, unfreezesForS: TOO_LONG_S },
+  "unfreezes first and waits too long": { speed: 1, unfreezesForS: LONG_S },
   "waits too long after each action": { speed: 1, waitsS: TOO_LONG_S },
   "begins with the second action": beginsWith(1),
   "begins with the third action": beginsWith(2),
@@ -79,6 +83,7 @@ const HABITS: Readonly<Record<string, Habit>> = {
         .map(({ item }) => item),
   },
   "picks another node": { picksAnotherNode: true },
+  "acts before pressing Next": { isAhead: true, speed: 1 },
 };
 
 /** Redirects a move that names a node to the next one. */
@@ -103,10 +108,15 @@ async function perform(page: LessonPage, move: LessonMove): Promise<void> {
   await page.frame();
 }
 
-/** Does every item of the current step, until the page says that the step is done. */
-async function doItems(page: LessonPage, habit: Habit, rng: Rng): Promise<void> {
-  const isDone = (): boolean => isStepComplete(page.progress);
-  const { tasks } = currentStepOf(page.progress);
+/** Does every item of a step, until the page says that the step is done. */
+async function doItems(
+  page: LessonPage,
+  habit: Habit,
+  rng: Rng,
+  at = page.progress.at,
+): Promise<void> {
+  const isDone = (): boolean => page.progress.results.length > at;
+  const { tasks } = stepsOf(page.progress.lesson)[at]!;
   await page.simulation.commands.setSpeed(habit.speed ?? [0.2, 0.5, 1][rng.integer(0, 2)]!);
   if (habit.unfreezesForS !== undefined && !isDone()) {
     await perform(page, { kind: "thaw" });
@@ -126,7 +136,7 @@ async function doItems(page: LessonPage, habit: Habit, rng: Rng): Promise<void> 
     if (isDone()) return;
     const isTicked = (): boolean =>
       isDone() || (page.progress.attempt.tasks[index] ?? null) !== null;
-    if (moves === undefined) await page.wait(TOO_LONG_S, isTicked);
+    if (moves === undefined) await page.wait(LONG_S, isTicked);
     // Waiting under a load would only cost time.
     else if (!page.view.load?.requestsPerSecond) await page.wait(habit.waitsS ?? 0, isDone);
   }
@@ -169,6 +179,7 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
     await page.idle();
     const { problem } = controller.state.get();
     expect(page.progress.results.length, `${title}: ${problem}`).toBe(at + 1);
+    if (habit.isAhead === true && at < lesson.steps.length) await doItems(page, habit, rng, at + 1);
     controller.next();
     await page.idle();
   }
