@@ -8,7 +8,8 @@ import { defineStateMachine } from "@raftarium/node/machine";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { freePorts } from "@raftarium/supervisor";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import { startNode, type NodeOptions } from "../embedded/index.ts";
+import type { NodeOptions } from "../embedded/index.ts";
+import { HostedNode } from "../embedded/node.ts";
 import { EXPECT_POLL_OPTIONS as POLL, SLOW_HOST_TIMING } from "../testing/embedded.ts";
 
 const stateMachine = defineStateMachine({
@@ -26,6 +27,8 @@ async function createHosts() {
   const ports = await freePorts(4);
   const addressOf = (host: number): string => `127.0.0.${host + 1}:${ports[host - 1]}`;
   const warnings: string[] = [];
+  /** The nodes that keep their connections, but receive no Raft messages. */
+  const lagging = new Set<number>();
   const ignore = (): void => undefined;
   const warn = (...parts: unknown[]): void => void warnings.push(JSON.stringify(parts));
   /** Starts node `id` on the host with the same number, unless `host` names another one. */
@@ -34,7 +37,7 @@ async function createHosts() {
       hosts: [`127.0.0.${host + 1}`],
       usages: ["serverAuth", "clientAuth"],
     } as const;
-    const node = await startNode({
+    const settings = {
       cluster: "test",
       id,
       listen: addressOf(host),
@@ -44,7 +47,8 @@ async function createHosts() {
       logger: { info: ignore, warn, error: warn },
       ...options,
       stateMachine,
-    });
+    };
+    const node = await HostedNode.start(settings, () => lagging.has(id));
     onTestFinished(() => node.stop());
     return node;
   }
@@ -53,29 +57,42 @@ async function createHosts() {
   const found = () =>
     Promise.all([1, 2, 3].map((id) => start(id, { peers: peersAt(1, 2, 3), bootstrap: true })));
   const tls = { ...authority.client("operator"), trustedCaFile: authority.file };
-  return { addressOf, peersAt, start, found, warnings, tls };
+  return { addressOf, peersAt, start, found, lagging, warnings, tls };
 }
 
 beforeEach(({ skip }) => {
   skip(process.platform !== "linux", "other systems have only 127.0.0.1 by default");
 });
 
-test("a node joins without `peers`, and a node that was down follows it as the leader", async () => {
-  const { addressOf, peersAt, start, found } = await createHosts();
-  const [first, second, third] = await found();
-  await third!.propose(1);
-  await third!.stop();
-  await first!.propose(1);
-  const fourth = await start(4, { join: addressOf(1) });
-  await expect.poll(() => fourth.status().role, POLL).toBe("follower");
-  const handOver = async (): Promise<string> => {
-    await [first!, second!].find((node) => node.status().role === "leader")?.transferLeadership(4);
-    return fourth.status().role;
-  };
-  await expect.poll(handOver, POLL).toBe("leader");
-  const restarted = await start(3, { peers: peersAt(1, 2, 3) });
-  expect(await restarted.propose(1)).toBe(3);
-});
+test.each(["down", "lagging"])(
+  "a node joins without `peers`, and a node that was %s follows it as the leader",
+  async (state) => {
+    const { addressOf, peersAt, start, found, lagging } = await createHosts();
+    const nodes = await found();
+    const [first, , third] = nodes;
+    async function handOver(target: HostedNode): Promise<void> {
+      const attempt = async (): Promise<string> => {
+        const leader = nodes.find((node) => node.status().role === "leader");
+        if (leader !== target) await leader?.transferLeadership(target.id);
+        return target.status().role;
+      };
+      await expect.poll(attempt, POLL).toBe("leader");
+    }
+    await third!.propose(1);
+    // The first message on a stream repeats the Hello, so node 3 uses its streams before the join.
+    await handOver(third!);
+    await handOver(first!);
+    if (state === "down") await third!.stop();
+    else lagging.add(3);
+    await first!.propose(1);
+    const fourth = await start(4, { join: addressOf(1) });
+    await expect.poll(() => fourth.status().role, POLL).toBe("follower");
+    await handOver(fourth);
+    lagging.clear();
+    const returned = state === "down" ? await start(3, { peers: peersAt(1, 2, 3) }) : third!;
+    expect(await returned.propose(1)).toBe(3);
+  },
+);
 
 test("a moved node is refused with advice, until `member update` names its host", async () => {
   const { addressOf, peersAt, start, found, warnings, tls } = await createHosts();
