@@ -30,9 +30,14 @@ test("a follower's backup has every acknowledged write, and founds a cluster tha
   await cluster.stop();
   const base = { dataDir: singleNodeOptions().dataDir, timing: SLOW_HOST_TIMING, stateMachine };
   const options = { ...base, id: 1, listen: leader.address, restoreFrom: file };
-  // Only the restored node is a member, whatever `peers` lists.
+  // If each listed node ran this program, each would accept writes as a cluster of its own.
   const peers = [leader, follower].map(({ address }, at) => ({ id: at + 1, address }));
-  const first = await startNode({ ...options, peers });
+  await expect(startNode({ ...options, peers })).rejects.toThrow("expected only this node");
+  await (await startNode(options)).stop();
+  const { restoreFrom: _, ...later } = options;
+  const lostDisk = { ...later, dataDir: singleNodeOptions().dataDir };
+  await expect(startNode(lostDisk)).rejects.toThrow("peers: expected a list");
+  const first = await startNode(later);
   onTestFinished(() => first.stop());
   expect(await first.query()).toEqual([saved]);
   const next = await first.propose(null);

@@ -112,7 +112,12 @@ export async function restoreAlone(
         "remove that option after the first start, or a lost disk would restore the backup again",
     );
   }
+  if (config.peers.length > 1 && !config.join) {
+    throw new Error(
+      `cannot start: expected only this node in peers for restoreFrom, found ${config.peers.length} ` +
+        "nodes; omit peers, restore this node alone, and start the others with join",
+    );
+  }
   const { restore } = await import("../commands/restore.ts");
-  const peers = config.peers.filter(({ id }) => id === config.id);
-  log.info(await restore({ ...config, peers }, "", path, log, { loadMachine }));
+  log.info(await restore(config, "", path, log, { loadMachine }));
 }

@@ -11,6 +11,7 @@ import {
 import { isAddress } from "../base/address.ts";
 import type { Log } from "../base/logger.ts";
 import { validateConfig, type NodeConfig } from "../config/load.ts";
+import { readFounders } from "../data-dir/founders.ts";
 import { checkCertificates } from "../net/tls-certificates.ts";
 import { importCustomMachine, type CustomMachine } from "../runtime/state-machine-loader.ts";
 import type { Logger } from "./api.ts";
@@ -46,9 +47,12 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     throw new TypeError(`restoreFrom: expected a path, got ${formatValue(restoreFrom)}`);
   const path = typeof stateMachine === "string" ? stateMachine : "kv";
   const contacts = readContacts(settings["join"]);
-  const { id, listen, peers = [{ id, address: listen }] } = settings;
+  const { id, listen, dataDir, peers = [{ id, address: listen }] } = settings;
+  const lacksPeers = settings["peers"] === undefined;
+  // A restored node also starts without `peers` later, but it never founds a cluster that way.
+  const mayOmitPeers = (): boolean => restoreFrom !== null || isFoundedAlone(dataDir, listen);
   const joining =
-    contacts === null ? (restoreFrom === null ? {} : { peers }) : { join: true, peers };
+    contacts === null ? (lacksPeers && mayOmitPeers() ? { peers } : {}) : { join: true, peers };
   const loaded = validateConfig({ ...settings, ...joining, cluster, stateMachine: path }, SOURCE);
   const { config, warnings } = checkCertificates(loaded);
   const log = logTo(logger, config);
@@ -81,6 +85,12 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
 }
 
 type Fields = Record<string, unknown>;
+
+/** Returns true if the directory's node has founded its cluster without other voters, at this address. */
+function isFoundedAlone(dataDir: unknown, address: unknown): boolean {
+  const founders = typeof dataDir === "string" ? Object.values(readFounders(dataDir)) : [];
+  return founders.length === 1 && founders[0] === address;
+}
 
 function readContacts(join: unknown): string[] | null {
   if (typeof join !== "string" && !Array.isArray(join)) return null;
