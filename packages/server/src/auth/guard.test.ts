@@ -397,11 +397,9 @@ test("a new leader proposes a certificate's write only once it knows the user", 
 test.each([
   ["Observe", Election.method.observe],
   ["LeaseKeepAlive", Lease.method.leaseKeepAlive],
-])("a password change ends an open %s before it gets another response", async (_name, method) => {
+])("a password change ends an idle %s", async (_name, method) => {
   await using node = await start([...SETUP, ENABLE], []);
-  const proclaim = (value: string) =>
-    node.applyNext(asCluster(encodePut(bytesOf("e/1"), bytesOf(value))));
-  proclaim("old");
+  node.applyNext(asCluster(encodePut(bytesOf("e/1"), bytesOf("old"))));
   const call = callBidiStream(
     node.client,
     method as typeof Lease.method.leaseKeepAlive,
@@ -412,8 +410,10 @@ test.each([
   else call.write({ ID: 7n });
   const responses = call[Symbol.asyncIterator]();
   await responses.next();
-  node.applyNext(change({ action: "set-password", user: "ann", secret: "new" }));
-  if (isObserve) proclaim("new");
+  node.applyNext(change({ action: "set-password", user: "root", secret: "new" }));
+  if (isObserve) node.applyNext(asCluster(encodePut(bytesOf("e/1"), bytesOf("new"))));
   else call.write({ ID: 7n });
-  await expect(responses.next()).rejects.toThrow(/auth store is old|invalid auth token/);
+  await responses.next();
+  node.applyNext(change({ action: "set-password", user: "ann", secret: "new" }));
+  await expect(responses.next()).rejects.toThrow("the password has changed");
 });

@@ -10,10 +10,13 @@
  */
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import type { GuardedRequest } from "@raftarium/kv";
+import { Election } from "@raftarium/protocol/election";
+import { Lease } from "@raftarium/protocol/etcd";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
-import { handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
+import { Status, handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
 import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
 import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
+import { failed } from "../base/errors.ts";
 import { pollUntil } from "../base/event-loop.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import { withCertificateRetry } from "./certificate-retry.ts";
@@ -22,6 +25,14 @@ import { Authenticator } from "./principals.ts";
 import { AuthTracker, NOT_CAUGHT_UP } from "./tracker.ts";
 
 export { NOT_CAUGHT_UP };
+
+/** These streams authorize each response, but may not have one for a long time. */
+const IDLE_STREAMS = new Set<DescMethod>([Election.method.observe, Lease.method.leaseKeepAlive]);
+/** As for a watch, the code makes a client open the stream again. */
+const PASSWORD_CHANGED = failed(
+  Status.UNAVAILABLE,
+  "raftarium: the password has changed; authenticate and open this stream again",
+);
 
 export interface GuardedRead {
   readonly method: DescMethod;
@@ -64,6 +75,7 @@ export class AccessGuard {
           const refusal = this.#authorize(requirement, call);
           if (refusal !== null) throw this.toArrivalError(refusal, call);
           if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
+          if (IDLE_STREAMS.has(method)) this.#endWithPassword(call as ServerStreamCall);
         };
       },
     );
@@ -180,6 +192,13 @@ export class AccessGuard {
         }
       });
     };
+  }
+
+  #endWithPassword(call: ServerStreamCall): void {
+    const check = (): void => {
+      if (this.authenticator.isPasswordChanged(call)) call.end(PASSWORD_CHANGED);
+    };
+    call.onClose(this.onChange(check));
   }
 
   #endWhenExcluded(kind: AuthRequirement, call: ServerStreamCall): void {

@@ -138,6 +138,12 @@ export class Authenticator {
     return user === undefined || user.since === principal.since ? principal : null;
   }
 
+  /** Returns true if the call has logged in with a password that has changed since. */
+  isPasswordChanged(call: CallWithCredentials): boolean {
+    const hasLoggedIn = tokenIn(call) !== undefined && this.#principals.has(call.caller);
+    return hasLoggedIn && this.principalOfOpenStream(call) === null;
+  }
+
   /** Returns null if the principal has the permission. */
   authorizePrincipal(principal: Principal, request: GuardedRequest): RpcError | null {
     const failure = this.#machine?.authorize(principal, request) ?? null;
