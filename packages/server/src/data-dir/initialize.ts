@@ -1,10 +1,12 @@
 /** Writes a data directory without starting a node, for a restore or a recovery. */
 import { readdirSync, rmSync } from "node:fs";
+import { rm, rmdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { openDisk, type NodeDisk } from "@raftarium/disk";
 import { isBlank } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
+import { exists } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
 import { MARKERS, isUnfinished, markFinished, markUnfinished } from "../base/unfinished.ts";
 import type { NodeConfig } from "../config/load.ts";
@@ -15,19 +17,24 @@ const POLL_INTERVAL_MS = 100;
 /** A restore writes neither `addresses` nor `diverged`, so files of these names are the user's. */
 const KEPT_FILES: readonly string[] = ["lock.db", MARKERS.restore, "addresses", "diverged"];
 
+export type StorageWriter = (storage: OpenedStorage) => Promise<void>;
+
 /**
- * Runs `write` on the storage of a directory without data. Until it succeeds, a marker keeps nodes
- * from starting there, and shows that the node's files may be deleted.
+ * Writes the storage of a directory without data. Until that succeeds, a marker keeps nodes from
+ * starting there, and shows that the node's files may be deleted.
  *
- * @param beforeUnlock is called whether or not `write` has succeeded
+ * @param prepare verifies the input, and returns its writer. If it rejects, the directory stays as it was.
+ * @param beforeUnlock is called whether or not the writer has succeeded
  */
 export async function initializeDataDirectory(
   config: NodeConfig,
   log: Log,
-  write: (storage: OpenedStorage) => Promise<void>,
+  prepare: () => Promise<StorageWriter>,
   beforeUnlock: () => void,
 ): Promise<void> {
   const { dataDir } = config;
+  const lockFile = join(dataDir, "lock.db");
+  const [hadDirectory, hadLockFile] = [exists(dataDir), exists(lockFile)];
   await withLockedDisk(dataDir, async (disk) => {
     const isRepeated = isUnfinished(dataDir, "restore");
     if (!isRepeated && !isBlank(await inspectDirectory(disk, config))) {
@@ -36,6 +43,13 @@ export async function initializeDataDirectory(
       );
     }
     markUnfinished(dataDir, "restore");
+    const write = await prepare().catch(async (error: unknown) => {
+      if (!isRepeated) markFinished(dataDir, "restore");
+      if (!hadLockFile) await Promise.allSettled([rm(lockFile)]);
+      // This removes only an empty directory.
+      if (!hadDirectory) await Promise.allSettled([rmdir(dataDir)]);
+      throw error;
+    });
     if (isRepeated) removeNodeFiles(dataDir);
     try {
       await writeStorage(disk, config, log, write).finally(beforeUnlock);
@@ -66,7 +80,7 @@ export async function writeStorage(
   disk: NodeDisk,
   config: NodeConfig,
   log: Log,
-  write: (storage: OpenedStorage) => Promise<void>,
+  write: StorageWriter,
 ): Promise<void> {
   let failure: Error | undefined;
   const onFatal = (error: Error): void => void (failure ??= error);

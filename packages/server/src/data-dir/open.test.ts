@@ -46,14 +46,21 @@ test("a failed initialization removes only the node's files, and leaves its mark
   const [config, log] = [createConfig(), createLog("silent", 1)];
   const create = (name: string): void => writeFileSync(join(config.dataDir, name), "1\n");
   create("addresses");
+  const initialize = () =>
+    initializeDataDirectory(
+      config,
+      log,
+      () => Promise.resolve(write),
+      () => {},
+    );
   const write = async (): Promise<void> => {
     for (const name of ["incarnation", "documents.db"]) create(name);
     // An attempt that does not get the lock removes nothing.
-    await expect(initializeDataDirectory(config, log, write, () => {})).rejects.toThrow("uses it");
+    await expect(initialize()).rejects.toThrow("uses it");
     expect(readdirSync(config.dataDir)).toContain("incarnation");
     throw new Error("planted");
   };
-  await expect(initializeDataDirectory(config, log, write, () => {})).rejects.toThrow("planted");
+  await expect(initialize()).rejects.toThrow("planted");
   expect(readdirSync(config.dataDir).toSorted()).toEqual([
     "addresses",
     "documents.db",
