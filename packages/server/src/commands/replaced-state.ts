@@ -38,7 +38,8 @@ Replace that state?`;
     cluster: config.cluster,
     stateMachine: "custom",
     ...(name !== undefined && { stateMachineName: name }),
-    ...start,
+    term: start.term,
+    timeMs: start.timeMs,
     // A restore of the copy must also skip the indexes of the cluster that begins now.
     index: Math.max(storedIndex, start.index),
     takenAt: new Date().toISOString(),

@@ -1,12 +1,12 @@
 /** Tests where a restored cluster begins. */
 import { expect, test } from "vitest";
-import { MissingBumpError, restoreStartOf, type RevisionOptions } from "./restore-start.ts";
+import { MissingBumpError, restoreStartOf, type StartOptions } from "./restore-start.ts";
 
 const TAKEN_AT = "2026-02-01T00:00:00Z";
 const TAKEN_US = 31 * 86_400e6;
 const HOUR_US = 3600e6;
 
-function startOf(afterUs: number, saved = {}, options: RevisionOptions = {}, nodeCount = 1) {
+function startOf(afterUs: number, saved = {}, options: StartOptions = {}, nodeCount = 1) {
   const metadata = { cluster: "old", stateMachine: "kv", takenAt: TAKEN_AT } as const;
   const nowMs = Date.parse(TAKEN_AT) + afterUs / 1000;
   return restoreStartOf(
@@ -52,4 +52,14 @@ test("several nodes need the proposed bump, with which they agree for a day", ()
     expect(startOf(hours * HOUR_US, {}, { bump }, 3).index).toBe(TAKEN_US);
   expect(() => startOf(25 * HOUR_US, {}, { bump }, 3)).toThrow(MissingBumpError);
   expect(startOf(HOUR_US, {}, { keepsRevisions: true }, 3).index).toBe(1e9 + 7);
+});
+
+test("a bump that was proposed before the node's last restore is refused, also for a newer backup", () => {
+  const bump = TAKEN_US - 5;
+  const { usedNumber: lastUsedNumber = 0 } = startOf(1e6, {}, { bump }, 3);
+  for (const revision of [5, 500]) {
+    expect(() => startOf(HOUR_US, { revision }, { bump, lastUsedNumber }, 3)).toThrow(
+      expect.objectContaining({ bump: TAKEN_US + HOUR_US - revision }),
+    );
+  }
 });

@@ -21,11 +21,18 @@ export interface RevisionOptions {
   readonly keepsRevisions?: boolean | undefined;
 }
 
+export interface StartOptions extends RevisionOptions {
+  /** The `usedNumber` of the last restore of this node, which only a common bump could repeat. */
+  readonly lastUsedNumber?: number;
+}
+
 export interface RestoreStart {
   /** The first index, which is also the store's revision unless the backup's is kept. */
   readonly index: number;
   readonly term: number;
   readonly timeMs: number;
+  /** With a common bump, the highest number that may have been chosen for this restore. */
+  readonly usedNumber?: number;
 }
 
 /** Reports that the nodes of a cluster lack a common number, because each would read another from its clock. */
@@ -59,7 +66,7 @@ export function firstUnusedNumber(highest: number, nowMs: number, knownAtMs = no
  */
 export function restoreStartOf(
   metadata: BackupMetadata,
-  { bump, keepsRevisions = false }: RevisionOptions,
+  { bump, keepsRevisions = false, lastUsedNumber = 0 }: StartOptions,
   nodeCount: number,
   nowMs: number = Date.now(),
 ): RestoreStart {
@@ -75,8 +82,11 @@ export function restoreStartOf(
   const startAt = (first: number) => ({ index: first, term: term + SKIPPED_TERMS, timeMs });
   if (nodeCount === 1) return startAt(Math.max(bumped, unusedAt(nowMs)));
   if (keepsRevisions) return startAt(highest + SKIPPED_NUMBERS);
-  if (bumped >= unusedAt(nowMs - BUMP_LIFETIME_MS)) return startAt(bumped);
-  throw new MissingBumpError(bump, unusedAt(nowMs) - base);
+  const unused = unusedAt(nowMs);
+  if (bumped > lastUsedNumber && bumped >= unusedAt(nowMs - BUMP_LIFETIME_MS))
+    return { ...startAt(bumped), usedNumber: Math.max(bumped, unused) };
+  const proposed = unused > lastUsedNumber ? unused : lastUsedNumber + SKIPPED_NUMBERS;
+  throw new MissingBumpError(bump, proposed - base);
 }
 
 /** Returns 0 for an invalid date, and stays within 53 bits for a date that is centuries ahead. */
