@@ -1,6 +1,11 @@
 /** Tests where a restored cluster begins. */
 import { expect, test } from "vitest";
-import { MissingBumpError, restoreStartOf, type StartOptions } from "./restore-start.ts";
+import {
+  MissingBumpError,
+  firstNumberAfterRecovery,
+  restoreStartOf,
+  type StartOptions,
+} from "./restore-start.ts";
 
 const TAKEN_AT = "2026-02-01T00:00:00Z";
 const TAKEN_US = 31 * 86_400e6;
@@ -62,4 +67,11 @@ test("a bump that was proposed before the node's last restore is refused, also f
       expect.objectContaining({ bump: TAKEN_US + HOUR_US - revision }),
     );
   }
+});
+
+test("each recovery of a recently restored log begins higher, until the clock decides", () => {
+  const numbers = [0, 2000, 4000, 3_600_000].map(
+    (afterMs) => firstNumberAfterRecovery(TAKEN_US, Date.parse(TAKEN_AT) + afterMs) - TAKEN_US,
+  );
+  expect(numbers).toEqual([1e9, 1e9 + 1e6, 1e9 + 2e6, HOUR_US]);
 });

@@ -53,10 +53,20 @@ export class MissingBumpError extends Error {
  *
  * @param highest the highest index or revision that the old cluster had issued at `knownAtMs`
  */
-export function firstUnusedNumber(highest: number, nowMs: number, knownAtMs = nowMs): number {
+function firstUnusedNumber(highest: number, nowMs: number, knownAtMs: number): number {
   // A cluster that is ahead of the clock must also get a higher number at each restore.
   const elapsedUs = nowMs > knownAtMs ? microsecondsAt(nowMs) - microsecondsAt(knownAtMs) : 0;
   return Math.max(microsecondsAt(nowMs), highest + SKIPPED_NUMBERS + elapsedUs);
+}
+
+/**
+ * Is like `firstUnusedNumber` for a log, which does not say when `highest` was issued. Soon after a
+ * restore, the result grows at half of the clock's rate, so that each recovery of a copy gets a
+ * higher one and the clock still catches up.
+ */
+export function firstNumberAfterRecovery(highest: number, nowMs: number): number {
+  const lead = Math.floor(Math.max(0, microsecondsAt(nowMs) - highest) / 2);
+  return firstUnusedNumber(highest + lead, nowMs, nowMs);
 }
 
 /**
