@@ -1,0 +1,109 @@
+/** Implements the modes of `raftarium node`. Each imports on demand what a running node does not need. */
+import { CommanderError } from "commander";
+import { printLine } from "@raftarium/system";
+import { EXIT_USAGE } from "@raftarium/system/command-line";
+import { loadJwtKeys } from "@raftarium/server/auth/jwt-keys";
+import { createLog, type Log } from "@raftarium/server/base/logger";
+import { MissingBumpError } from "@raftarium/server/commands/restore-start";
+import { warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
+import { loadConfig, rejectCopiedFile, type NodeConfig } from "@raftarium/server/config/load";
+import { describeConfig } from "@raftarium/server/config/report";
+import { checkCertificates } from "@raftarium/server/net/tls-certificates";
+import { startProcess } from "@raftarium/server/process";
+import type { NodeOptions } from "./options.ts";
+
+/** Loads and validates the configuration file. `pod` is null outside Kubernetes. */
+async function loadFile(args: NodeOptions) {
+  const { autoCompactionMode, autoCompactionRetention } = args;
+  const flags = { autoCompactionMode, autoCompactionRetention };
+  const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/reconcile") : null;
+  // A pod's file has no id, so it is validated as that of a joining node.
+  const placeholders = pod && { id: 1, join: true };
+  const loaded = checkCertificates(loadConfig(args.config, { ...flags, ...placeholders }));
+  if (pod === null) rejectCopiedFile(args.config, loaded.config);
+  const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
+  return { flags, pod, loaded: { ...loaded, warnings } };
+}
+
+/** Loads the configuration for a mode that uses the data directory, and logs its warnings. */
+async function setUp(args: NodeOptions) {
+  const { flags, pod, loaded } = await loadFile(args);
+  const asFirstPeer = { ...flags, id: loaded.config.peers[0]!.id };
+  const { config } = pod === null ? loaded : loadConfig(args.config, asFirstPeer);
+  const log = createLog(config.log.level, pod === null ? config.id : undefined);
+  for (const warning of loaded.warnings) log.warn(warning);
+  return { flags, pod, config, log };
+}
+
+/** Prints the effective configuration, after the check of the snapshot to restore, if there is one. */
+export async function checkNode(args: NodeOptions): Promise<void> {
+  const { pod, loaded } = await loadFile(args);
+  if (loaded.config.jwt !== undefined) loadJwtKeys(loaded.config.jwt);
+  if (args.restore !== undefined) {
+    const { checkRestore } = await import("@raftarium/server/commands/restore");
+    const { operator } = await import("./operator.ts");
+    const founder = { ...loaded.config, ...(pod && { join: false }) };
+    printLine(process.stdout, await checkRestore(founder, args.restore, operator));
+  }
+  printLine(process.stdout, describeConfig(args.config, loaded));
+}
+
+export async function recoverNode(args: NodeOptions): Promise<void> {
+  const { pod, config, log } = await setUp(args);
+  const { recover } = await import("@raftarium/server/commands/recover");
+  const member = { ...config, ...pod?.storedPodSettings(config) };
+  const report = await recover(member, args.config, args.acceptDataLoss ?? false, log);
+  process.stdout.write(`${report}\n`);
+}
+
+/** Bootstraps the nodes of several configuration files at once. */
+export async function foundNodes(files: readonly string[]): Promise<void> {
+  const { bootstrapFiles } = await import("./founding.ts");
+  printLine(process.stdout, await bootstrapFiles(files));
+}
+
+/** Bootstraps one node of a new cluster, or restores it from a snapshot. */
+export async function foundNode(args: NodeOptions): Promise<void> {
+  const { pod, config, log } = await setUp(args);
+  const prepare = (founder: NodeConfig): Promise<string> => prepareFounder(founder, args, log);
+  const report = await (pod === null ? prepare(config) : pod.foundOnPod(config, prepare));
+  process.stdout.write(`${report}\n`);
+}
+
+/** Prepares the data directory of a new cluster's node, and returns the report to print. */
+async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): Promise<string> {
+  if (args.restore === undefined) {
+    const { bootstrap } = await import("@raftarium/server/commands/bootstrap");
+    return bootstrap(config, log);
+  }
+  const { restore } = await import("@raftarium/server/commands/restore");
+  const { operator } = await import("./operator.ts");
+  const options = { bump: args.revisionBump, keepsRevisions: args.unsafeKeepRevisions, operator };
+  return restore(config, args.config, args.restore, log, options).catch(async (error: unknown) => {
+    if (!(error instanceof MissingBumpError)) throw error;
+    const { describeRestores } = await import("./founding.ts");
+    const commands = describeRestores(args.config, config, args.restore!, error.bump);
+    printLine(process.stderr, `${error.message}\n${commands}`);
+    throw new CommanderError(EXIT_USAGE, "raftarium.missingBump", error.message);
+  });
+}
+
+/** Resolves once the node has started. */
+export async function startNode(args: NodeOptions): Promise<void> {
+  const { flags, pod, config, log } = await setUp(args);
+  if (args.forceMove)
+    log.warn("trusting every address in peers; omit --force-move at the next start");
+  const { config: configFile, playground = false, keepRunning = false, previousStarts } = args;
+  const podSettings = pod && { ...flags, ...(await pod.resolvePodSettings(config, log)) };
+  await startProcess({
+    config: podSettings === null ? config : loadConfig(configFile, podSettings).config,
+    configFile,
+    playground,
+    // A playground's node exits when the playground closes its standard input.
+    keepRunning: keepRunning || playground,
+    forceMove: args.forceMove ?? false,
+    knownStartCount: previousStarts,
+    log: podSettings === null ? log : createLog(config.log.level, podSettings.id),
+    onStarted: pod?.startReconciling,
+  });
+}
