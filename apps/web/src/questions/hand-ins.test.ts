@@ -15,6 +15,8 @@ test.each([
   [`https://example.org/v3/__${link}__`, ""],
   [`Ann\t${link}<${link}>`, "Ann"],
   [`Ann Lee: <${link}>`, "Ann Lee"],
+  [`Chloé 王 (${link})`, "Chloé 王"],
+  [`[Ann](${link})`, "Ann"],
   [`Lee, Ann ${link}.`, "Lee, Ann"],
   [`${link}\tAnn\t\t`, "Ann"],
   [`Week 3\nName\tLink\r\n\t\r\nLee\tAnn\t${link}`, "Lee, Ann"],
@@ -32,6 +34,55 @@ test.each([
 test("a student without a link keeps a row, and each distinct link of a line gets one", () => {
   const rows = readHandIns(`Ann\t\nhttps://example.org/ra\n${link} ${link}c`);
   expect(rows.map((row) => row.query)).toEqual(["", "", query, `${query}c`]);
+});
+
+const namesAndQueries = (text: string) => readHandIns(text).map((row) => [row.name, row.query]);
+const [ann, bo] = [
+  ["Ann Lee", query],
+  ["Bo", `${query}c`],
+];
+
+test.each([
+  [`Ann Lee\n${link}\nBo:\n\n${link}c`, [ann, bo]],
+  [`${link}\nAnn Lee\n\n${link}c\nBo`, [ann, bo]],
+  [`Ann Lee\n${link}\nCy\nBo\n${link}c`, [ann, ["Cy", ""], bo]],
+  [`> Ann Lee\n> ${link}\nBo\t${link}c`, [ann, bo]],
+  [
+    `Cy\n${link}\n${link}c`,
+    [
+      ["Cy", ""],
+      ["", query],
+      ["", `${query}c`],
+    ],
+  ],
+])("a link on its own line gets the name beside it in %j", (text, rows) => {
+  expect(namesAndQueries(text)).toEqual(rows);
+});
+
+test.each([
+  [
+    "Timestamp,Email Address,Name,Comment,Your link\n",
+    "2027/01/04 9:00:00,a@example.org,Ann Lee,late",
+  ],
+  ["Username\tFirst name\tSurname\tLink\n", "al7\tAnn Lee\t"],
+  ["", "04.01.2027 09:00,a@example.org,Ann Lee"],
+])("the name in a form's export omits the other columns: %j", (header, cells) => {
+  const delimiter = cells.includes("\t") ? "\t" : ",";
+  expect(namesAndQueries(`${header}${cells}${delimiter}${link}`)).toEqual([ann]);
+});
+
+test.each([" ", "\n"])("wrapped links of every length stay whole after a name and %j", (gap) => {
+  const students = Array.from({ length: 160 }, (_, at) => [
+    at % 2 === 0 ? "Ann Lee" : "Bo",
+    `set=${"x-".repeat(30)}&answers=${"7y_".repeat(80).slice(0, 80 + at)}`,
+  ]);
+  const text = students
+    .map(([name, each]) => `${name}${gap}https://example.org/?${each}`)
+    .join("\n");
+  const wrapped = text.replaceAll(/.{76}(?=.)/g, "$&\r\n");
+  expect(namesAndQueries(wrapped)).toEqual(students);
+  expect(namesAndQueries(wrapped.replaceAll(/^(?=.)/gm, "> "))).toEqual(students);
+  expect(namesAndQueries(text)).toEqual(students);
 });
 
 test.each([

@@ -1,5 +1,6 @@
 /** Reads the list or the table that a lecturer pastes: its header, its cells and its hand-in links. */
 import { dsvFormat } from "d3";
+import { unwrapLinks } from "./wrapped-links.ts";
 
 export interface HandIn {
   /** The text beside the link. */
@@ -23,6 +24,7 @@ export interface PastedRows {
 }
 
 const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
+const ENCLOSED_LINK = new RegExp(`[(\\[（]?${LINK.source}`, "g");
 const QUOTED_CELL = /(?<=^|[\t,;])"(?:[^"\t]|"")*"(?=[\t,;]|$)/gm;
 const HTML_MARKUP = /<\/?(?:a|p|br|div|span)(?:\s[^<>]*|\/)?>|&(?:nbsp|lt|gt|quot);/gi;
 const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
@@ -32,6 +34,8 @@ const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
 const LIST_TITLE = /^(?=.*\b(?:name|student)\b).*\b(?:link|url)\b/i;
 const LINK_TITLE = /^(?:hand-in )?(?:link|url)s?$/i;
 const STUDENT_TITLE = /\b(?:(?:sur|user|first|last|full)?_?name|id|timestamp)\b|^e-?mail\b/i;
+const NAME_TITLE = /(?<!(?:user|file).?)name\b|^student$/i;
+const ADDRESS_OR_DATE = /^\S+@\S+$|^\d{1,4}[./-]\d{1,2}[./-]\d{1,4}\b/;
 /** Matches an e-mail address, a student number or a date. */
 const IDENTIFIER = /\S@\S|^\S*\d{3}|^[\d\s./:-]+$/;
 
@@ -68,19 +72,52 @@ function cellsOf(line: string, preferredDelimiter?: string): string[] {
   return cells.map((cell) => cell.trim());
 }
 
-/** Joins the cells of a row that are not links. */
-function nameOf(cells: readonly string[]): string {
-  return cells
-    .map((cell) =>
-      withAmpersands(cell)
-        .replaceAll(HTML_MARKUP, " ")
-        .replaceAll(LINK, "")
-        .replaceAll(/\s+/g, " ")
-        .trim()
-        .replace(/ ?:$| -$/, ""),
-    )
-    .filter((cell) => cell !== "")
-    .join(", ");
+/** Returns the text of each cell without its links. */
+function textsOf(cells: readonly string[]): string[] {
+  return cells.map((cell) =>
+    withAmpersands(cell)
+      .replaceAll(HTML_MARKUP, " ")
+      .replaceAll(ENCLOSED_LINK, "")
+      .replaceAll(/\s+/g, " ")
+      .trim()
+      .replace(/ ?:$| -$|^\[(.*)\]$/, "$1"),
+  );
+}
+
+/** Joins the cells that the header calls names, or else those that are most like a name. */
+function nameOf(cells: readonly string[], header: readonly string[]): string {
+  const texts = textsOf(cells);
+  const choices = [
+    cells.length > header.length ? [] : texts.filter((_, at) => NAME_TITLE.test(header[at]!)),
+    texts.filter((text) => !ADDRESS_OR_DATE.test(text)),
+    texts.filter((text) => text.includes("@")),
+  ];
+  return choices.map((each) => each.filter(Boolean).join(", ")).find(Boolean) ?? "";
+}
+
+/** Gives each link that stands alone the name on the line before it, or on the line after it. */
+function pairNamesWithLinks(handIns: readonly HandIn[]): readonly HandIn[] {
+  const isName = (at: number): boolean => {
+    const { query, name, cells = [] } = handIns[at] ?? {};
+    // An empty last cell is the missing link of a row of a table.
+    return query === "" && name !== "" && cells.at(-1) !== "";
+  };
+  const linkPositions = handIns.flatMap(({ name, query }, at) =>
+    query !== "" && name === "" ? [at] : [],
+  );
+  const [before, after] = [-1, 1].map((offset) => {
+    const named = linkPositions.filter((at) => isName(at + offset));
+    return new Map(named.map((at) => [at + offset, at]));
+  });
+  const linkByName = after!.size > before!.size ? after! : before!;
+  // In a list of bare links, a line of text is a title, or a student without a link.
+  if (linkByName.size * 2 <= linkPositions.length) return handIns;
+  const paired = new Set(linkByName.values());
+  return handIns.flatMap((row, at) => {
+    const link = handIns[linkByName.get(at) ?? -1];
+    if (link === undefined) return paired.has(at) ? [] : [row];
+    return [{ name: row.name, query: link.query, cells: [row.cells.join(", "), ...link.cells] }];
+  });
 }
 
 /**
@@ -112,7 +149,7 @@ function isHeader(cells: readonly string[], sample: readonly string[]): boolean 
  *   is guessed if this is omitted, or if the text no longer has that line.
  */
 export function readPastedRows(text: string, chosenHeader?: string): PastedRows {
-  const lines = text
+  const lines = unwrapLinks(text)
     .replaceAll(QUOTED_CELL, (cell) =>
       queriesOf(cell).length > 1 ? cell : cell.replaceAll(/[\r\n]+/g, " "),
     )
@@ -137,10 +174,17 @@ export function readPastedRows(text: string, chosenHeader?: string): PastedRows 
     if (filledCount === 0 || isTitle || line === headerLine) return [];
     const queries = queriesOf(line);
     return (queries.length > 0 ? queries : [""]).map((query) => ({
-      name: nameOf(cells),
+      name: nameOf(cells, header),
       query,
       cells,
     }));
   });
-  return { header, handIns, headerLine, headerChoices, titles };
+  const isTable = header.length > 1;
+  return {
+    header,
+    handIns: isTable ? handIns : pairNamesWithLinks(handIns),
+    headerLine,
+    headerChoices,
+    titles,
+  };
 }
