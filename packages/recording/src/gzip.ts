@@ -19,6 +19,20 @@ const EXTRA_BYTES = 2 + FIELD_BYTES;
 const LENGTH_AT = HEADER_BYTES + 6;
 const BODY_AT = HEADER_BYTES + EXTRA_BYTES;
 
+/** A transform stream holds the whole output of one chunk, so a chunk must be small. */
+const CHUNK_BYTES = 65_536;
+
+/** Streams bytes without a `Blob`, which costs a browser a round trip to another process. */
+function streamOf(bytes: Uint8Array<ArrayBuffer>): ReadableStream<Uint8Array<ArrayBuffer>> {
+  return new ReadableStream({
+    start(controller) {
+      for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
+        controller.enqueue(bytes.subarray(at, at + CHUNK_BYTES));
+      controller.close();
+    },
+  });
+}
+
 /**
  * Pipes bytes through a transform stream and collects the output.
  * @throws RangeError as soon as the output exceeds `bytesMax`.
@@ -28,7 +42,7 @@ export async function transformBytes(
   through: ReadableWritablePair<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>,
   bytesMax = Infinity,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const reader = new Blob([bytes]).stream().pipeThrough(through).getReader();
+  const reader = streamOf(bytes).pipeThrough(through).getReader();
   const parts: Uint8Array<ArrayBuffer>[] = [];
   let count = 0;
   for (;;) {

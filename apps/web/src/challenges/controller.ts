@@ -130,13 +130,18 @@ export class ChallengeController {
     savePlaying();
     this.state.subscribe(savePlaying);
     let seen: GoalReached | null = null;
+    let wasLoading = true;
     simulation.state.subscribe(() => {
       const { goalReached, isLoading } = simulation.state.get();
+      // A run that reaches the goal while it loads was played before, perhaps by a replay.
+      const isByHand = !wasLoading;
+      wasLoading = isLoading;
       if (isLoading || goalReached === seen) return;
       seen = goalReached;
       const { replay, hasRule } = this.state.get();
       if (replay?.isRunning === true || hasRule) return;
       if (goalReached === null) return this.state.change(NO_RESULT);
+      if (isByHand) this.state.change({ author: "learner" });
       void simulation.commands.freeze();
       // Stop the automatic stepping of a held N key, as completing a lesson step does.
       lessonNavigation.change({ completedSteps: lessonNavigation.get().completedSteps + 1 });
@@ -216,7 +221,8 @@ export class ChallengeController {
   async #returnTo(end: RunWithEndTime, undone: ChallengeState["undone"]): Promise<void> {
     this.state.change(NO_RESULT);
     await this.#simulation.restart(end);
-    this.state.change({ undone });
+    const isWon = this.#simulation.state.get().goalReached !== null;
+    this.state.change({ undone, ...(!isWon && { author: "learner" }) });
   }
 
   showSolution(): void {
@@ -229,8 +235,8 @@ export class ChallengeController {
   showRun(author: RunAuthor, loadEnd: () => Promise<RunWithEndTime>): void {
     this.#replay({ ...NO_RESULT, author }, async (signal) => {
       await this.#play(this.start, await loadEnd(), signal);
-      if (signal.aborted) return;
       if (this.#simulation.state.get().goalReached !== null) await this.#recordWin();
+      else if (signal.aborted) this.state.change({ author: "learner" });
       else this.state.change({ problem: "These actions do not reach the goal." });
     });
   }

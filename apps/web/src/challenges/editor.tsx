@@ -14,11 +14,11 @@ import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";
 import { useEffect, useRef, useState, type ChangeEvent } from "react";
 import { messageOf } from "../commands/types.ts";
-import { loadDraftSet, saveDraftSet } from "./problem-sets.ts";
+import { checkSetSize, loadDraftSet, saveDraftSet } from "./problem-sets.ts";
 import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { closeChallenges } from "../state/challenge-navigation.ts";
 import { useServices, type AppServices } from "../state/hooks.ts";
-import { showNotice } from "../state/ui.ts";
+import { showError, showNotice } from "../state/ui.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { CreatedLink, Field } from "./fields.tsx";
@@ -133,10 +133,10 @@ function reveal(element: HTMLElement | null): void {
   autoScrollTo(element);
 }
 
-function addToSet(link: string): void {
+async function addToSet(link: string): Promise<void> {
   const { title, queries } = loadDraftSet();
-  if (saveDraftSet({ title, queries: [...queries, new URL(link).search.slice(1)] }))
-    location.assign("?compose");
+  const grown = { title, queries: [...queries, new URL(link).search.slice(1)] };
+  if (saveDraftSet(await checkSetSize(grown))) location.assign("?compose");
   else showNotice("This browser blocks storage. Copy the link, and add it under Write questions.");
 }
 
@@ -295,7 +295,9 @@ export function ExerciseEditor() {
           {result.link === undefined ? null : (
             <div ref={reveal} className="verdict">
               <CreatedLink link={result.link} />
-              <Button onClick={() => addToSet(result.link!)}>Add to the set</Button>
+              <Button onClick={() => void addToSet(result.link!).catch(showError)}>
+                Add to the set
+              </Button>
             </div>
           )}
         </div>

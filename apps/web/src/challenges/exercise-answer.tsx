@@ -14,10 +14,11 @@ interface Props {
 
 /** Records an answer, and returns a note that says whether it counts. */
 async function record(position: number, answer: string): Promise<string> {
-  const { answers } = await recordAnswer(position, [answer]);
-  return answers[position]?.[0] === answer
-    ? "Your answer is saved."
-    : "Your first answer still counts.";
+  const { submission, conflictsWithSaved } = await recordAnswer(position, [answer]);
+  if (submission.answers[position]?.[0] !== answer) return "Your first answer still counts.";
+  return conflictsWithSaved
+    ? "Your answer is added to the link that you opened. This browser keeps its other answers."
+    : "Your answer is saved.";
 }
 
 export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) {

@@ -193,6 +193,8 @@ async function copySolution({ start }: ChallengeController, { end }: ChallengeWi
 function Links({ controller, state: { win, hasRule } }: Props) {
   const commands = useCommands();
   const isFrozen = useTimeline(({ view }) => view.frozen);
+  // A student hands in one link for a whole set.
+  const isInSet = new URLSearchParams(location.search).has("set");
   return (
     <p className="elsewhere">
       {win !== null && !hasRule && isFrozen ? (
@@ -200,7 +202,7 @@ function Links({ controller, state: { win, hasRule } }: Props) {
           Let it run on
         </button>
       ) : null}
-      {win?.author === "learner" ? (
+      {win?.author === "learner" && !isInSet ? (
         <button type="button" onClick={() => void copySolution(controller, win).catch(showError)}>
           Copy a link to your solution
         </button>

@@ -19,12 +19,14 @@ import {
 import { decodeExercise, decodeSolution, readParameter, withParameter } from "./links.ts";
 import { URL_LENGTH_MAX } from "../sources/simulation-url.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
+import { listLocalStorage, readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 
 const ITEMS_MAX = 20;
 /** The rest of a link is reserved for the student's answers. */
 const SET_LENGTH_MAX = 5000;
 const DRAFT_KEY = "raftarium.set-draft";
+/** Releases up to 0.16.0 saved answers under this prefix and the set's parameter. */
+const RELEASED_KEY_PREFIX = "raftarium.set.";
 /** The answer to an exercise is this word, or the `solution` parameter of a solution's link. */
 export const IMPOSSIBLE = "impossible";
 
@@ -43,10 +45,17 @@ export interface Submission {
   readonly answers: readonly (Answer | null)[];
 }
 
-export interface OpenSet extends ProblemSet {
+export interface SetWithItems extends ProblemSet {
   readonly items: readonly SetItem[];
-  readonly submission: Submission;
 }
+
+export interface OpenAnswers {
+  readonly submission: Submission;
+  /** True if the answers come from a link, and saving them would replace those in this browser. */
+  readonly conflictsWithSaved: boolean;
+}
+
+export type OpenSet = SetWithItems & OpenAnswers;
 
 function isTextList(value: unknown): value is string[] {
   return (
@@ -102,22 +111,55 @@ export function encodeSet(set: ProblemSet): Promise<string> {
   return withParameter(linkTo(""), "set", readSet(set), advice, SET_LENGTH_MAX);
 }
 
-const storageKeyOf = (parameters: URLSearchParams): string =>
-  `raftarium.set.${parameters.get("set")}`;
+/** Decodes the set of a link, without any answers. */
+export async function decodeSet(text: string): Promise<SetWithItems> {
+  const set = await readParameter(text, readSet);
+  return { ...set, items: await Promise.all(set.queries.map(decodeItem)) };
+}
+
+export function decodeSubmission(text: string, { queries }: ProblemSet): Promise<Submission> {
+  return readParameter(text, (input) => readSubmission(input, queries.length));
+}
+
+export function checkLinkLength({ length }: string): void {
+  if (length > URL_LENGTH_MAX)
+    fail(`a link of at most ${URL_LENGTH_MAX} characters`, `it has ${length}`);
+}
+
+/** Like the set code, the key depends on the problems and not on the title. */
+const storageKeyOf = ({ queries }: ProblemSet): string => `raftarium.answers.${queries.join()}`;
+
+/** Returns the answers that an earlier release saved for these problems, under any title. */
+async function findReleasedAnswers({ title, queries }: ProblemSet): Promise<string | null> {
+  let found: string | null = null;
+  for (const key of listLocalStorage(RELEASED_KEY_PREFIX)) {
+    const text = key.slice(RELEASED_KEY_PREFIX.length);
+    const other = await readParameter(text, readSet).catch(() => null);
+    if (other?.queries.join() === queries.join() && (found === null || other.title === title))
+      found = readLocalStorage(key);
+  }
+  return found;
+}
+
+async function openAnswers(set: ProblemSet, linked: string | null): Promise<OpenAnswers> {
+  const text = readLocalStorage(storageKeyOf(set)) ?? (await findReleasedAnswers(set));
+  const saved =
+    text === null
+      ? { name: "", answers: set.queries.map(() => null) }
+      : await decodeSubmission(text, set);
+  if (linked === null) return { submission: saved, conflictsWithSaved: false };
+  const submission = await decodeSubmission(linked, set);
+  const isKept = (answer: Answer | null, at: number): boolean =>
+    answer === null || JSON.stringify(answer) === JSON.stringify(submission.answers[at]);
+  const isOtherName = saved.name !== "" && saved.name !== submission.name;
+  return { submission, conflictsWithSaved: isOtherName || !saved.answers.every(isKept) };
+}
 
 /** Opens a set with the answers in its link, or else with those saved in this browser. */
 export async function openSet(parameters: URLSearchParams): Promise<OpenSet> {
-  const { length } = parameters.toString();
-  if (length > URL_LENGTH_MAX)
-    fail(`a link of at most ${URL_LENGTH_MAX} characters`, `it has ${length}`);
-  const set = await readParameter(parameters.get("set") ?? "", readSet);
-  const items = await Promise.all(set.queries.map(decodeItem));
-  const text = parameters.get("answers") ?? readLocalStorage(storageKeyOf(parameters));
-  const submission =
-    text === null
-      ? { name: "", answers: items.map(() => null) }
-      : await readParameter(text, (input) => readSubmission(input, items.length));
-  return { ...set, items, submission };
+  checkLinkLength(parameters.toString());
+  const set = await decodeSet(parameters.get("set") ?? "");
+  return { ...set, ...(await openAnswers(set, parameters.get("answers"))) };
 }
 
 /** Returns the address of another page of the open set. */
@@ -138,28 +180,49 @@ export function encodeSubmission(submission: Submission): Promise<string> {
 }
 
 /**
- * Saves the answers in this browser. They enter the address only if it already has answers or if
- * storage is blocked, so that a lecturer who tries a set does not pass them on.
+ * Changes the answers to the open set, and saves them in this browser unless that would replace
+ * others. They enter the address only if it already has answers or if storage is blocked, so that a
+ * lecturer who tries a set does not pass them on.
  */
-export async function saveSubmission(submission: Submission): Promise<void> {
-  const text = new URL(await encodeSubmission(submission)).searchParams.get("answers")!;
-  const url = new URL(location.href);
-  if (writeLocalStorage(storageKeyOf(url.searchParams), text) && !url.searchParams.has("answers"))
-    return;
-  url.searchParams.set("answers", text);
-  history.replaceState(null, "", url);
-}
-
-/** Records an answer to the open set, unless the problem has one already, and returns all answers. */
-export async function recordAnswer(at: number, answer: Answer): Promise<Submission> {
+async function saveChange(change: (before: Submission) => Submission): Promise<OpenAnswers> {
+  const parameters = new URLSearchParams(location.search);
+  const set = await readParameter(parameters.get("set") ?? "", readSet);
   // Read the saved answers again, because another tab may have added some.
-  const { name, answers } = (await openSet(new URLSearchParams(location.search))).submission;
-  const submission = { name, answers: answers.with(at, answers[at] ?? answer) };
-  await saveSubmission(submission);
-  return submission;
+  const { submission: before, conflictsWithSaved } = await openAnswers(
+    set,
+    parameters.get("answers"),
+  );
+  const submission = change(before);
+  const text = new URL(await encodeSubmission(submission)).searchParams.get("answers")!;
+  const isSaved = !conflictsWithSaved && writeLocalStorage(storageKeyOf(set), text);
+  if (!isSaved || parameters.has("answers")) {
+    const url = new URL(location.href);
+    url.searchParams.set("answers", text);
+    history.replaceState(null, "", url);
+  }
+  return { submission, conflictsWithSaved };
 }
 
-async function isCorrect(item: SetItem, answer: Answer, simulation: Simulation): Promise<boolean> {
+let lastChange: Promise<unknown> = Promise.resolve();
+
+/** Saves changes in order, because each typed letter of a name is a change. */
+export function changeSubmission(change: (before: Submission) => Submission): Promise<OpenAnswers> {
+  const changed = lastChange.then(() => saveChange(change));
+  lastChange = changed.catch(() => {});
+  return changed;
+}
+
+/** Records an answer to the open set, unless the problem has one already. */
+export function recordAnswer(at: number, answer: Answer): Promise<OpenAnswers> {
+  return changeSubmission(({ name, answers }) => ({
+    name,
+    answers: answers.with(at, answers[at] ?? answer),
+  }));
+}
+
+type Referee = Pick<Simulation, "referee">;
+
+async function isCorrect(item: SetItem, answer: Answer, simulation: Referee): Promise<boolean> {
   if ("parts" in item) return wrongPartsOf(item, answer).length === 0;
   const { exercise, start } = item;
   const [text = ""] = answer;
@@ -172,11 +235,20 @@ async function isCorrect(item: SetItem, answer: Answer, simulation: Simulation):
 export function gradeAnswers(
   items: readonly SetItem[],
   answers: Submission["answers"],
-  simulation: Simulation,
+  simulation: Referee,
 ): Promise<readonly (boolean | null)[]> {
   return Promise.all(
     answers.map(async (answer, at) => answer && isCorrect(items[at]!, answer, simulation)),
   );
+}
+
+/** Returns a set that has grown, or rejects if it no longer fits into a link. */
+export async function checkSetSize(set: ProblemSet): Promise<ProblemSet> {
+  const { length } = set.queries;
+  if (length > ITEMS_MAX)
+    fail(`at most ${ITEMS_MAX} problems`, `the set would have ${length}. Remove a problem first`);
+  await encodeSet(set);
+  return set;
 }
 
 /** Returns the set that a lecturer is composing in this browser. */

@@ -17,12 +17,13 @@ import { Board } from "./board.tsx";
 import { Explanation, Statement } from "./question.tsx";
 import { titleOf } from "./set-page.tsx";
 import {
+  checkSetSize,
   codeOf,
   decodeItem,
+  decodeSet,
   encodeSet,
   linkTo,
   loadDraftSet,
-  openSet,
   saveDraftSet,
   solveQuery,
   type ProblemSet,
@@ -31,6 +32,7 @@ import { useResult } from "./use-result.ts";
 
 const FORM_KEY = "raftarium.question";
 const EXAMPLE = "question=next-leader&logs=1.1.3_1.1.2.2_1.1";
+const NOT_EDITED = { at: -1, query: "" };
 const PARAMETER_FIELDS: Readonly<Record<string, readonly [label: string, placeholder: string]>> = {
   down: ["Crashed nodes", "none"],
   from: ["Sender", "1"],
@@ -138,7 +140,7 @@ async function withLinked({ title, queries }: ProblemSet, link: string): Promise
     fail("one link", "there are several. To grade hand-in links, choose “Grade”");
   const parameters = new URLSearchParams(link.trim().split("?")[1]);
   if (parameters.has("set")) {
-    const other = await openSet(parameters);
+    const other = await decodeSet(parameters.get("set") ?? "");
     const added = other.queries.filter((query) => !queries.includes(query));
     return { title: title || other.title, queries: [...queries, ...added] };
   }
@@ -152,7 +154,7 @@ async function withLinked({ title, queries }: ProblemSet, link: string): Promise
 interface SetEditorProps {
   readonly set: ProblemSet;
   readonly onChange: (set: ProblemSet) => void;
-  readonly onEdit: (query: string) => void;
+  readonly onEdit: (at: number) => void;
 }
 
 function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
@@ -183,7 +185,7 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
               {items?.[at] ? titleOf(items[at]) : "…"}
             </a>
             {"question" in formOf(query) ? (
-              <TextButton aria-label={`Edit problem ${at + 1}`} onClick={() => onEdit(query)}>
+              <TextButton aria-label={`Edit problem ${at + 1}`} onClick={() => onEdit(at)}>
                 edit
               </TextButton>
             ) : null}
@@ -219,6 +221,7 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
         <Button
           onClick={() =>
             void withLinked(set, pasted)
+              .then(checkSetSize)
               .then(onChange)
               .then(() => setPasted(""), showError)
           }
@@ -236,8 +239,8 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
 export function Composer() {
   const [form, setForm] = useState(() => formOf(readSessionStorage(FORM_KEY) ?? EXAMPLE));
   const [set, setSet] = useState(loadDraftSet);
-  /** The query of the set's question that the form replaces, if any. */
-  const [edited, setEdited] = useState("");
+  /** The question of the set that the form replaces, if any. A set can have a question twice. */
+  const [edited, setEdited] = useState(NOT_EDITED);
   const card = useRef<HTMLElement>(null);
   const query = queryOf(form);
   useEffect(() => void writeSessionStorage(FORM_KEY, query), [query]);
@@ -248,20 +251,22 @@ export function Composer() {
     return () => removeEventListener("storage", reload);
   }, []);
   const { value: question, problem } = useResult(useCallback(() => solveQuery(query), [query]));
-  const editedAt = set.queries.indexOf(edited);
+  const editedAt =
+    set.queries[edited.at] === edited.query ? edited.at : set.queries.indexOf(edited.query);
   const change = (changed: ProblemSet) => {
     setSet(changed);
     saveDraftSet(changed);
   };
-  const add = () => {
+  const add = async () => {
     if (question === undefined) return;
     const at = editedAt === -1 ? set.queries.length : editedAt;
-    change({ ...set, queries: set.queries.toSpliced(at, 1, query) });
-    setEdited("");
+    change(await checkSetSize({ ...set, queries: set.queries.toSpliced(at, 1, query) }));
+    setEdited(NOT_EDITED);
     showNotice(`This question is now problem ${at + 1} of your set.`);
   };
-  const edit = (chosen: string) => {
-    setEdited(chosen);
+  const edit = (at: number) => {
+    const chosen = set.queries[at]!;
+    setEdited({ at, query: chosen });
     setForm(formOf(chosen));
     card.current?.querySelector("select")?.focus();
   };
@@ -274,10 +279,14 @@ export function Composer() {
           {problem}
         </p>
         <p className="action-row">
-          <Button className="primary" aria-disabled={question === undefined} onClick={add}>
+          <Button
+            className="primary"
+            aria-disabled={question === undefined}
+            onClick={() => void add().catch(showError)}
+          >
             {editedAt === -1 ? "Add to the set" : `Save problem ${editedAt + 1}`}
           </Button>
-          {editedAt === -1 ? null : <Button onClick={() => setEdited("")}>Cancel</Button>}
+          {editedAt === -1 ? null : <Button onClick={() => setEdited(NOT_EDITED)}>Cancel</Button>}
           {question && (
             <a href={linkTo(query)} target="_blank" rel="noreferrer">
               Link to this question alone

@@ -6,7 +6,10 @@ import { useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { formatGradesCsv, gradeHandIn, problemPositionsOf, type GradedHandIn } from "./hand-ins.ts";
 import { readPastedRows, type PastedRows } from "./pasted-rows.ts";
-import { linkTo } from "../challenges/problem-sets.ts";
+import { linkTo, type SetWithItems } from "../challenges/problem-sets.ts";
+
+/** The page decodes the links of a batch while the worker replays its first ones. */
+const BATCH_SIZE = 10;
 
 function Mark({ grade }: { readonly grade: boolean | null }) {
   const [label, symbol] =
@@ -105,8 +108,12 @@ function Grades({ header, handIns }: PastedRows) {
     let isCurrent = true;
     void (async () => {
       const graded: GradedHandIn[] = [];
-      for (const handIn of handIns) {
-        graded.push(await gradeHandIn(handIn, simulation!));
+      const sets = new Map<string, Promise<SetWithItems>>();
+      for (let at = 0; at < handIns.length; at += BATCH_SIZE) {
+        const batch = handIns.slice(at, at + BATCH_SIZE);
+        graded.push(
+          ...(await Promise.all(batch.map((row) => gradeHandIn(row, simulation!, sets)))),
+        );
         if (!isCurrent) return;
         setRows([...graded]);
       }

@@ -3,7 +3,14 @@ import { fail } from "@raftarium/lessons/questions";
 import { csvFormatRows, range } from "d3";
 import { messageOf } from "../commands/types.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { codeOf, gradeAnswers, openSet } from "../challenges/problem-sets.ts";
+import {
+  checkLinkLength,
+  codeOf,
+  decodeSet,
+  decodeSubmission,
+  gradeAnswers,
+  type SetWithItems,
+} from "../challenges/problem-sets.ts";
 import type { HandIn } from "./pasted-rows.ts";
 
 export interface GradedHandIn extends HandIn {
@@ -15,18 +22,22 @@ export interface GradedHandIn extends HandIn {
   readonly error: string;
 }
 
+/** @param sets the sets that were already decoded, by parameter. A class shares one or a few. */
 export async function gradeHandIn(
   { name, query, cells }: HandIn,
-  simulation: Simulation,
+  simulation: Pick<Simulation, "referee">,
+  sets: Map<string, Promise<SetWithItems>>,
 ): Promise<GradedHandIn> {
   try {
-    const parameters = new URLSearchParams(query);
     if (query === "") fail("a hand-in link", "this row has none");
-    // Without this check, `openSet` would return the answers saved in the lecturer's browser.
-    if (!parameters.has("answers"))
+    checkLinkLength(query);
+    const parameters = new URLSearchParams(query);
+    const [setText, answersText] = [parameters.get("set") ?? "", parameters.get("answers")];
+    if (answersText === null)
       fail("a link with answers", "this one has none. Ask for the whole link under “Hand in”");
-    const set = await openSet(parameters);
-    const { name: linkName, answers } = set.submission;
+    if (!sets.has(setText)) sets.set(setText, decodeSet(setText));
+    const set = await sets.get(setText)!;
+    const { name: linkName, answers } = await decodeSubmission(answersText, set);
     const grades = await gradeAnswers(set.items, answers, simulation);
     return {
       name: name || linkName,

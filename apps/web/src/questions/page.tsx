@@ -3,6 +3,7 @@ import "../styles/control.css";
 import "./questions.css";
 import { fail, practiceQuestionOf } from "@raftarium/lessons/questions";
 import { useMemo, useState, type ReactNode } from "react";
+import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 import { ThemeToggle } from "../see/theme-toggle.tsx";
 import { useTimeline } from "../state/hooks.ts";
 import { Button, TextButton } from "../ui/button.tsx";
@@ -22,7 +23,15 @@ function Practice({ seed }: { readonly seed: number }) {
   const [item, go] = useItem();
   const number = Math.max(1, item);
   const question = useMemo(() => practiceQuestionOf(seed, number - 1), [seed, number]);
-  const [firstTries, setFirstTries] = useState<Readonly<Record<number, boolean>>>({});
+  const storageKey = `raftarium.practice.${seed}`;
+  const [firstTries, setFirstTries] = useState(
+    () => JSON.parse(readLocalStorage(storageKey) ?? "{}") as Readonly<Record<number, boolean>>,
+  );
+  const recordTry = (isCorrect: boolean) => {
+    const changed = { [number]: isCorrect, ...firstTries };
+    setFirstTries(changed);
+    writeLocalStorage(storageKey, JSON.stringify(changed));
+  };
   const results = Object.values(firstTries);
   return (
     <>
@@ -36,7 +45,7 @@ function Practice({ seed }: { readonly seed: number }) {
       <QuestionCard
         key={number}
         question={question}
-        onCheck={(_, isCorrect) => setFirstTries({ [number]: isCorrect, ...firstTries })}
+        onCheck={(_, isCorrect) => recordTry(isCorrect)}
         next={
           <Button className="primary" onClick={() => go(number + 1)}>
             Next question

@@ -8,13 +8,14 @@ import { showError } from "../state/ui.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { focusPage, QuestionCard } from "./question.tsx";
 import {
+  changeSubmission,
   codeOf,
   encodeSubmission,
   gradeAnswers,
   IMPOSSIBLE,
   recordAnswer,
-  saveSubmission,
   setPageLink,
+  type OpenAnswers,
   type OpenSet,
   type SetItem,
   type Submission,
@@ -28,10 +29,23 @@ export function titleOf(item: SetItem): string {
 
 interface OverviewProps extends OpenSet {
   readonly onOpen: (number: number) => void;
-  readonly onChange: (submission: Submission) => void;
+  readonly onChange: (change: Partial<Submission>) => void;
 }
 
-function Overview({ title, items, queries, submission, onOpen, onChange }: OverviewProps) {
+/** Says that the displayed answers are not this browser's, and links to those. */
+function ConflictNote() {
+  const own = new URL(setPageLink());
+  own.searchParams.delete("answers");
+  return (
+    <p className="note">
+      These answers come from the link, and changes stay in the link. This browser has other answers
+      to the set. <a href={own.href}>Open my saved answers</a>
+    </p>
+  );
+}
+
+function Overview({ onOpen, onChange, ...set }: OverviewProps) {
+  const { title, items, queries, submission, conflictsWithSaved } = set;
   const { simulation } = useServices();
   const { name, answers } = submission;
   const grade = useCallback(
@@ -62,6 +76,7 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
               ? "Checking the answers…"
               : `${name && `${name}: `}${grades.filter(Boolean).length} of ${items.length} correct${openCount === 0 ? "" : `, ${openCount} not answered`}.`)}
       </p>
+      {conflictsWithSaved ? <ConflictNote /> : null}
       <ol className="problems">
         {items.map((item, at) => {
           const isRight = grades?.[at] ?? null;
@@ -105,12 +120,12 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
                 className="field"
                 value={name}
                 maxLength={EXERCISE_LIMITS.title}
-                onChange={({ target }) => onChange({ answers, name: target.value })}
+                onChange={({ target }) => onChange({ name: target.value })}
               />
             </Field>
             <b>{`${name.trim() === "" ? "Enter your name before you copy the link. " : ""}${openCount === 0 ? "" : "Some problems have no answer yet."}`}</b>
             {link.value === undefined ? link.problem : <CreatedLink link={link.value} />}
-            <TextButton onClick={clear}>Delete my answers</TextButton>
+            {conflictsWithSaved ? null : <TextButton onClick={clear}>Delete my answers</TextButton>}
           </div>
         </details>
       ) : null}
@@ -119,7 +134,7 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
 }
 
 export function SetPage({ set }: { readonly set: OpenSet }) {
-  const [submission, setSubmission] = useState(set.submission);
+  const [{ submission, conflictsWithSaved }, setAnswers] = useState<OpenAnswers>(set);
   const [number, go] = useItem();
   const { items, title } = set;
   const item = items[number - 1];
@@ -128,11 +143,12 @@ export function SetPage({ set }: { readonly set: OpenSet }) {
       ? location.assign(setPageLink({ exercise: String(next) }))
       : go(next);
   if (item === undefined || "exercise" in item) {
-    const change = (changed: Submission) => {
-      setSubmission(changed);
-      saveSubmission(changed).catch(showError);
+    const change = (changed: Partial<Submission>) => {
+      setAnswers({ submission: { ...submission, ...changed }, conflictsWithSaved });
+      changeSubmission((before) => ({ ...before, ...changed })).catch(showError);
     };
-    return <Overview {...set} submission={submission} onOpen={open} onChange={change} />;
+    const shown = { ...set, submission, conflictsWithSaved };
+    return <Overview {...shown} onOpen={open} onChange={change} />;
   }
   const isLast = number === items.length;
   return (
@@ -145,7 +161,7 @@ export function SetPage({ set }: { readonly set: OpenSet }) {
         key={number}
         question={item}
         recorded={submission.answers[number - 1] ?? null}
-        onCheck={(answer) => void recordAnswer(number - 1, answer).then(setSubmission, showError)}
+        onCheck={(answer) => void recordAnswer(number - 1, answer).then(setAnswers, showError)}
         next={
           submission.answers[number - 1] && (
             <Button className="primary" onClick={() => open(isLast ? 0 : number + 1)}>

@@ -1,4 +1,5 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
+import { createClusterForRun } from "@raftarium/simulator/cluster";
 import { demonstrate } from "../questions/demonstrate.ts";
 import { rehearse } from "../rehearse.ts";
 import type { RuleDecision } from "../rules/decision.ts";
@@ -32,7 +33,15 @@ export function createReferee() {
     /** Replays a run and returns how it reaches the goal after `fromUs`, or null. */
     checkGoal(end: RunWithEndTime, goal: Goal, fromUs: number) {
       const tracker = new GoalTracker(goal, fromUs);
-      new ObservedRun(end.run, tracker).replay(end);
+      // Grading replays thousands of runs, so this keeps no view, and stops at the goal.
+      const cluster = createClusterForRun(end.run, (observation) => tracker.take(observation));
+      const isReached = (): boolean => tracker.reached !== null;
+      for (const { atUs, action } of end.run.actions) {
+        cluster.run(atUs, isReached);
+        if (isReached()) break;
+        cluster.act(action);
+      }
+      cluster.run(end.atUs, isReached);
       return tracker.reached;
     },
     /** Returns true if a run has used up the one election to which its goal is limited. */
