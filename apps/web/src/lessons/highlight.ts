@@ -4,6 +4,7 @@
  */
 import type { UiControl } from "@raftarium/lessons";
 import { useLayoutEffect, useRef, type RefObject } from "react";
+import { isZoomed } from "../state/framed.ts";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { fillClientForm } from "../state/client-form.ts";
 import { directionStore } from "../state/direction.ts";
@@ -66,6 +67,8 @@ function highlight(control: UiControl, lesson: HTMLElement): () => void {
     // Scroll only for new controls, so that the user can scroll away to look at something else.
     const added = elements.filter((element) => !marked.includes(element));
     mark(elements);
+    // A zoomed window cannot show both the control and the text that says what to do with it.
+    if (isZoomed()) return;
     for (const element of added) {
       // Show a node together with the rest of the cluster. Menus need no scrolling.
       const stage = element.closest<HTMLElement>(".stage");

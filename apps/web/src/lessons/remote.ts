@@ -1,5 +1,6 @@
 /** Lesson navigation with a presentation remote in lecture mode. */
-import { useEffect } from "react";
+import { isStepComplete } from "@raftarium/lessons";
+import { useEffect, type RefObject } from "react";
 import { hasModifier, isTyping } from "../ui/keys.ts";
 import type { LessonController } from "./controller.ts";
 
@@ -46,6 +47,9 @@ export function remoteActionOf(
   return ACTIVATION_KEYS.has(key) ? "next" : (ARROWS[key] ?? null);
 }
 
+/** The last pixels of a step's text are only its margin. */
+const MARGIN_PX = 6;
+
 const OVERLAY_SELECTOR = "[role=menu], [role=dialog], dialog, [popover]";
 
 function targetCapturesKeys({ target }: KeyboardEvent): boolean {
@@ -54,8 +58,34 @@ function targetCapturesKeys({ target }: KeyboardEvent): boolean {
   );
 }
 
+/** Scrolls to the text that is cut off below, and returns false if there is none. */
+function scrollDown(box: HTMLElement | null): boolean {
+  if (box === null || box.scrollHeight - box.scrollTop - box.clientHeight <= MARGIN_PX)
+    return false;
+  box.scrollBy({ top: box.clientHeight * 0.85, behavior: "instant" });
+  return true;
+}
+
+function isAtEnd({ state }: LessonController): boolean {
+  const { progress } = state.get();
+  return (
+    progress !== null && progress.at === progress.lesson.steps.length && isStepComplete(progress)
+  );
+}
+
+/** Returns the keyboard to the slide deck around this frame, with the key that was just pressed. */
+function passToDeck({ key, code, keyCode }: KeyboardEvent): void {
+  window.parent.focus();
+  // A deck of another origin is out of reach, and gets only the next key.
+  frameElement?.dispatchEvent(new KeyboardEvent("keydown", { key, code, keyCode, bubbles: true }));
+}
+
 /** Lets a presentation remote navigate the lesson in lecture mode, regardless of the focus. */
-export function usePresentationRemote(isLecture: boolean, controller: LessonController): void {
+export function usePresentationRemote(
+  isLecture: boolean,
+  controller: LessonController,
+  text: RefObject<HTMLElement | null>,
+): void {
   useEffect(() => {
     if (!isLecture) return undefined;
     /**
@@ -73,8 +103,10 @@ export function usePresentationRemote(isLecture: boolean, controller: LessonCont
       if (action === null) return;
       event.preventDefault();
       event.stopPropagation();
-      if (action === "next") controller.next();
-      else if (action === "back") controller.back();
+      if (action === "back") controller.back();
+      if (action !== "next" || scrollDown(text.current)) return;
+      if (window.parent !== window && isAtEnd(controller)) passToDeck(event);
+      else controller.next();
     };
     const onPointer = (): void => {
       isKeyboardFocus = false;
@@ -86,5 +118,5 @@ export function usePresentationRemote(isLecture: boolean, controller: LessonCont
       document.removeEventListener("keydown", onKey, true);
       document.removeEventListener("pointerdown", onPointer, true);
     };
-  }, [isLecture, controller]);
+  }, [isLecture, controller, text]);
 }

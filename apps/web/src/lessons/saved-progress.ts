@@ -1,4 +1,7 @@
-/** Saves lesson progress in session storage, so that it survives a reload. */
+/**
+ * Saves lesson progress. Session storage has it for a reload. Local storage has each unfinished
+ * simulated lesson together with its run, for a later visit.
+ */
 import {
   NEW_STEP_ATTEMPT,
   type StepAttempt,
@@ -8,10 +11,18 @@ import {
   type StepResult,
 } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import { isReload } from "../sources/saved-run.ts";
+import type { SavedSession } from "@raftarium/simulator/cluster";
+import { IS_IN_IFRAME } from "../state/framed.ts";
+import { isCurrentAddress, isReload } from "../sources/saved-run.ts";
 import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
+import {
+  readLocalStorage,
+  readSessionStorage,
+  removeLocalStorage,
+  writeLocalStorage,
+  writeSessionStorage,
+} from "../base/browser-storage.ts";
 import { viewAt } from "../state/seek.ts";
 import type { LessonCluster } from "./moves.ts";
 
@@ -59,10 +70,54 @@ function savedViews(): readonly ClusterView[] {
   return saved?.build === import.meta.url ? saved.views : [];
 }
 
+interface UnfinishedLesson {
+  /** Another build may have other steps, whose results would not be true of this run. */
+  readonly build: string;
+  readonly progress: SavedProgress;
+  readonly session: SavedSession;
+}
+
+const unfinishedKeyOf = (name: string): string => `raftarium.unfinished-lesson.${name}`;
+
+/**
+ * Returns the run of a lesson that an earlier visit left unfinished, whose progress
+ * `restoreProgress` then returns. A lesson in a slide always starts at its first step.
+ */
+export function resumeLesson(name: string, { restarts = false } = {}): SavedSession | null {
+  savedJson = null;
+  if (restarts) removeLocalStorage(unfinishedKeyOf(name));
+  const text = IS_IN_IFRAME ? null : readLocalStorage(unfinishedKeyOf(name));
+  const saved = text === null ? null : (JSON.parse(text) as UnfinishedLesson);
+  if (saved?.build !== import.meta.url) return null;
+  savedJson = JSON.stringify({ ...saved.progress, address: location.href });
+  return saved.session;
+}
+
+async function saveForLaterVisit(
+  { lesson, at, results }: LessonProgress,
+  progress: SavedProgress,
+  simulation: Simulation,
+): Promise<void> {
+  const key = unfinishedKeyOf(lesson.name);
+  const isFinished = results.length > lesson.steps.length;
+  // While an earlier step is shown, the record of the furthest step stays.
+  const isEarlierStep = at < results.length && progress.branchIds!.length > results.length + 1;
+  if (results.length === 0 || (isEarlierStep && !isFinished)) return;
+  const session = await simulation.saveSession();
+  if (isFinished) removeLocalStorage(key);
+  // A rewind fails the request, and the progress is then saved again.
+  else if ("futures" in session) {
+    const saved: UnfinishedLesson = { build: import.meta.url, progress, session };
+    writeLocalStorage(key, JSON.stringify(saved));
+  }
+}
+
 export function saveProgress(
-  { at, names, begun, start, results, attempt, choices }: LessonProgress,
+  progress: LessonProgress,
   branchIds: readonly number[],
+  simulation: Simulation | null,
 ): void {
+  const { at, names, begun, start, results, attempt, choices } = progress;
   const saved: SavedProgress = {
     address: location.href,
     at,
@@ -72,9 +127,10 @@ export function saveProgress(
     seen: results.map(({ view, ...result }) => ({ ...result, atUs: view.timeUs })),
     attempt,
     choices,
-    branchIds,
+    branchIds: [...branchIds],
   };
   writeSessionStorage(KEY, JSON.stringify(saved));
+  if (simulation !== null && !IS_IN_IFRAME) void saveForLaterVisit(progress, saved, simulation);
   if (results.length === savedViews().length) return;
   const views = results.map(({ view }) => view);
   history.replaceState({ build: import.meta.url, views } satisfies SavedViews, "");
@@ -89,7 +145,7 @@ export async function restoreProgress(
   const text = savedJson;
   savedJson = null;
   const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
-  if (saved?.address !== location.href) return null;
+  if (saved === null || !isCurrentAddress(saved.address)) return null;
   if (simulation !== null) await whenReady(simulation);
   const { at, names, begunUs, startUs, attempt = NEW_STEP_ATTEMPT, branchIds = [] } = saved;
   const restoreView = async (atUs: number) =>

@@ -44,6 +44,16 @@ export function toggleLessons(): void {
   });
 }
 
+/** Turns lecture mode on or off. The address keeps the choice for a reload. */
+export function toggleLecture(): void {
+  const isLecture = !lessonNavigation.get().isLecture;
+  const url = new URL(location.href);
+  if (isLecture) url.searchParams.set("lecture", "");
+  else url.searchParams.delete("lecture");
+  history.replaceState(history.state, "", url);
+  lessonNavigation.change({ isLecture });
+}
+
 /** Switches to another lesson without reloading the page. */
 export function openLesson(lesson: string): void {
   history.pushState(null, "", lessonUrl(lesson, { isLecture: lessonNavigation.get().isLecture }));
