@@ -160,10 +160,6 @@ test("the feed does not attribute the confident reader's read to a leader lease"
   );
 });
 
-test.each(CHALLENGES)("a session reports a violation when $name is won", ({ name, goal }) => {
-  expect(openWithGoal(referee.solution(name), goal).view.violations).not.toEqual([]);
-});
-
 test("a session stops running toward a condition when the goal is reached", () => {
   const end = play(referee.start("double-voter"), (script) => script.timeOut(1));
   const driver = openWithGoal(end, { kind: "elect", nodeId: 1 });

@@ -14,7 +14,7 @@ import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { seekTo } from "../state/seek.ts";
 import { useServices, useTimeline } from "../state/hooks.ts";
-import { describeUnchecked } from "./invariant-coverage.ts";
+import { describeUnchecked, RESPONSE_CHECKS } from "./invariant-coverage.ts";
 
 /** The safety properties from Figure 3 of the Raft paper, with their names and sections. */
 const RAFT_SAFETY_PROPERTIES = [
@@ -73,6 +73,7 @@ export default function InvariantList() {
   // The playground records a history only for the key-value store.
   const isKv = useTimeline(({ view }) => customMachineOf(view) === undefined);
   const isLive = useTimeline((state) => state.connection.state !== "recorded");
+  const kind = !isReal ? "simulated" : isLive && isKv ? "live" : "none";
   if (violations.length > 0) {
     return (
       <>
@@ -91,6 +92,7 @@ export default function InvariantList() {
         {isComplete ? "All safety checks pass" : "The observed events pass the safety checks"}
       </h2>
       {isComplete ? null : <p>{unchecked}</p>}
+      <p>{RESPONSE_CHECKS[kind].unchecked}</p>
       <p className="muted">
         The properties in Figure 3 of the Raft paper are checked at every{" "}
         {isComplete ? "event" : "observed event"}.
@@ -105,17 +107,17 @@ export default function InvariantList() {
             <p>{INVARIANTS[invariant]}</p>
           </li>
         ))}
-        {isReal && isLive && isKv ? (
-          <li>
-            <b>Linearizability</b> <span className="muted">§8, checked on request</span>
-            <p>
-              {INVARIANTS.linearizability}{" "}
+        <li>
+          <b>Linearizability</b> <span className="muted">§8, {RESPONSE_CHECKS[kind].label}</span>
+          <p>
+            {INVARIANTS.linearizability}{" "}
+            {kind === "live" ? (
               <a href="/history.html" target="_blank" rel="noreferrer">
                 Check history
               </a>
-            </p>
-          </li>
-        ) : null}
+            ) : null}
+          </p>
+        </li>
       </ul>
     </>
   );

@@ -49,8 +49,19 @@ interface Committed {
 /** The maximum number of entries or reads that the tracker remembers. Bounds memory under load. */
 const REMEMBERED_MAX = 1000;
 
-/** The last sentence of a goal's description if the simulator's checkers miss the violation. */
+/** A challenge's goal, or either of the two goals that violate linearizability. */
+type TrackedGoal = Goal | { readonly kind: "not-linearizable"; readonly isNextElection?: false };
+
 const NOT_LINEARIZABLE = " That violates linearizability.";
+
+/** No goal depends on these observations, which are most of a run. */
+const IGNORED_KINDS = new Set<Observation["body"]["kind"]>([
+  "message-sent",
+  "message-arriving",
+  "message-received",
+  "message-dropped",
+  "timer-changed",
+]);
 
 function formatEntry({ kind, term, intent }: EntryView): string {
   const [write] = intent?.writes ?? [];
@@ -59,7 +70,7 @@ function formatEntry({ kind, term, intent }: EntryView): string {
 
 export class GoalTracker {
   reached: GoalReached | null = null;
-  readonly #goal: Goal;
+  readonly #goal: TrackedGoal;
   readonly #fromUs: number;
   readonly #fold = createFold();
   readonly #leaders = new Map<number, Pick<ClusterNode, "nodeId" | "votesGranted">>();
@@ -75,7 +86,7 @@ export class GoalTracker {
   #electionCount = 0;
 
   /** @param fromUs the virtual time at which the learner takes over. Earlier events do not count. */
-  constructor(goal: Goal, fromUs: number) {
+  constructor(goal: TrackedGoal, fromUs: number) {
     this.#goal = goal;
     this.#fromUs = fromUs;
   }
@@ -89,6 +100,7 @@ export class GoalTracker {
 
   take(observation: Observation): void {
     if (this.reached !== null || this.isPastLimit) return;
+    if (IGNORED_KINDS.has(observation.body.kind)) return;
     const found = nodeById(this.#fold.glance(), observation.nodeId);
     const before = found && { ...found };
     this.#fold.apply(observation);
@@ -96,6 +108,10 @@ export class GoalTracker {
       before === undefined ? null : this.#check(observation, before, this.#fold.glance());
     const { timeUs: atUs } = observation;
     if (finding !== null && atUs >= this.#fromUs) this.reached = { ...finding, atUs };
+  }
+
+  #seeks(kind: "stale-read" | "repeat-write"): boolean {
+    return this.#goal.kind === kind || this.#goal.kind === "not-linearizable";
   }
 
   #check(
@@ -159,7 +175,7 @@ export class GoalTracker {
         }
         return null;
       case "request-started": {
-        if (goal.kind !== "stale-read" || body.write || body.serializable === true) return null;
+        if (!this.#seeks("stale-read") || body.write || body.serializable === true) return null;
         const newest = [...this.#committed.values()].findLast(
           ({ acknowledged }) => acknowledged !== undefined && acknowledged.key === body.key,
         );
@@ -173,7 +189,7 @@ export class GoalTracker {
       case "request-finished":
         return body.outcome === "ok" ? this.#checkResponse(body.requestId, node, view) : null;
       case "applied": {
-        const retry = goal.kind === "repeat-write" ? this.#retries.applied(body, before) : null;
+        const retry = this.#seeks("repeat-write") ? this.#retries.applied(body, before) : null;
         if (retry?.isExecuted !== true || retry.between === null) return null;
         return {
           text: `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice.${NOT_LINEARIZABLE}`,
@@ -294,6 +310,42 @@ export class GoalTracker {
   }
 }
 
+/** Adds an observer of every branch that a session begins from now on. */
+function addObserver(session: Session, observeBranch: NonNullable<Session["observeBranch"]>): void {
+  const earlier = session.observeBranch;
+  session.observeBranch = (controls) => {
+    const [first, second] = [earlier?.(controls), observeBranch(controls)];
+    return (observation) => {
+      first?.(observation);
+      second(observation);
+    };
+  };
+}
+
+/** Returns an observer that calls `onReached` once, at the observation that reaches the goal. */
+function observeGoal(
+  tracker: GoalTracker,
+  onReached: (reached: GoalReached) => void,
+): (observation: Observation) => void {
+  return (observation) => {
+    if (tracker.reached !== null) return;
+    tracker.take(observation);
+    if (tracker.reached !== null) onReached(tracker.reached);
+  };
+}
+
+/**
+ * Reports the first stale read or repeated write of each branch as a violation. The simulator's own
+ * checkers see only the nodes, and no responses.
+ */
+export function checkResponses(session: Session): void {
+  addObserver(session, ({ reportViolation }) =>
+    observeGoal(new GoalTracker({ kind: "not-linearizable" }, 0), ({ text, atUs }) =>
+      reportViolation("linearizability", text.slice(0, -NOT_LINEARIZABLE.length), atUs),
+    ),
+  );
+}
+
 /** Watches every branch that a session begins from now on for a goal, and stops time there. */
 export function trackGoal(
   session: Session,
@@ -301,21 +353,11 @@ export function trackGoal(
   fromUs: number,
   onReached: (reached: GoalReached) => void,
 ): void {
-  session.observeBranch = ({ reportViolation, stopSearch, freeze }) => {
-    const tracker = new GoalTracker(goal, fromUs);
-    let isReported = false;
-    return (observation) => {
-      tracker.take(observation);
-      const { reached } = tracker;
-      if (reached === null || isReported) return;
-      isReported = true;
-      const { text, atUs } = reached;
-      if (text.endsWith(NOT_LINEARIZABLE)) {
-        reportViolation("linearizability", text.slice(0, -NOT_LINEARIZABLE.length), atUs);
-      }
+  addObserver(session, ({ stopSearch, freeze }) =>
+    observeGoal(new GoalTracker(goal, fromUs), (reached) => {
       stopSearch();
       freeze();
       onReached(reached);
-    };
-  };
+    }),
+  );
 }

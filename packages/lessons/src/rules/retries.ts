@@ -57,6 +57,8 @@ export class RetryDetector {
             ),
       )!;
       const earlier = previous.intent!.writes[0]!;
+      // A fenced write may have failed its condition, which leaves the first copy's value in place.
+      if (previous.intent!.conditional && first.index > before.appliedIndex) continue;
       const between = earlier.value === write.value ? null : earlier;
       if (between === null && previous.index > before.appliedIndex) continue;
       const isExecuted = rows.some(({ key, value }) => key === write.key && value === write.value);
