@@ -22,6 +22,32 @@ test("the confident reader is won without typing, and Start over restores its fo
   await expect.poll(() => endpoint.inputValue()).toBe("");
 });
 
+test("a stale read in a free simulation brings a red headline and Why?", async () => {
+  const request = (operation: "put" | "get", value: string, nodeId: number) => {
+    const fields = { key: "fruit", serializable: false, once: false, timeoutMs: 500 };
+    const requestId = `${operation}-${value}`;
+    return {
+      kind: "request",
+      request: { ...fields, operation, value, nodeId, requestId },
+    } as const;
+  };
+  const actions = [
+    { kind: "campaign", nodeId: 1 },
+    request("put", "pear", 1),
+    { kind: "partition", groups: [[1], [2, 3]] },
+    request("put", "plum", 2),
+  ] as const;
+  await open(frozenUrl(3, actions, { without: "confirm-reads", elections: "basic" }));
+  await page.getByRole("button", { name: "Safety checks: passing" }).click();
+  await page.getByText("Other violations of linearizability are not checked").waitFor();
+  await page.keyboard.press("Escape");
+  await page.getByRole("combobox", { name: "Endpoint" }).selectOption("1");
+  await button("Get").click();
+  await page.locator(".sentence.broken").getByText("linearizability").waitFor();
+  await button("Why?").click();
+  await page.getByRole("region", { name: "Walkthrough" }).getByText("led to a violation").waitFor();
+});
+
 test("at real time, Unfreeze skips no step of a lesson, and a second press stops it", async () => {
   await open("?lesson=a-write");
   const lesson = page.getByRole("region", { name: "Lesson" });

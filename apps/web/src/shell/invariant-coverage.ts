@@ -17,23 +17,6 @@ export function formatPass(view: ClusterView): string {
   return `Safety checks: passing${nodesWithLostEvents(view).length > 0 ? ", with gaps" : ""}`;
 }
 
-/** How a page checks the responses to clients, which the properties of Figure 3 do not cover. */
-export const RESPONSE_CHECKS = {
-  simulated: {
-    label: "partly checked",
-    unchecked:
-      "Responses are checked only for a stale read at a deposed leader and for a write that ran twice. Other violations of linearizability are not checked, and neither is liveness.",
-  },
-  live: {
-    label: "checked on request",
-    unchecked: "Linearizability is checked only by Check history, and liveness is not checked.",
-  },
-  none: {
-    label: "not checked",
-    unchecked: "Linearizability and liveness are not checked.",
-  },
-} as const;
-
 /** Returns sentences that name the unobserved nodes and the nodes whose events were lost. */
 export function describeUnchecked(view: ClusterView): readonly string[] {
   const [unobserved, lost] = [unobservedNodeIds(view), nodesWithLostEvents(view)];

@@ -14,7 +14,7 @@ import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { seekTo } from "../state/seek.ts";
 import { useServices, useTimeline } from "../state/hooks.ts";
-import { describeUnchecked, RESPONSE_CHECKS } from "./invariant-coverage.ts";
+import { describeUnchecked } from "./invariant-coverage.ts";
 
 /** The safety properties from Figure 3 of the Raft paper, with their names and sections. */
 const RAFT_SAFETY_PROPERTIES = [
@@ -24,6 +24,23 @@ const RAFT_SAFETY_PROPERTIES = [
   ["leader completeness", "Leader Completeness", "5.4"],
   ["state-machine safety", "State Machine Safety", "5.4.3"],
 ] as const;
+
+/** How a page checks the responses to clients, which the properties of Figure 3 do not cover. */
+const RESPONSE_CHECKS = {
+  simulated: {
+    label: "partly checked",
+    unchecked:
+      "Responses are checked only for a stale read at a deposed leader and for a write that ran twice. Other violations of linearizability are not checked, and neither is liveness.",
+  },
+  live: {
+    label: "checked on request",
+    unchecked: "Linearizability is checked only by Check history, and liveness is not checked.",
+  },
+  none: {
+    label: "not checked",
+    unchecked: "Linearizability and liveness are not checked.",
+  },
+} as const;
 
 function nameOf(invariant: string): string {
   return (

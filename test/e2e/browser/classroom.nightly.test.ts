@@ -1,0 +1,137 @@
+/** Tests that a student's work is credited and kept, and that small screens show a whole step. */
+import type { Locator } from "playwright-core";
+import { expect, test } from "vitest";
+import { button, clickNodeMenuItem, page } from "./current-page.ts";
+import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+
+const open = useSimulatedPage();
+
+/** Opens a page without a cluster, for which `open` would wait. */
+async function openQuestions(query: string): Promise<void> {
+  await open(frozenUrl(1));
+  await page.goto(new URL(query, page.url()).href);
+  await page.getByRole("link", { name: "Grade" }).waitFor();
+}
+
+const lesson = () => page.getByRole("region", { name: "Lesson", exact: true });
+const waitForStep = (number: number) =>
+  lesson()
+    .getByRole("img", { name: `Step ${number} of` })
+    .waitFor();
+
+/** The browser's class, whose types the tests do not load. */
+declare const IntersectionObserver: new (
+  callback: (entries: readonly { readonly intersectionRatio: number }[]) => void,
+) => { observe(target: unknown): void };
+
+/** Returns true if the whole element is on the screen, and no container clips it. */
+const isWhollyVisible = (element: Locator): Promise<boolean> =>
+  element.evaluate(
+    (target) =>
+      new Promise<boolean>((resolve) => {
+        new IntersectionObserver(([entry]) => resolve(entry!.intersectionRatio > 0.98)).observe(
+          target,
+        );
+      }),
+  );
+
+async function completeStep(number: number): Promise<void> {
+  await waitForStep(number);
+  await button("Do it for me").click();
+  await lesson().getByText("✓ Done").waitFor();
+  await button("Next").click();
+  await waitForStep(number + 1);
+}
+
+test("a win by hand counts after the shown solution was taken back", async () => {
+  await open("?challenge=double-voter");
+  await button("Show a solution").click();
+  await page.getByText("This broke Election Safety").waitFor();
+  await button("Take back action 1").click();
+  await page.getByText("Taken back").waitFor();
+  for (const nodeId of ["1", "2"]) await clickNodeMenuItem(nodeId, "Time out now");
+  await button("Unfreeze").click();
+  await page.getByText("You broke Election Safety").waitFor();
+  await button("Copy a link to your solution").waitFor();
+});
+
+test("a lesson continues after the list, a reload and a later visit, until it is restarted", async () => {
+  await open("?lesson=a-write");
+  const address = page.url();
+  await completeStep(1);
+  await button("Lessons").click();
+  await page.getByRole("list", { name: "Lessons" }).locator("[aria-current]").click();
+  await completeStep(2);
+  await expect
+    .poll(() => page.evaluate("localStorage['raftarium.unfinished-lesson.a-write']"))
+    .toContain('"at":2');
+  await page.evaluate("sessionStorage.clear()");
+  await page.goto("about:blank");
+  await page.goto(address);
+  await waitForStep(3);
+  await button("Presentation mode").click();
+  await page.reload();
+  await button("Leave presentation mode").waitFor();
+  await completeStep(3);
+  await button("Back").click();
+  await waitForStep(3);
+  await page.getByRole("link", { name: "Restart lesson" }).click();
+  await waitForStep(1);
+  await page.goto(address);
+  await waitForStep(1);
+});
+
+test("a reload keeps the score of Practice", async () => {
+  await openQuestions("?practice=7");
+  await page.locator("[aria-label=Question] input").first().press("Space");
+  await button("Check").click();
+  const score = page.getByText("of 1 right on the first try");
+  await score.waitFor();
+  await page.reload();
+  await score.waitFor();
+});
+
+test("the editor saves the second copy of a question in its own place", async () => {
+  await openQuestions("?compose");
+  for (const number of [1, 2]) {
+    await page.getByRole("button", { name: "Add to the set", disabled: false }).click();
+    await button(`Edit problem ${number}`).waitFor();
+  }
+  await button("Edit problem 2").click();
+  await button("Save problem 2").waitFor();
+});
+
+test("at 400 % zoom each step opens at its title, and a printed prediction has its options", async () => {
+  await open("?lesson=a-write", { viewport: { width: 320, height: 225 } });
+  for (const number of [1, 2]) {
+    await page.locator("[data-highlight]").first().waitFor();
+    await expect.poll(() => isWhollyVisible(lesson().locator("h3"))).toBe(true);
+    await completeStep(number);
+  }
+  await page.emulateMedia({ media: "print" });
+  expect(await page.locator(".prediction > button:visible").count()).toBe(3);
+});
+
+test("a slide shows a whole prediction and a challenge's Step, and returns Page Down to the deck", async () => {
+  await openQuestions("?practice=7");
+  const embed = (query: string) =>
+    page.evaluate(
+      `document.body.innerHTML = '<iframe src="${query}" width="640" height="360"></iframe>'`,
+    );
+  const frame = page.frameLocator("iframe");
+  await embed("?challenge=forgetful-voter");
+  await frame.getByRole("button", { name: "Step", exact: true }).waitFor();
+
+  await embed("?lesson=a-write");
+  await page.evaluate("void (onkeydown = ({ key }) => (document.title = key))");
+  await frame.locator(".lesson h3").click();
+  const pressUntil = (isMet: () => Promise<boolean>) =>
+    expect
+      .poll(async () => (await isMet()) || page.keyboard.press("PageDown"), { timeout: 60_000 })
+      .toBe(true);
+  await pressUntil(() => frame.locator(".prediction").isVisible());
+  for (const selector of [".lesson h3", ".prediction"])
+    expect(await isWhollyVisible(frame.locator(selector)), selector).toBe(true);
+  await pressUntil(async () => (await page.title()) === "PageDown");
+  expect(await frame.getByRole("link", { name: "Next lesson" }).count()).toBe(1);
+});
