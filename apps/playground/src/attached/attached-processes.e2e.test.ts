@@ -52,6 +52,17 @@ test("a refused probe during a restart is not reported as another crash", async 
   expect(reports).toEqual(["running", "crashed", "starting", "running"]);
 });
 
+test("a restarted node is reported as silent only after several failed probes", async () => {
+  const { agent, processes, reports } = await start();
+  agent.health = "crashed";
+  await processes.markUnreachable(1, "crashed", "");
+  agent.health = "running";
+  for (let count = 0; count < 3; count += 1) await processes.markUnreachable(1, "silent", "");
+  expect(reports).toEqual(["running", "crashed", "starting"]);
+  await processes.markUnreachable(1, "silent", "");
+  expect(reports.at(-1)).toBe("silent");
+});
+
 test("an agent's response is ignored if the node has responded in the meantime", async () => {
   const { agent, processes, reports, respond } = await start();
   agent.health = "crashed";

@@ -21,3 +21,10 @@ test("new timeouts keep the extra delay only on request, and not when they are r
   await commands.act(actionRecorder.actions.get().at(-1)!.action);
   expect(sent).toEqual([true, false]);
 });
+
+test("a membership change whose connection breaks has an unknown outcome", async () => {
+  const unary = () => Promise.reject(new TypeError("Failed to fetch"));
+  const commands = createLiveCommands({ unary, stream: unary });
+  const { message } = await commands.act({ kind: "wipe", nodeId: 2 });
+  expect(message).toContain("The request to wipe node 2 has an unknown outcome");
+});
