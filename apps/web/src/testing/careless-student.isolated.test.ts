@@ -136,18 +136,20 @@ async function doItems(
     if (isDone()) return;
     const isTicked = (): boolean =>
       isDone() || (page.progress.attempt.tasks[index] ?? null) !== null;
-    if (moves === undefined) await page.wait(LONG_S, isTicked);
-    // Waiting under a load would only cost time.
-    else if (!page.view.load?.requestsPerSecond) await page.wait(habit.waitsS ?? 0, isDone);
+    // A long wait would only cost time under a load, or while the page insists on a rewind.
+    const isFutile = obstacleOf(page.progress)?.wayOut === "restart";
+    const limitS = page.view.load?.requestsPerSecond ? 0 : isFutile ? A_WHILE_S : Infinity;
+    if (moves === undefined) await page.wait(isFutile ? A_WHILE_S : LONG_S, isTicked);
+    else await page.wait(Math.min(habit.waitsS ?? 0, limitS), isDone);
   }
 }
 
 /** Returns the false statements of the result that the page has just shown, and of its marks. */
-async function judge(page: LessonPage, progress: LessonProgress): Promise<readonly string[]> {
+async function checkResult(page: LessonPage, progress: LessonProgress): Promise<readonly string[]> {
   const { title, freezes, sketch } = currentStepOf(progress);
   if (sketch !== undefined) return [];
   const { pieces, view } = progress.results[progress.at]!;
-  // A step that freezes is judged where the simulation stands, because the next one starts there.
+  // A step that freezes is checked where the simulation stands, because the next one starts there.
   const moment = await page.simulation.moment(freezes === true ? null : view.timeUs);
   const marks = stepViewOf(progress)
     .marksOf(view)
@@ -169,7 +171,7 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
     if (progress === null) return;
     const isNew = progress.results.length > resultCount;
     resultCount = progress.results.length;
-    if (isNew) verdicts.push(judge(page, progress));
+    if (isNew) verdicts.push(checkResult(page, progress));
   });
   await page.idle();
   for (const [at, { title }] of stepsOf(lesson).entries()) {

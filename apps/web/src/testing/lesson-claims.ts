@@ -1,5 +1,5 @@
 /**
- * Judges the results of the lessons by the simulator's own state. It reads the displayed text, and
+ * Checks the results of the lessons against the simulator's own state. It reads the displayed text, and
  * shares no condition with the lessons.
  */
 import type { RaftStatus, ReplayedRun } from "@raftarium/simulator/testing";
