@@ -9,6 +9,7 @@ const initial = () => ({
   value: null as unknown,
   list: Array.from({ length: 20 }, (_, at) => at),
   set: new Set([1, 2, 3]),
+  bytes: new Uint8Array(2),
   users: new Map([["ann", { since: new Date(0), extra: null as unknown }]]),
 });
 type Command = (state: ReturnType<typeof initial>) => unknown;
@@ -34,6 +35,11 @@ test.each<[string, Command]>([
     store([/a/.exec("a")]),
   ],
   ["a Map with the property limit", store(Object.assign(new Map(), { limit: 5 }))],
+  ["a Uint8Array with the property type", store(Object.assign(new Uint8Array(1024), { type: 1 }))],
+  [
+    "state.bytes: expected plain data, got a Uint8Array with the property type",
+    (state) => void Object.assign(state.bytes, { type: 1 }),
+  ],
   ["the key Symbol(tag)", store({ [Symbol("tag")]: 1 })],
   ["the non-enumerable property id", store(Object.defineProperty({}, "id", { value: 1 }))],
   [

@@ -5,12 +5,7 @@ import type { ObjectKind } from "./values.ts";
 
 /** Describes what a copy of the object itself would lack, with the remedy. Returns null if it lacks nothing. */
 export function findLoss(value: object, kind: ObjectKind): string | null {
-  // Listing the indexes of a byte array would take much longer than copying it.
-  if (kind === "bytes") {
-    return value.constructor.name === "Buffer"
-      ? "a Buffer, which would lose its methods; store new Uint8Array(buffer) or a string"
-      : null;
-  }
+  if (kind === "bytes") return findLossOfBytes(value as Uint8Array);
   const keys = Reflect.ownKeys(value);
   if (kind === "array") {
     // An array lists its indexes first, then its length, and then any other keys.
@@ -35,6 +30,18 @@ export function findLoss(value: object, kind: ObjectKind): string | null {
       return `the non-enumerable property ${key}, which would be lost; assign it as an ordinary field`;
   }
   return null;
+}
+
+/** Listing the indexes of a longer byte array would take too long. Logged rejections depend on this limit. */
+const LISTED_BYTES_MAX = 1024;
+
+function findLossOfBytes(bytes: Uint8Array): string | null {
+  if (bytes.constructor.name === "Buffer")
+    return "a Buffer, which would lose its methods; store new Uint8Array(buffer) or a string";
+  const key = bytes.length > LISTED_BYTES_MAX ? undefined : Object.keys(bytes)[bytes.length];
+  return key === undefined
+    ? null
+    : `a Uint8Array with the property ${key}, which would be lost; store it in a field of its own`;
 }
 
 /** A value and the way to it. Its path is formatted only for an error. */
