@@ -6,7 +6,12 @@ import { loadJwtKeys } from "@raftarium/server/auth/jwt-keys";
 import { createLog, type Log } from "@raftarium/server/base/logger";
 import { MissingBumpError } from "@raftarium/server/commands/restore-start";
 import { warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
-import { loadConfig, rejectCopiedFile, type NodeConfig } from "@raftarium/server/config/load";
+import {
+  ConfigError,
+  loadConfig,
+  rejectCopiedFile,
+  type NodeConfig,
+} from "@raftarium/server/config/load";
 import { describeConfig } from "@raftarium/server/config/report";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
 import { startProcess } from "@raftarium/server/process";
@@ -38,7 +43,7 @@ async function setUp(args: NodeOptions) {
 /** Prints the effective configuration, after the check of the snapshot to restore, if there is one. */
 export async function checkNode(args: NodeOptions): Promise<void> {
   const { pod, loaded } = await loadFile(args);
-  if (loaded.config.jwt !== undefined) loadJwtKeys(loaded.config.jwt);
+  checkJwtKeys(args.config, loaded.config);
   if (args.restore !== undefined) {
     const { checkRestore } = await import("@raftarium/server/commands/restore");
     const { operator } = await import("./operator.ts");
@@ -106,4 +111,12 @@ export async function startNode(args: NodeOptions): Promise<void> {
     log: podSettings === null ? log : createLog(config.log.level, podSettings.id),
     onStarted: pod?.startReconciling,
   });
+}
+
+function checkJwtKeys(file: string, { jwt }: NodeConfig): void {
+  try {
+    if (jwt !== undefined) loadJwtKeys(jwt);
+  } catch (error) {
+    throw new ConfigError(file, [(error as Error).message]);
+  }
 }

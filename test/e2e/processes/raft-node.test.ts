@@ -158,7 +158,7 @@ describe("a manually started cluster", () => {
     const jwt = "jwt: { signMethod: HS256, privKeyFile: /dev/null }";
     const file = writeModifiedConfig(cluster.members[0]!, (text) => `${text}\n${jwt}\n`);
     expect(await runUntilExit(["--check", "--config", file])).toEqual({
-      code: 1,
+      code: 64,
       output: expect.stringMatching(/jwt.privKeyFile: .* is empty/) as string,
     });
   });
