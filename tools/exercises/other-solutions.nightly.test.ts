@@ -3,7 +3,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ROOT } from "../../apps/web/bin/extract-function.ts";
-import { runWithOverlay, simulateWithOverlay, type SourceOverlay } from "../mutants/ordinary.ts";
+import { runWithOverlay, simulateWithOverlay } from "../mutants/ordinary.ts";
+import type { SourceOverlay } from "../mutants/patches.ts";
 import { OTHER_SOLUTIONS, withBody, type Bodies } from "./testing/other-solutions.ts";
 import { NAMES, PATHS } from "./source.ts";
 

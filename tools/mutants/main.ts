@@ -89,8 +89,7 @@ interface Simulated {
 async function runSimulation(mutant: Mutant, limits: OracleSearchLimits): Promise<Simulated> {
   if (mutant.unreachable !== undefined)
     return { isFound: false, cells: [NOT_TRIED, ...ORACLES.map(() => NOT_TRIED)] };
-  using loaded = await loadMutant(mutant);
-  const verdicts = runOracles(loaded.sabotage, limits);
+  const verdicts = runOracles(await loadMutant(mutant), limits);
   const seeds = [...verdicts.first.values()].map(({ seed }) => seed);
   const isFound = seeds.length > 0;
   const killedBy = isFound ? String(Math.min(...seeds)) : `none of ${verdicts.seeds}`;

@@ -12,8 +12,8 @@ export interface Patch {
 export interface Bug {
   /** A one-sentence description of the bug. */
   readonly bug: string;
-  /** Only `pnpm mutants --ordinary` can plant a bug in services or protocol. */
-  readonly packageName: "raft" | "node" | "storage" | "kv" | "services" | "protocol";
+  /** The folder in `packages` that has the patched files. */
+  readonly packageName: string;
   readonly patches: readonly Patch[];
 }
 

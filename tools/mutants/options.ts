@@ -130,10 +130,10 @@ function readBugs(path: string): readonly Mutant[] {
 }
 
 function isBug(value: unknown): value is Bug {
-  const { bug, packageName = "", patches } = (value ?? {}) as Partial<Bug>;
+  const { bug, packageName, patches } = (value ?? {}) as Partial<Bug>;
   return (
     typeof bug === "string" &&
-    ["raft", "node", "storage", "kv", "services", "protocol"].includes(packageName) &&
+    typeof packageName === "string" &&
     Array.isArray(patches) &&
     patches.length > 0 &&
     (patches as Bug["patches"]).every(({ file, from, to }) =>

@@ -2,8 +2,8 @@
  * The simulator's test oracles, and the first seed at which each one independently detects a bug.
  */
 import type { Violation } from "@raftarium/checker";
-import { nodeCountOf, simulate } from "@raftarium/simulator";
-import type { Sabotage } from "@raftarium/simulator";
+import { nodeCountOf } from "@raftarium/simulator";
+import type { Simulator } from "./load.ts";
 
 /** The simulated duration of each run. */
 export const SIMULATED_SECONDS = 20;
@@ -63,7 +63,7 @@ export interface OracleSearchLimits {
  * continue past violations, so that each oracle is evaluated independently. If no oracle detects
  * the bug, more seeds are simulated until the first violation.
  */
-export function runOracles(sabotage: Sabotage, limits: OracleSearchLimits): OracleVerdicts {
+export function runOracles({ simulate }: Simulator, limits: OracleSearchLimits): OracleVerdicts {
   const first = new Map<Oracle, Detection>();
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
@@ -71,7 +71,7 @@ export function runOracles(sabotage: Sabotage, limits: OracleSearchLimits): Orac
   const run = (toTheEnd: boolean): void => {
     seed += 1;
     const options = { seed, nodeCount: nodeCountOf(seed), seconds: SIMULATED_SECONDS };
-    const { violations } = simulate({ ...options, sabotage, eventsMax: EVENTS_MAX, toTheEnd });
+    const { violations } = simulate({ ...options, eventsMax: EVENTS_MAX, toTheEnd });
     violations.forEach(rejectBrokenPatch);
     for (const { invariant } of violations) {
       const oracle = oracleOf(invariant);

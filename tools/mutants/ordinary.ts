@@ -4,21 +4,15 @@
  */
 import { spawnSync } from "node:child_process";
 import type { SpawnSyncReturns } from "node:child_process";
-import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { invariantName } from "@raftarium/narration";
 import { print, markdownRow } from "../../test/support/command.ts";
-import { applyPatch } from "./load.ts";
-import type { Bug } from "./mutant.ts";
 import type { Options } from "./options.ts";
 import { rejectBrokenPatch } from "./oracles.ts";
-
-const ROOT = realpathSync(join(import.meta.dirname, "../.."));
-
-/** The source of modified files, by absolute path. */
-export type SourceOverlay = ReadonlyMap<string, string>;
+import { overlayOf, ROOT, type SourceOverlay } from "./patches.ts";
 
 /** The fields of the output of `pnpm simulate --json` that are used here. */
 interface Campaign {
@@ -30,17 +24,6 @@ interface Campaign {
   }[];
   readonly overBudget: readonly { readonly seed: number; readonly budget: string }[];
   readonly story?: readonly string[];
-}
-
-/** Returns the files that a bug changes. Throws if a patch does not match exactly once. */
-export function overlayOf({ bug, packageName, patches }: Bug): SourceOverlay {
-  const overlay = new Map<string, string>();
-  for (const patch of patches) {
-    const path = join(ROOT, "packages", packageName, "src", patch.file);
-    const source = overlay.get(path) ?? readFileSync(path, "utf8");
-    overlay.set(path, applyPatch(source, patch, packageName, bug));
-  }
-  return overlay;
 }
 
 /** Keeps the checks strict even if the maintainer has uncommitted changes in the core. */

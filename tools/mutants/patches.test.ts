@@ -4,15 +4,15 @@ import { expect, test } from "vitest";
 import { loadMutant } from "./load.ts";
 import { MUTANTS } from "./mutants.ts";
 import { readOptions } from "./options.ts";
-import { overlayOf } from "./ordinary.ts";
+import { overlayOf } from "./patches.ts";
 import { violationOf } from "./seeds.ts";
 
 test.each([
   ["known", [], MUTANTS.length],
   ["blind", ["--blind"], 29],
-  ["blind node", ["--ordinary", "--bugs", join(import.meta.dirname, "blind-node.json")], 30],
-  ["permission", ["--ordinary", "--bugs", join(import.meta.dirname, "permissions.json")], 10],
-  ["timer", ["--ordinary", "--bugs", join(import.meta.dirname, "timers.json")], 4],
+  ["blind node", ["--bugs", join(import.meta.dirname, "blind-node.json")], 30],
+  ["permission", ["--bugs", join(import.meta.dirname, "permissions.json")], 10],
+  ["timer", ["--bugs", join(import.meta.dirname, "timers.json")], 4],
 ])("the patches of the %s mutants still match the source", (_, args, count) => {
   const { chosen } = readOptions(args);
   expect(chosen).toHaveLength(count);
@@ -25,8 +25,8 @@ test("a patch with an undefined name does not count as a detected bug", async ()
     ...patch,
     to: patch.to.replace("offset", "misspelled"),
   }));
-  using loaded = await loadMutant({ ...mutant, patches });
-  expect(() => violationOf(1, mutant, loaded.sabotage)).toThrow("misspelled is not defined");
+  const simulator = await loadMutant({ ...mutant, patches });
+  expect(() => violationOf(1, mutant, simulator)).toThrow("misspelled is not defined");
 });
 
 test("loading a mutant fails with a clear error if its patch no longer applies", async () => {

@@ -1,9 +1,8 @@
 /** The regression seeds, each paired with the mutant that it must detect, and `pnpm mutants --refresh`. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { nodeCountOf, simulate } from "@raftarium/simulator";
-import type { Sabotage } from "@raftarium/simulator";
+import * as correctSimulator from "@raftarium/simulator";
 import { print } from "../../test/support/command.ts";
-import { loadMutant } from "./load.ts";
+import { loadMutant, type Simulator } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
 import { EVENTS_MAX, rejectBrokenPatch, SIMULATED_SECONDS, type Detection } from "./oracles.ts";
@@ -34,15 +33,19 @@ export function readSeeds(file: URL | string = SEEDS_FILE): Map<string, Detectio
 /** Returns the invariant that a seed violates with the mutant's settings, or null if it passes. */
 export function violationOf(
   seed: number,
-  { overrides = {} }: Mutant,
-  sabotage: Sabotage = {},
+  { overrides }: Mutant,
+  { nodeCountOf, simulate }: Simulator = correctSimulator,
 ): string | null {
   const options = {
     seed,
-    nodeCount: overrides.nodeCount ?? nodeCountOf(seed),
+    nodeCount: overrides?.nodeCount ?? nodeCountOf(seed),
     seconds: SIMULATED_SECONDS,
   };
-  const { violation } = simulate({ ...options, eventsMax: EVENTS_MAX, overrides, sabotage });
+  const { violation } = simulate({
+    ...options,
+    eventsMax: EVENTS_MAX,
+    ...(overrides && { overrides }),
+  });
   if (violation === null) return null;
   rejectBrokenPatch(violation);
   return violation.invariant;
@@ -65,9 +68,9 @@ export async function refreshSeeds(
   for (const mutant of chosen) {
     const { bug, unreachable } = mutant;
     if (unreachable !== undefined) continue;
-    using loaded = await loadMutant(mutant);
+    const simulator = await loadMutant(mutant);
     const detect = (seed: number): Detection | null => {
-      const invariant = violationOf(seed, mutant, loaded.sabotage);
+      const invariant = violationOf(seed, mutant, simulator);
       return invariant === null ? null : { seed, invariant };
     };
     const listed = seeds.get(bug);

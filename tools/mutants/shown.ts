@@ -2,8 +2,9 @@
  * The bugs that `pnpm start --bug NAME` can inject into node 1, so that users can see the web UI
  * detect them.
  */
-import type { Patch } from "./mutant.ts";
+import type { Plugin } from "esbuild";
 import { MUTANTS } from "./mutants.ts";
+import { createOverlayPlugin, overlayOf } from "./patches.ts";
 
 /**
  * The injectable bugs, keyed by the value of `--bug`. The `bug` field is the mutant's description,
@@ -35,8 +36,8 @@ export const DEMO_BUG_NAMES = Object.keys(SHOWN);
 export interface DemoBug {
   readonly bug: string;
   readonly see: string;
-  readonly packageName: string;
-  readonly patches: readonly Patch[];
+  /** Plants the bug in a bundle. */
+  readonly plugin: Plugin;
 }
 
 /** Returns the bug with this `--bug` name, or null if there is none. */
@@ -44,5 +45,5 @@ export function findDemoBug(name: string): DemoBug | null {
   const shown = Object.hasOwn(SHOWN, name) ? SHOWN[name] : undefined;
   const mutant = MUTANTS.find(({ bug }) => bug === shown?.bug);
   if (shown === undefined || mutant === undefined) return null;
-  return { ...shown, packageName: mutant.packageName, patches: mutant.patches };
+  return { ...shown, plugin: createOverlayPlugin(overlayOf(mutant)) };
 }

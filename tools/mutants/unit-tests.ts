@@ -3,12 +3,11 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import type { VitestReport } from "../../test/support/reports.ts";
-import { patchSources } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
+import { overlayOf, ROOT } from "./patches.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
 const TIME_LIMIT_MS = 300_000;
 
 export interface UnitTestResult {
@@ -22,7 +21,8 @@ export interface UnitTestResult {
  *
  * @throws Error if a patch no longer matches the source, or if no test ran.
  */
-export function runUnitTests({ packageName, patches, bug }: Mutant): UnitTestResult {
+export function runUnitTests(mutant: Mutant): UnitTestResult {
+  const { packageName } = mutant;
   const directory = mkdtempSync(join(tmpdir(), "raftarium-mutant-"));
   try {
     const home = join(directory, "packages", packageName);
@@ -35,7 +35,8 @@ export function runUnitTests({ packageName, patches, bug }: Mutant): UnitTestRes
     const dependencies = join(original, "node_modules");
     if (existsSync(dependencies)) symlinkSync(dependencies, join(home, "node_modules"));
     symlinkSync(join(ROOT, "node_modules"), join(directory, "node_modules"));
-    patchSources(join(home, "src"), packageName, patches, bug);
+    for (const [path, source] of overlayOf(mutant))
+      writeFileSync(join(directory, relative(ROOT, path)), source);
     writeFileSync(join(directory, "vitest.config.mjs"), "export default { test: {} };\n");
     const file = join(directory, "report.json");
     const program = join(ROOT, "node_modules/vitest/vitest.mjs");

@@ -2,10 +2,10 @@
 import { createReader, mainFinding, verdictOf, type Run } from "@raftarium/any-raft";
 import { createObservationChecker } from "@raftarium/checker";
 import { spansToText } from "@raftarium/narration";
-import { nodeCountOf, simulate } from "@raftarium/simulator";
+import { nodeCountOf } from "@raftarium/simulator";
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { readBack } from "./read-back.ts";
+import { PRINTED_RUN, readBack } from "./read-back.ts";
 import { OUTPUT_VARIATIONS, type PrintedEvent } from "./variations.ts";
 
 export const SECONDS_PER_SEED = 5;
@@ -94,24 +94,19 @@ export async function detectMutant(
   seedsMax: number,
   eventsMax = EVENTS_MAX,
 ): Promise<Detection> {
-  using loaded = await loadMutant(mutant);
-  // `see` reads printed states, so only the seeds in which the bug has a visible effect count.
-  const options = {
-    seconds: MUTANT_SECONDS,
-    sabotage: loaded.sabotage,
-    eventsMax,
-    checksCauses: false,
-  };
+  const simulator = await loadMutant(mutant);
+  const options = { ...PRINTED_RUN, seconds: MUTANT_SECONDS, eventsMax };
   const failures: Detection[] = [];
   for (let seed = 1; seed <= seedsMax && failures.length < FAILED_SEEDS_MAX; seed += 1) {
     // A simulation without observations is much faster, so it selects the seeds.
-    const { violation } = simulate({ ...options, seed, nodeCount: nodeCountOf(seed) });
+    const { violation } = simulator.simulate({ ...options, seed, nodeCount: nodeCountOf(seed) });
     if (violation === null) continue;
     // This checker sees the same states as the printer, so it decides what `see` could have found.
     const checker = createObservationChecker({ restarts: true });
     const toTheEnd = !LIVENESS.has(violation.invariant);
     const { runs } = readBack({
       ...options,
+      simulator,
       seed,
       toTheEnd,
       onOriginal: (each) => checker.observe(each),

@@ -1,18 +1,22 @@
 /** Runs a simulated cluster, prints it in the format of `raftarium see`, and checks that output. */
 import { createReader, type ReaderOptions, type Run } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
-import {
-  nodeCountOf,
-  observeRun,
-  type Sabotage,
-  type SimulationResult,
-} from "@raftarium/simulator";
+import * as correctSimulator from "@raftarium/simulator";
+import type { SimulationResult } from "@raftarium/simulator";
+import type { Simulator } from "../mutants/load.ts";
 import { AnyRaftPrinter } from "./printer.ts";
+
+/**
+ * Empty overrides select no scenario, because the printed format cannot describe repairs or pods.
+ * `see` reads printed states, so a run continues until a bug has a visible effect.
+ */
+export const PRINTED_RUN = { overrides: {}, checksCauses: false } as const;
 
 export interface ReadBackOptions {
   readonly seed: number;
   readonly seconds: number;
-  readonly sabotage?: Sabotage;
+  /** A simulator that has a planted bug. */
+  readonly simulator?: Simulator;
   /** False to end the run at the simulator's first violation. Defaults to true. */
   readonly toTheEnd?: boolean;
   /** Ends the run as failed after this many simulator events. Defaults to no limit. */
@@ -30,17 +34,17 @@ export interface ReadBackResult {
 }
 
 export function readBack(options: ReadBackOptions): ReadBackResult {
-  const { seed, seconds, sabotage = {}, onOriginal, onLine, onRead } = options;
+  const { seed, seconds, simulator = correctSimulator, onOriginal, onLine, onRead } = options;
   const { toTheEnd = true, eventsMax = Infinity } = options;
   const reader = createReader(onRead === undefined ? {} : { onObservation: onRead });
-  const nodeCount = nodeCountOf(seed);
+  const nodeCount = simulator.nodeCountOf(seed);
   const print = (line: string): void => {
     onLine?.(line);
     reader.read(`${line}\n`);
   };
   const printer = new AnyRaftPrinter(nodeCount, print);
-  const simulation = observeRun(
-    { seed, nodeCount, seconds, sabotage, toTheEnd, eventsMax, checksCauses: false },
+  const simulation = simulator.observeRun(
+    { ...PRINTED_RUN, seed, nodeCount, seconds, toTheEnd, eventsMax },
     (observation) => {
       onOriginal?.(observation);
       printer.take(observation);

@@ -1,7 +1,7 @@
 /** The `pnpm spec` command, which checks the core against its specification in Quint. */
 import { parseArgs } from "node:util";
 import { print, runCommand, parseIntegerOption } from "../../test/support/command.ts";
-import { loadMutant } from "../mutants/load.ts";
+import { loadInspectableCore } from "../../test/deterministic/explore/inspectable-core.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { MUTANTS } from "../mutants/mutants.ts";
 import { describeCounterexample, findCounterexample } from "./search.ts";
@@ -91,11 +91,11 @@ async function main(options: Options): Promise<number> {
 
 async function validate({ seeds, mutant }: Options): Promise<number> {
   const spec = loadSpecification();
-  using loaded = mutant === null ? null : await loadMutant(mutant);
+  const createRaft = mutant === null ? undefined : await loadInspectableCore(mutant.patches);
   const startMs = performance.now();
   let stepCount = 0;
   for (const seed of withProgress(seeds)) {
-    const validation = validateSeed(spec, seed, { createRaft: loaded?.sabotage.createRaft });
+    const validation = validateSeed(spec, seed, { createRaft });
     stepCount += validation.stepCount;
     const { rejection, violation } = validation;
     if (rejection !== null) print(describeRejection(seed, rejection));

@@ -18,7 +18,6 @@ export { failed, goStatusName, ERROR_MESSAGES } from "./base/errors.ts";
 export type { EventLoop } from "./base/event-loop.ts";
 export { exclusionText, unexpectedAddressText, awaitedVotersText } from "./base/membership.ts";
 export type { MembershipStatus } from "./base/membership.ts";
-export { Retries } from "./client/retries.ts";
 export { SessionPool, type SessionSlot } from "./client/session-pool.ts";
 export { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./embedded/errors.ts";
 export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
@@ -38,7 +37,6 @@ export {
 export type { DivergenceRecord } from "./replica/reports.ts";
 export { SMALL_BYTES_MAX } from "./rpc/backpressure.ts";
 export { setClientId, clientOf } from "./rpc/client-info.ts";
-export { SERVICE_COMPONENTS } from "./rpc/components.ts";
 export { ForwardedCalls } from "./rpc/forwarded-calls.ts";
 export type {
   HostedKv,

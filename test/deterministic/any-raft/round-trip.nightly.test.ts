@@ -77,10 +77,10 @@ describe("mutated implementation", () => {
 
   test("a commit by counting the replicas of an earlier term is reported before it loses an entry", async () => {
     const bug = "a leader commits entries of earlier terms by counting replicas (section 5.4.2)";
-    using loaded = await loadMutant(MUTANTS.find((other) => other.bug === bug)!);
+    const simulator = await loadMutant(MUTANTS.find((other) => other.bug === bug)!);
     let name: string | undefined;
     for (let seed = 1; seed <= 50 && name === undefined; seed += 1) {
-      const { runs } = readBack({ seed, seconds: 20, sabotage: loaded.sabotage });
+      const { runs } = readBack({ seed, seconds: 20, simulator });
       name = mainFinding(runs[0]!)?.name;
     }
     expect(name).toBe("commit of an earlier term");

@@ -7,6 +7,6 @@ import type { Patch } from "../../../tools/mutants/mutant.ts";
 export async function loadInspectableCore(
   patches: readonly Patch[] = [],
 ): Promise<typeof createRaft> {
-  using loaded = await loadPatched("raft", patches, "inspectable core");
-  return (loaded.exports as { createRaft: typeof createRaft }).createRaft;
+  const bug = { bug: "inspectable core", packageName: "raft", patches };
+  return (await loadPatched<{ createRaft: typeof createRaft }>("raft", bug)).createRaft;
 }

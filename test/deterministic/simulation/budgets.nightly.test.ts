@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { Bug } from "../../../tools/mutants/mutant.ts";
-import { overlayOf, simulateWithOverlay } from "../../../tools/mutants/ordinary.ts";
+import { simulateWithOverlay } from "../../../tools/mutants/ordinary.ts";
+import { overlayOf } from "../../../tools/mutants/patches.ts";
 
 const MUTANTS_MAIN = join(import.meta.dirname, "../../../tools/mutants/main.ts");
 const SIMULATE_MAIN = join(import.meta.dirname, "../../../apps/simulate/src/main.ts");

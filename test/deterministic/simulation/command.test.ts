@@ -1,20 +1,25 @@
 /** Tests the output of `pnpm simulate` when a known bug is injected into the Raft core. */
-import { spawnSync } from "node:child_process";
+import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { INVARIANTS } from "@raftarium/checker";
 import { beforeAll, describe, expect, test } from "vitest";
 import { invariantName } from "@raftarium/narration";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
+import { simulateWithOverlay } from "../../../tools/mutants/ordinary.ts";
+import { overlayOf } from "../../../tools/mutants/patches.ts";
 import { bundledCommand } from "../../e2e/processes/bundled-command.ts";
 
-const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
-const SABOTAGED = ["--import", new URL("sabotage.ts", import.meta.url).href, PROGRAM];
+type Program = (args: readonly string[]) => SpawnSyncReturns<string>;
+
+const MUTANT = MUTANTS.find(({ bug }) => bug.startsWith("votes are given without looking"))!;
+const SABOTAGED: Program = (args) => simulateWithOverlay(overlayOf(MUTANT), args);
+const SOURCES: Program = (args) => simulateWithOverlay(new Map(), args);
+const BUNDLE = await bundledCommand();
 /** Each thread of the bundle starts about a second sooner than one that loads the sources. */
-const BUNDLED = [await bundledCommand(), "simulate"];
-/** A prefix of the name of the mutant that `SABOTAGED` has. */
-const BUG = "votes are given without looking";
+const BUNDLED: Program = (args) =>
+  spawnSync(process.execPath, [BUNDLE, "simulate", ...args], { encoding: "utf8" });
 /**
  * The start of the seed range. The first failing seed in the range fails only with an injected
  * fault, as the tests of shrinking require.
@@ -27,11 +32,8 @@ interface CommandResult {
   readonly output: string;
 }
 
-function run(program: readonly string[], args: string): CommandResult {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [...program, ...args.split(" ")], {
-    encoding: "utf8",
-    env: { ...process.env, RAFTARIUM_BUG: BUG },
-  });
+function run(program: Program, args: string): CommandResult {
+  const { status, stdout, stderr } = program(args.split(" "));
   // Remove progress lines, which appear or not depending on the host's speed.
   const errors = stderr.replaceAll(
     /^(\d+( of \d+)? seeds, |(shrinking|rerunning) seed \d+(: run |$)).*\n?/gm,
@@ -204,7 +206,7 @@ describe("--state-machine", () => {
   test("a non-deterministic module fails, and the printed command replays the failure", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE);
-    const { exitCode, output } = run([PROGRAM], `--state-machine ${file} --seed 3 --no-shrink`);
+    const { exitCode, output } = run(SOURCES, `--state-machine ${file} --seed 3 --no-shrink`);
     expect(exitCode).toBe(1);
     const [failure = "", replay = ""] = capture(
       output,

@@ -2,7 +2,7 @@
 import { createObservationChecker, type ObservationChecker } from "@raftarium/checker";
 import { startRaftNode, type NodeApi } from "@raftarium/node";
 import type { Observation, ObservationKind } from "@raftarium/observer";
-import { createRng, nodeCountOf, simulate, type Sabotage } from "@raftarium/simulator";
+import { createRng, nodeCountOf, simulate, type SimulationOptions } from "@raftarium/simulator";
 
 const OBSERVERS_MAX = 6;
 /** On average, one stream begins or breaks after this many observations. */
@@ -28,7 +28,7 @@ export function observeLate(seed: number): LateObservation {
   const observers: Observer[] = [];
   const violations: string[] = [];
   const covered = new Set<ObservationKind | "restart" | "trailing entries">();
-  let afterEvent: ((task: () => void) => void) | undefined;
+  const schedulers = new Map<number, { defer(task: () => void): void }>();
 
   function deliver({ checker }: Observer, stream: Observation[]): void {
     for (const observation of stream.splice(0)) {
@@ -59,18 +59,15 @@ export function observeLate(seed: number): LateObservation {
     streams.set(nodeId, [{ nodeId, incarnation, sequence: 1, timeUs, body }]);
   }
 
-  // These hooks plant no bug. They give access to the nodes, and to the moments between events.
-  const hooks: Sabotage = {
-    wrapStorage(storage, soon) {
-      afterEvent = soon;
-      return storage;
-    },
+  // This hook plants no bug. It gives access to the nodes, and to the moments between events.
+  const hooks: NonNullable<SimulationOptions["sabotage"]> = {
     startRaftNode: (options, ports, onStarted) =>
       startRaftNode(options, ports, (node) => {
         // The simulator observes only members, and not the impostors that share their ids.
         const setObserver = node.setObserver.bind(node);
         node.setObserver = (observer) => {
           nodes.set(options.raft.id, node);
+          schedulers.set(options.raft.id, ports.scheduler);
           setObserver(observer);
         };
         onStarted(node);
@@ -93,7 +90,7 @@ export function observeLate(seed: number): LateObservation {
         if (stream !== undefined && rng.happens(0.1)) deliver(observer, stream);
       }
       if (rng.happens(1 / OBSERVATIONS_PER_CHANGE))
-        afterEvent?.(() => toggleStream(nodeId, timeUs));
+        schedulers.get(nodeId)?.defer(() => toggleStream(nodeId, timeUs));
     },
   });
   if (violation !== null) throw new Error(`expected a healthy run, got: ${violation.explanation}`);

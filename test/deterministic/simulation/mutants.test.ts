@@ -34,10 +34,10 @@ describe("the simulator detects an injected bug", () => {
   const seeds = readSeeds();
   for (const mutant of sampleInCi(REACHABLE_MUTANTS, 4)) {
     test(mutant.bug, async () => {
-      using loaded = await loadMutant(mutant);
+      const simulator = await loadMutant(mutant);
       const { seed, invariant } = seeds.get(mutant.bug)!;
       const advice = "the line in seeds.txt is stale; run pnpm mutants --refresh";
-      expect(violationOf(seed, mutant, loaded.sabotage), advice).toBe(invariant);
+      expect(violationOf(seed, mutant, simulator), advice).toBe(invariant);
     });
   }
 });
@@ -45,9 +45,9 @@ describe("the simulator detects an injected bug", () => {
 test("--refresh replaces a stale seed, and drops the seed of a mutant that no longer exists", async () => {
   const chosen = readOptions(["--only", "counting replicas"]).chosen;
   const [mutant] = chosen as [Mutant];
-  using loaded = await loadMutant(mutant);
+  const simulator = await loadMutant(mutant);
   let stale = 1;
-  while (violationOf(stale, mutant, loaded.sabotage) !== null) stale += 1;
+  while (violationOf(stale, mutant, simulator) !== null) stale += 1;
   const file = join(mkdtempSync(join(tmpdir(), "seeds-")), "seeds.txt");
   writeFileSync(
     file,
@@ -61,13 +61,13 @@ test("--refresh replaces a stale seed, and drops the seed of a mutant that no lo
 
 test("each checker is evaluated independently of the others", async () => {
   const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a reply sets matchIndex"))!;
-  using loaded = await loadMutant(mutant);
+  const simulator = await loadMutant(mutant);
   const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: Infinity, anyMsMax: Infinity };
-  const { first } = runOracles(loaded.sabotage, limits);
+  const { first } = runOracles(simulator, limits);
   expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
   // A run that stops at the first violation ends before the reference model detects the bug.
   const { seed } = first.get("reference model")!;
-  const stopped = simulate({ ...optionsOf(seed), sabotage: loaded.sabotage });
+  const stopped = simulator.simulate(optionsOf(seed));
   expect(stopped.violations.map(({ invariant }) => oracleOf(invariant))).not.toContain(
     "reference model",
   );
@@ -80,8 +80,15 @@ test("toTheEnd does not change the trace hash of a run without violations", () =
   expect(traceHash).toBe(simulate(options).traceHash);
 });
 
-test("the patches of unreachable mutants still match the source", async () => {
-  const unreachable = MUTANTS.filter((mutant) => mutant.unreachable !== undefined);
-  expect(unreachable.length).toBeGreaterThan(0);
-  for (const mutant of unreachable) (await loadMutant(mutant))[Symbol.dispose]();
+test("a bundled simulator makes the same run as the sources, in a scenario too", async () => {
+  const bundled = await loadMutant({ bug: "none", packageName: "raft", patches: [] });
+  for (const seed of [3, 32]) {
+    const options = { ...optionsOf(seed), seconds: 2 };
+    expect(bundled.simulate(options).traceHash).toBe(simulate(options).traceHash);
+  }
+});
+
+test("a replaced component changes neither the scenario nor the settings of a seed", () => {
+  const options = { ...optionsOf(32), seconds: 1 };
+  expect(simulate({ ...options, sabotage: {} }).swarm).toEqual(simulate(options).swarm);
 });

@@ -1,7 +1,6 @@
 /** Tests that invariants can be checked externally, using only the nodes' observations. */
 import { createObservationChecker } from "@raftarium/checker";
 import { nodeCountOf, simulate } from "@raftarium/simulator";
-import type { Sabotage } from "@raftarium/simulator";
 import { expect, test } from "vitest";
 import { loadMutant } from "../../../tools/mutants/load.ts";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
@@ -11,14 +10,13 @@ import { observeLate } from "./late-observers.ts";
  * Runs a seed and returns the violations that the observation checker finds. The run stops at the
  * simulator's own first violation.
  */
-function checkSeed(seed: number, sabotage: Sabotage = {}): readonly string[] {
+function checkSeed(seed: number, run = simulate): readonly string[] {
   const checker = createObservationChecker();
-  simulate({
+  run({
     seed,
     nodeCount: nodeCountOf(seed),
     seconds: 10,
     checksCauses: false,
-    sabotage,
     onObservation: (observation) => void checker.observe(observation),
   });
   return checker.violations.map(({ invariant, explanation }) => `${invariant}: ${explanation}`);
@@ -43,10 +41,10 @@ test("observers that begin or resume at random moments report no violation", () 
 
 test("the observation checker detects a core that grants votes without checking logs", async () => {
   const blind = MUTANTS.find(({ bug }) => bug.startsWith("votes are given without looking"))!;
-  using loaded = await loadMutant(blind);
+  const simulator = await loadMutant(blind);
   const found: string[] = [];
   for (let seed = 1; seed <= 60 && found.length === 0; seed += 1) {
-    found.push(...checkSeed(seed, loaded.sabotage));
+    found.push(...checkSeed(seed, simulator.simulate));
   }
   expect(found.join()).toMatch(/leader completeness|state-machine safety|log matching/);
 });

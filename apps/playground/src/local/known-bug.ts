@@ -3,25 +3,18 @@
  * invariant checker. The patches come from tools/mutants, so the flag exists only in a source
  * checkout.
  */
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Command } from "commander";
 import type { Plugin } from "esbuild";
 import { UsageError } from "@raftarium/system/command-line";
 
-interface Patch {
-  readonly file: string;
-  readonly from: string;
-  readonly to: string;
-}
-
 /** A known bug, as defined in tools/mutants/shown.ts. */
 interface KnownBug {
   readonly bug: string;
   readonly see: string;
-  readonly packageName: string;
-  readonly patches: readonly Patch[];
+  /** Plants the bug in a bundle. */
+  readonly plugin: Plugin;
 }
 
 interface BugCatalog {
@@ -48,29 +41,4 @@ export async function findBug(root: string, name: string): Promise<KnownBug> {
   throw new UsageError(
     `cannot start with a bug: expected --bug ${DEMO_BUG_NAMES.join(" | ")}, got ${name}`,
   );
-}
-
-/** Returns an esbuild plugin that applies the bug's patches to the sources as they are loaded. */
-export function patchPlugin(root: string, { bug, packageName, patches }: KnownBug): Plugin {
-  return {
-    name: "known-bug",
-    setup(build) {
-      const src = join(root, "packages", packageName, "src");
-      build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const filePatches = patches.filter(({ file }) => join(src, file) === path);
-        if (filePatches.length === 0) return null;
-        let contents = await readFile(path, "utf8");
-        for (const { file, from, to } of filePatches) {
-          const parts = contents.split(from);
-          if (parts.length !== 2) {
-            throw new Error(
-              `cannot patch "${bug}": expected ${file} to contain this exactly once: ${from}`,
-            );
-          }
-          contents = parts.join(to);
-        }
-        return { contents, loader: "ts" };
-      });
-    },
-  };
 }

@@ -1,11 +1,6 @@
 /** Gives the services the clocks, cryptography, files and connections of Node.js. */
 import { RETRY_MS } from "@raftarium/node";
-import {
-  SERVICE_COMPONENTS,
-  type BackupChunk,
-  type HostedStateMachine,
-  type ServiceHost,
-} from "@raftarium/services";
+import { type BackupChunk, type HostedStateMachine, type ServiceHost } from "@raftarium/services";
 import { LogRateLimiter, type ConnectionTimeouts, type PeerTransport } from "@raftarium/transport";
 import { createCryptography } from "../auth/cryptography.ts";
 import { isAddress } from "../base/address.ts";
@@ -32,7 +27,7 @@ type NodeJsPort =
   | "keepBackup"
   | "connectToPeer";
 
-export interface ServerHost extends Omit<ServiceHost, NodeJsPort | "components"> {
+export interface ServerHost extends Omit<ServiceHost, NodeJsPort> {
   readonly dataDir: string;
   /** Only a playground's nodes have a client gate. */
   readonly clientGate?: ConnectionGate | undefined;
@@ -53,7 +48,6 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
   const logLimiter = new LogRateLimiter<string>();
   return {
     ...host,
-    components: SERVICE_COMPONENTS,
     loop: NODE_LOOP,
     nowUs,
     retryMs: RETRY_MS,

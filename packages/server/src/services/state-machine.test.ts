@@ -15,7 +15,7 @@ import {
   AccessGuard,
   WritePath,
 } from "@raftarium/services";
-import { SERVICE_COMPONENTS, type ServiceHost } from "@raftarium/services";
+import type { ServiceHost } from "@raftarium/services";
 import { NODE_LOOP } from "../base/clock.ts";
 
 /** A state machine that throws on an empty query. */
@@ -41,7 +41,6 @@ const CALL = {
 /** Returns the response, or the error's code, message and outcome. */
 function query(question: Uint8Array, serializable: boolean): unknown {
   const host = {
-    components: SERVICE_COMPONENTS,
     loop: NODE_LOOP,
     requestTimeoutMs: () => 1000,
     observing: () => false,
@@ -121,7 +120,6 @@ test.each([
 
 test("a proposal waits during a tie, and gets the tie's error when it expires", () => {
   const host = {
-    components: SERVICE_COMPONENTS,
     loop: NODE_LOOP,
     requestTimeoutMs: () => 1000,
     observing: () => false,

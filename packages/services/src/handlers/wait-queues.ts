@@ -4,7 +4,7 @@
  */
 import { knob } from "@raftarium/bytes";
 import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
-import { FifoSet, dequeue, queueRange, enqueue } from "@raftarium/kv";
+import { abandonEntry, waitUntilFirst, FifoSet, dequeue, queueRange, enqueue } from "@raftarium/kv";
 import type {
   KvResponse,
   QueueProcedure,
@@ -98,7 +98,6 @@ export class WaitQueues {
   ): Coroutine<QueueEntryWithHeader> {
     const lease = givenLease === 0n ? yield* this.#grant(call) : givenLease;
     const { result: entry } = yield* this.#run(enqueue(name, lease, value), call);
-    const { waitUntilFirst, abandonEntry } = this.#host.components;
     const wasThere = !call.cancelled;
     try {
       const waiting = this.#run(waitUntilFirst(name, entry), call);

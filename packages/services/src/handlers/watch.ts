@@ -5,12 +5,12 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, encodeMessage, statusName } from "@raftarium/protocol/rpc";
 import type { ServiceHandlers, RpcError, BidiStreamCall } from "@raftarium/protocol/rpc";
-import type {
-  KeyRange,
-  Steps,
-  WatchNotice,
+import {
+  type KeyRange,
+  type Steps,
+  type WatchNotice,
   Watches,
-  WatchSender,
+  type WatchSender,
   WatchStream,
 } from "@raftarium/kv";
 import {
@@ -68,7 +68,7 @@ export class WatchService {
   constructor(parts: WatchServiceParts) {
     this.#parts = parts;
     const { hosted, host, requests } = parts;
-    const watches = new host.components.Watches(hosted.machine.store, (steps) =>
+    const watches = new Watches(hosted.machine.store, (steps) =>
       requests.scheduler.run(steps, never, ignore),
     );
     this.watches = watches;
@@ -186,7 +186,7 @@ class WatchCallAdapter {
   constructor(call: WatchCall, parts: StreamParts) {
     const account = parts.streamBudget.open(call);
     const sender = senderTo(call, account, parts, () => this.#onRead());
-    this.stream = new parts.host.components.WatchStream(parts.watches, sender, clientOf(call));
+    this.stream = new WatchStream(parts.watches, sender, clientOf(call));
     this.stream.setPaused(parts.requests.guard.mustWait(call));
     this.#call = call;
     this.#parts = parts;

@@ -5,7 +5,6 @@ import { Chunks, type RpcError } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
 import { outcomeOf } from "../base/errors.ts";
 import { LocalCall } from "../embedded/local-call.ts";
-import { SERVICE_COMPONENTS } from "./components.ts";
 import { Rpc, RpcTracker } from "./request.ts";
 
 const HOST = {
@@ -13,7 +12,6 @@ const HOST = {
   requestTimeoutMs: () => 1000,
   observing: () => false,
   backpressureLimits: {},
-  components: SERVICE_COMPONENTS,
 };
 const OVERSIZED: unknown = Object.create(Chunks.prototype, {
   length: { value: RESPONSE_BYTES_MAX + 1 },

@@ -13,9 +13,14 @@ import {
 } from "@raftarium/protocol/rpc";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
 import { RESPONSE_BYTES_MAX, type Principal } from "@raftarium/kv";
-import { LongReadLimiter, OpenRequest, RequestTracker, isSteps } from "@raftarium/node";
-import type {
+import {
   CooperativeScheduler,
+  LongReadLimiter,
+  OpenRequest,
+  RequestTracker,
+  isSteps,
+} from "@raftarium/node";
+import type {
   IndeterminateReason,
   FailureReason,
   NodeId,
@@ -63,7 +68,7 @@ export class RpcTracker extends RequestTracker<RpcError> {
 
   constructor(host: ServiceHost, guard: AccessGuard, observe: (body: ObservationBody) => void) {
     super(host, host.loop.nowMs());
-    this.scheduler = new host.components.CooperativeScheduler(host.loop);
+    this.scheduler = new CooperativeScheduler(host.loop);
     this.longReads = new LongReadLimiter(this.scheduler);
     this.guard = guard;
     this.authenticator = guard.authenticator;

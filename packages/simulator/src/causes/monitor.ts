@@ -7,7 +7,7 @@ import type { InvariantChecker, Violation } from "@raftarium/checker";
 import type { KvResult } from "@raftarium/kv";
 import type { Envelope, NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import type { Raft, RaftOptions } from "@raftarium/raft";
-import type { openStorage, StorageOptions } from "@raftarium/storage";
+import type { StorageOptions } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
 import type { Rng } from "../base/rng.ts";
 import type { ServerIdentity } from "../base/server-identity.ts";
@@ -20,7 +20,6 @@ export interface RecoveryCheckPorts {
   readonly monitor: NodeCauseMonitor;
   /** An RNG that nothing else uses, so that the check does not change the run. */
   readonly rng: Rng;
-  readonly openStorage: typeof openStorage;
   readonly options: Omit<StorageOptions, "disk" | "onFatal">;
 }
 

@@ -1,11 +1,9 @@
-/** Tests that diverging states are reported with the difference and the index where it began. */
+/** Tests that diverging states are reported with the difference. */
 import { createInvariantChecker } from "@raftarium/checker";
-import { createKv, decodeResult, encodeCommand, encodePut, encodeResult } from "@raftarium/kv";
-import type { KvMachine } from "@raftarium/kv";
+import { createKv, decodeResult, encodePut, encodeResult } from "@raftarium/kv";
 import { loggedCommand, encodeOpenSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { createAgreementChecker } from "./state-machine-agreement.ts";
-import { simulate } from "../fuzz/simulation.ts";
 import { diffSnapshots } from "./state-diff.ts";
 import { encodeAscii } from "../base/text.ts";
 
@@ -58,41 +56,5 @@ test("the agreement check reports two state machines that return different resul
   expect(checker.violations[0]?.explanation).toBe(
     'node 1 returns "session expired" for the command at index 8, ' +
       'but node 2 returns "put at revision 3": their states differ',
-  );
-});
-
-/**
- * Creates a broken store that compacts its history when it restores a snapshot. No command result
- * reveals this bug.
- */
-function createCompactingKv(...options: Parameters<typeof createKv>): KvMachine {
-  const kv = createKv(...options);
-  const restore = kv.restore.bind(kv);
-  kv.restore = () => {
-    const restoring = restore();
-    return {
-      write: (chunk) => restoring.write(chunk),
-      end() {
-        restoring.end();
-        kv.apply(encodeCommand({ kind: "compact", revision: kv.stats().revision }), 0);
-      },
-    };
-  };
-  return kv;
-}
-
-test("a run that ends with different states reports where they diverged", () => {
-  const snapshots = { snapshotEntries: 8, trailingEntries: 0, historyRevisionsMax: 400 };
-  const crashes = { kind: "crash", intervalUs: 900_000, durationUs: 50_000 } as const;
-  const overrides = { ...snapshots, clientCount: 2, restUs: 200_000, faults: [crashes] };
-  let explanation = "";
-  // With some seeds, a read exposes the bug before the run ends.
-  for (let seed = 1; seed <= 30 && !explanation.includes("diverges"); seed += 1) {
-    const options = { seed, nodeCount: 3, seconds: 6, overrides, checksCauses: false };
-    const { violation } = simulate({ ...options, sabotage: { createKv: createCompactingKv } });
-    explanation = violation?.explanation ?? "";
-  }
-  expect(explanation).toMatch(
-    /diverges from node \d at index \d+, [\d.]+ s: the compacted revision is \d+ instead of/,
   );
 });

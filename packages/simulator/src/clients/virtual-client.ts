@@ -25,7 +25,7 @@ import type { Fleet } from "../environment/fleet.ts";
 import { dialerOf } from "../server/dial.ts";
 import { responseOf, rpcOf, type KvRequest } from "./kv-requests.ts";
 
-export interface VirtualClientPorts extends Pick<Environment, "timeline" | "sabotage" | "monitor"> {
+export interface VirtualClientPorts extends Pick<Environment, "timeline" | "monitor"> {
   readonly fleet: Fleet;
   /** Without it, a write waits at a node without a leader, as in the runs of released links. */
   readonly swarm?: Pick<Swarm, "searchesForLeader">;
@@ -214,7 +214,6 @@ export class VirtualClient {
       endpoints,
       createController,
       timers: this.timers,
-      Retries: this.#ports.sabotage.Retries,
     });
   }
 

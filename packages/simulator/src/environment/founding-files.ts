@@ -24,11 +24,10 @@ export function loadFounders(
   settings: MembershipSettings,
   { isUpgraded = false, ...stored }: VirtualFoundingFiles,
   recovered: RecoveredState,
-  decide: typeof foundersAtStart = foundersAtStart,
 ): { founders: Addresses; files: FoundingFiles } {
   const lacksRecord = isUpgraded && mayUpgrade(settings, stored, recovered);
   const files = lacksRecord ? { ...stored, record: null } : stored;
-  const chosen = decide(settings, files, recovered);
+  const chosen = foundersAtStart(settings, files, recovered);
   if (chosen === null) throw new Error("the node refuses to start without data");
   return {
     founders: chosen.founders,

@@ -39,7 +39,6 @@ function createNetwork(rules: NetworkRules) {
     },
     observe: null,
     linksChanged: () => undefined,
-    sabotage: {},
   });
   const send = (sequence: number, source = 1, target = 2): void => {
     const message = { type: "timeout-now", term: 1 } as const;

@@ -25,8 +25,7 @@ export function* createConflictingLog(
   if (isolated === undefined) return;
   const electionMs = electionTimeoutUsOf(swarm) / US_PER_MS;
   // The client has no RNG, so that a replay of the fault schedule repeats the run.
-  const { sabotage } = run;
-  const client = new VirtualClient({ timeline, fleet, sabotage }, "conflicting log");
+  const client = new VirtualClient({ timeline, fleet }, "conflicting log");
   const writeAt = (target: VirtualProcess): void => {
     const value = encodeAscii(`${target.nodeId}@${timeline.nowUs()}`);
     client.send({ kind: "put", key: encodeAscii("c"), value }, onceAt(target.nodeId, "write"));

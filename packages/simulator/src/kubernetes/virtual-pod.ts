@@ -1,5 +1,13 @@
 /** Performs the I/O of `raftarium node --kubernetes` around the production code's decisions. */
-import * as production from "@raftarium/services/kubernetes";
+import {
+  nextJoinStep,
+  nextLeaveStep,
+  nextPodStep,
+  planPodStart,
+  podRecord,
+  shouldRemainMember,
+  silentPods,
+} from "@raftarium/services/kubernetes";
 import type { Pod, PodMembership, PodSettings, StatefulSet } from "@raftarium/services/kubernetes";
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";
@@ -19,7 +27,6 @@ export class VirtualPod {
   isBlank = false;
   state: "absent" | "joining" | "running" = "absent";
   readonly #run: RunContext;
-  readonly #rules: typeof production;
   #peers: Peers = [];
   #hasRequestedAddition = false;
   /** Changes at each exit and each response, so that the pod ignores responses to older requests. */
@@ -27,7 +34,6 @@ export class VirtualPod {
 
   constructor(run: RunContext, ordinal: number) {
     this.#run = run;
-    this.#rules = { ...production, ...run.sabotage.kubernetes };
     this.pod = { name: addressOf(ordinal), set: "node", ordinal, address: addressOf(ordinal) };
     this.node = run.fleet.find(ordinal) ?? null;
   }
@@ -50,7 +56,7 @@ export class VirtualPod {
   start(peers: Peers): void {
     const file = { peers, join: false, bootstrap: false };
     const volume = this.node === null ? "empty" : this.isBlank ? "blank" : "used";
-    const plan = this.#rules.planPodStart(this.pod, file, this.known, volume);
+    const plan = planPodStart(this.pod, file, this.known, volume);
     this.#hasRequestedAddition = false;
     this.state = plan.kind === "join" ? "joining" : "running";
     if (plan.kind === "join") return;
@@ -89,7 +95,6 @@ export class VirtualPod {
   reconcile(set: StatefulSet): void {
     if (this.state === "joining") return this.#list((members) => this.#join(members));
     if (this.node?.health !== "running") return;
-    const { nextPodStep, podRecord, shouldRemainMember, silentPods } = this.#rules;
     const status = this.node.running!.node.status();
     this.known = podRecord(this.pod, status, this.known, this.#peers);
     for (const { nodeId, ordinal } of silentPods(status, this.pod)) {
@@ -113,7 +118,7 @@ export class VirtualPod {
   #leave(members: Peers): void {
     if (this.node?.health !== "running") return;
     const { nodeId, running } = this.node;
-    const step = this.#rules.nextLeaveStep(this.pod.address, running!.node, members);
+    const step = nextLeaveStep(this.pod.address, running!.node, members);
     if (step === "remove") return this.#change({ kind: "remove", nodeId });
     if (step === "keep") return this.kill();
     if (this.#run.chain.wasRemoved(nodeId)) return this.#forget();
@@ -137,7 +142,7 @@ export class VirtualPod {
 
   #join(members: Peers): void {
     const { address, name } = this.pod;
-    const step = this.#rules.nextJoinStep(address, members, this.#hasRequestedAddition);
+    const step = nextJoinStep(address, members, this.#hasRequestedAddition);
     if (step.kind === "remove") return this.#change({ kind: "remove", nodeId: step.id });
     if (step.kind === "start") {
       this.#run.log?.(`pod ${name} joins as node ${step.id}`);

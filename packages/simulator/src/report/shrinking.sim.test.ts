@@ -5,7 +5,6 @@ import { describeFault } from "../fuzz/fault-actions.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
-import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
 
 test("replaying the injected faults as a schedule reproduces the trace hash", () => {
   let faults = 0;
@@ -39,35 +38,6 @@ test.each([
   const { options, result } = shrink({ seed, nodeCount: 3, seconds: 1, onObservation })!;
   expect(options.overrides).toBeDefined();
   expect(result.swarm).toEqual(simulate({ ...options, [scenario]: true }).swarm);
-});
-
-test("shrinking reduces a failure to a minimal set of faults", () => {
-  const options: SimulationOptions = {
-    seed: 2,
-    nodeCount: 5,
-    seconds: 4,
-    checksCauses: false,
-    sabotage: { wrapStorage: acknowledgeEarly },
-  };
-  let failing = options;
-  while (simulate(failing).violation === null) failing = { ...failing, seed: failing.seed + 1 };
-  const before = simulate(failing);
-  const shrunk = shrink(failing)!;
-  expect(shrunk.result.violation?.invariant).toBe(before.violation?.invariant);
-  expect(simulate(shrunk.options).violation).toEqual(shrunk.result.violation);
-  expect(shrunk.isOverBudget).toBe(false);
-  const cutShort = shrink(failing, undefined, before.eventCount + 1);
-  expect(cutShort).toMatchObject({ isOverBudget: true, isSmallest: false, runCount: 2 });
-  const schedule = shrunk.options.schedule!;
-  expect(schedule.length, schedule.map(describeFault).join()).toBeLessThan(4);
-  expect(before.schedule.length).toBeGreaterThan(schedule.length);
-  for (const needed of schedule) {
-    const rest = schedule.filter((fault) => fault !== needed);
-    const without = simulate({ ...shrunk.options, schedule: rest });
-    expect(without.violation?.invariant, describeFault(needed)).not.toBe(
-      before.violation?.invariant,
-    );
-  }
 });
 
 /** Returns a run that fails once the links of node 1 are cut, or else at `lateUs`. */
