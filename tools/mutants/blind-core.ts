@@ -3,7 +3,7 @@
  * Each comment says what harm the bug does. Some checks and faults were added because of these bugs,
  * so a new estimate of the detection rate needs a new set.
  */
-import type { Mutant } from "./mutant.ts";
+import { WITHOUT_SCENARIO, type Mutant } from "./mutant.ts";
 
 export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
   // --- membership and identity ---
@@ -187,6 +187,7 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node rejects an AppendEntries request of an earlier term only if it has entries, and drops it otherwise",
     packageName: "raft",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "raft.ts",
@@ -226,6 +227,7 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
   {
     bug: "the end of a leadership transfer enables lease reads again within the same term",
     packageName: "raft",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "transfer.ts",

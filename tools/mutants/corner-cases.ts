@@ -2,7 +2,7 @@
  * Mutants for corner cases, in which a restart, a snapshot, a small limit or a lease interacts with
  * a concurrent event.
  */
-import { withFaults, type Mutant } from "./mutant.ts";
+import { WITHOUT_SCENARIO, withFaults, type Mutant } from "./mutant.ts";
 
 export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
@@ -94,6 +94,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a restored session table loses its LRU order and evicts the wrong sessions",
     packageName: "node",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "sessions/table.ts",
@@ -172,6 +173,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a fully compacted store is restored one revision too early",
     packageName: "kv",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "codec/snapshot.ts",

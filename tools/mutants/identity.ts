@@ -3,7 +3,7 @@
  * acknowledged entries.
  */
 import type { Mutant } from "./mutant.ts";
-import { withFaults } from "./mutant.ts";
+import { WITHOUT_SCENARIO, withFaults } from "./mutant.ts";
 
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
@@ -141,6 +141,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "an upgrade takes the founders from a partial file",
     packageName: "node",
+    overrides: WITHOUT_SCENARIO,
     patches: [{ file: "startup.ts", from: "{ ...peers, ...lastPeers }", to: "peers" }],
   },
   {

@@ -37,3 +37,6 @@ export const LOCK_CONTENTION: Partial<Swarm> = {
   ...withFaults("isolate node", "slow link"),
   lockUserCount: 3,
 };
+
+/** Keeps the run of a seed that was found without a scenario, and with clients that do not search. */
+export const WITHOUT_SCENARIO: Partial<Swarm> = { searchesForLeader: false };

@@ -1,5 +1,5 @@
 /** Mutants outside the core: client responses, storage, sessions and the key-value store. */
-import type { Mutant } from "./mutant.ts";
+import { WITHOUT_SCENARIO, type Mutant } from "./mutant.ts";
 
 export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   {
@@ -131,6 +131,7 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a new WAL segment does not repeat the term and vote",
     packageName: "storage",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "wal/wal-writer.ts",

@@ -2,7 +2,7 @@
  * Mutants for known bugs of other Raft implementations. Raftarium had the same bugs until tests for
  * them were added.
  */
-import type { Mutant } from "./mutant.ts";
+import { WITHOUT_SCENARIO, type Mutant } from "./mutant.ts";
 
 export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
@@ -31,6 +31,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "a snapshot abandoned after its last chunk is never reported to the core",
     packageName: "node",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "snapshot-taker.ts",
@@ -102,6 +103,7 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "a stale member list adds a removed member again",
     packageName: "raft",
+    overrides: WITHOUT_SCENARIO,
     patches: [
       {
         file: "membership.ts",

@@ -7,7 +7,7 @@ import type { Simulator } from "../mutants/load.ts";
 import { AnyRaftPrinter } from "./printer.ts";
 
 /**
- * Empty overrides select no scenario, because the printed format cannot describe repairs or pods.
+ * Empty overrides select no scenario, with or without a planted bug.
  * `see` reads printed states, so a run continues until a bug has a visible effect.
  */
 export const PRINTED_RUN = { overrides: {}, checksCauses: false } as const;
