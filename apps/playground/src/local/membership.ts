@@ -179,7 +179,7 @@ export class MembershipManager {
     return removal;
   }
 
-  /** Carries out a pending removal. Returns the id of the node's successor, if it has one. */
+  /** Executes a pending removal. Returns the id of the node's successor, if it has one. */
   async #leave(
     nodeId: number,
     { reason, staysLearner }: PendingRemoval,
@@ -218,7 +218,7 @@ export class MembershipManager {
     if (kept !== null) report(`The data of node ${nodeId} was moved to ${kept}`);
   }
 
-  /** Carries out a pending addition, and returns the learner's id once its process runs. */
+  /** Executes a pending addition, and returns the learner's id once its process runs. */
   async #join(operation: string, addition: PendingAddition, onOverdue: OnOverdue): Promise<number> {
     const { cluster, directory, specOf } = this.#options;
     const { address } = addition;

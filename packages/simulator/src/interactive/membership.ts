@@ -40,7 +40,7 @@ interface NewNodeOptions {
 
 export type ActionResultCallback = (result: ActionResult) => void;
 
-/** Passes on only the first result. A change that has timed out has a second one when it ends. */
+/** Forwards only the first result. A change that has timed out has a second one when it ends. */
 export function once(done: ActionResultCallback): ActionResultCallback {
   let isDone = false;
   return (result) => {
