@@ -24,13 +24,12 @@ const referee = createReferee();
 
 /** The decision at which the replay of each solution on correct Raft stops. */
 const SAVED_BY: Readonly<Record<RemovableRule, RegExp>> = {
-  "one-vote": /^Node 3 rejects node [12]: it has already voted for node [12] in term 1\.$/,
-  "persist-vote": /^Node 3 rejects node 2: it restarted with votedFor = 1 for term 1 /,
+  "one-vote": /^Node 3 refuses node [12] a vote, .* already voted in term 1, for node [12]\.$/,
+  "persist-vote": /^Node 3 refuses node 2 a vote, .* term 1: it restarted with votedFor = 1 /,
   "stale-replies": /^Node 1 ignores the vote of node 3: it is from term 1, .* now in term 2\.$/,
-  "up-to-date":
-    /^Node [12] rejects node 3: its own log ends at index 3 and node 3's only at index 2,/,
-  "terms-first": /^Node [23] rejects node 1: its last entry has term 2, .*\(5 entries against 4\)/,
-  "consistency-check": /^Node 1 rejects: at prevLogIndex 3 it has term 1, not 2\.$/,
+  "up-to-date": /^Node [12] refuses node 3 a vote, .* shorter .* \(last index 2 against 3,/,
+  "terms-first": /^Node [23] refuses node 1 .*\(last term 1 against 2, .* 5 entries against 4\)/,
+  "consistency-check": /^Node 1 rejects .* entry 3 is not from term 2 \(it is from term 1\)\.$/,
   "truncate-on-conflict": /^Node 2 already has entry 3\. Nothing conflicts, so it keeps entry 4\.$/,
   "commit-majority": /^Node 1 has entry 3 on its own disk, but does not commit it before 2 of 3 /,
   "commit-current-term": /^Node 1 does not commit entry 3, although nodes 1 and 2 have it: /,

@@ -58,7 +58,7 @@ test("Step announces each event of an election, and the next one", async () => {
       "Node 3 received Heartbeat from node 2. Next: Node 1's election timeout.",
       "Frozen. No leader. Node 1 is running a PreVote. Writes must wait.",
       "Heartbeat reply 1 to 2 was dropped: node 2 is down. Heartbeat reply 3 to 2 was dropped: node 2 is down. Node 1 timed out after 45 ticks; started PreVote for term 2. Next: PreVote 1 to 3.",
-      "Node 3 received PreVote from node 1. Node 3 would vote for node 1 in term 2. Next: PreVote reply 3 to 1 (granted).",
+      "Node 3 received PreVote from node 1. Node 3 would vote for node 1, whose log is at least as up-to-date as its own. Next: PreVote reply 3 to 1 (granted).",
       "Frozen. No leader. Node 1 is requesting votes in term 2. Writes must wait.",
       "PreVote 1 to 2 was dropped: node 2 is down. Node 1 received PreVote reply from node 3. Node 1 counted pre-votes for term 2: granted by 1 and 3. Node 1 sent RequestVote for term 2: a quorum granted its PreVote. Next: RequestVote 1 to 3.",
       "Node 3 received RequestVote from node 1. Node 3 discovered term 2 from node 1. Node 3 voted for node 1 in term 2. Next: RequestVote reply 3 to 1 (granted).",

@@ -1,6 +1,6 @@
 /** Defines a decision, which is one application of a rule by one node. */
 import type { Mark } from "@raftarium/narration";
-import type { ClusterNode, MessageSummary } from "@raftarium/observer";
+import { majorityOf, type ClusterNode, type MessageSummary } from "@raftarium/observer";
 import type { LogIndex, NodeId, RefusedVote, Term } from "@raftarium/raft";
 import type { CodeName } from "../walkthrough/code.ts";
 import type { Comparison, StepMessage } from "./evidence.ts";
@@ -14,6 +14,8 @@ export interface Decision {
   readonly action: string;
   /** The rest of the sentence, including its leading punctuation. */
   readonly reason?: string;
+  /** Continues the reason with this run's values, wherever no comparisons are shown beside it. */
+  readonly detail?: string;
   /** Omitted for a fault, or for an action that no rule of Raft governs. */
   readonly rule?: RuleName;
   /** The code that the node ran. It is omitted unless the observations leave only one path. */
@@ -55,11 +57,11 @@ export interface Decision {
   readonly failedCheck?: { readonly invariant: string; readonly sentence: string };
 }
 
-export interface RuleVerdict {
+/** A decision as the rules judge it. One without a `mark` is too minor for a step of a walkthrough. */
+export interface RuleVerdict extends Partial<Decision> {
+  readonly action: string;
   /** The rules that decided, the most specific one first. */
   readonly rules: readonly [RuleName, ...RuleName[]];
-  /** A sentence that explains the decision, with the values from this run. */
-  readonly text: string;
   /**
    * - `routine`: the decision is too frequent to show unless it is selected.
    * - `notable`: the decision changed the node's state.
@@ -69,7 +71,9 @@ export interface RuleVerdict {
   readonly effect: "routine" | "notable" | "prevented" | "violated";
 }
 
-export interface RuleDecision extends RuleVerdict {
+export interface RuleDecision extends Pick<RuleVerdict, "rules" | "effect"> {
+  /** A sentence that explains the decision, with the values from this run. */
+  readonly text: string;
   readonly nodeId: number;
   /**
    * The time of the event that caused the decision. It precedes `atUs` if the node had to wait for
@@ -81,21 +85,50 @@ export interface RuleDecision extends RuleVerdict {
   readonly messageKeys: readonly string[];
 }
 
+/** @param decision the decision, or only its action. */
 export function ruleVerdict(
   effect: RuleVerdict["effect"],
-  rules: RuleName | RuleVerdict["rules"],
-  text: string,
+  ruleOrRules: RuleName | RuleVerdict["rules"],
+  decision: string | Omit<RuleVerdict, "effect" | "rules">,
 ): RuleVerdict {
-  return { effect, rules: typeof rules === "string" ? [rules] : rules, text };
+  const rules = typeof ruleOrRules === "string" ? ([ruleOrRules] as const) : ruleOrRules;
+  const parts = typeof decision === "string" ? { action: decision } : decision;
+  return { rule: rules[0], ...parts, effect, rules };
 }
 
-/** A request that awaits its reply, with the receiver's state when the request arrived. */
-export interface ReceivedRequest {
-  readonly key: string;
-  readonly atUs: number;
+/** Chooses the form of each `{one|many}` in a decision's text. */
+export function inflect(text: string, nodeCount: number): string {
+  return text.replaceAll(/\{(.*?)\|(.*?)\}/gu, nodeCount === 1 ? "$1" : "$2");
+}
+
+/** Formats a decision as a sentence that stands alone. Only `detail` may quote a user's data. */
+export function formatVerdict(
+  nodeId: NodeId,
+  { action, reason = "", detail = "" }: RuleVerdict,
+): string {
+  return `Node ${nodeId} ${inflect(action + reason, 1)}${detail}.`;
+}
+
+/** The vote that a node was last seen to cast. Unlike `votedFor`, it outlives a faulty restart. */
+export interface CastVote {
+  readonly term: number;
+  readonly candidateId: number;
+  readonly incarnation: number;
+}
+
+/** A message, with its receiver's state when it arrived. */
+export interface Receipt {
   readonly senderId: number;
   readonly message: MessageSummary;
   readonly receiver: ClusterNode;
+}
+
+/** A request that awaits its reply. */
+export interface ReceivedRequest extends Receipt {
+  readonly key: string;
+  readonly atUs: number;
+  /** The receiver's last vote, if that still binds it. */
+  readonly earlierVote?: CastVote | undefined;
   /** The first entry that the request replaced, and the term of the new one. */
   replaced?: { readonly index: number; readonly newTerm: number | null };
   /** The voter's reason for a refusal, which the candidate reports when it counts the reply. */
@@ -105,4 +138,9 @@ export interface ReceivedRequest {
 /** Formats a range of entries, such as "entry 3" or "entries 3 to 5". */
 export function formatEntries(first: number, last: number): string {
   return first === last ? `entry ${first}` : `entries ${first} to ${last}`;
+}
+
+/** Formats the size of a majority, such as "2 of 3". */
+export function formatQuorum(voters: readonly NodeId[]): string {
+  return `${majorityOf(voters)} of ${voters.length}`;
 }

@@ -1,8 +1,9 @@
 /** Builds the evidence for a decision: the values that a node compared, and the messages it had. */
+import { pluralize } from "@raftarium/bytes";
 import { tallyOf, type Mark } from "@raftarium/narration";
 import { voterSetsOf } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, MessageFlight } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { LogIndex, NodeId } from "@raftarium/raft";
 
 export interface StepMessage extends Pick<MessageFlight, "source" | "target" | "message"> {
   readonly sentAtUs?: number;
@@ -25,6 +26,12 @@ export interface Comparison {
   readonly isUnordered?: true;
   /** Set if this comparison allowed or prevented the action. */
   readonly tone?: "yes" | "no" | undefined;
+}
+
+/** The values that a node compares, and the log entries from which they come. */
+export interface Evidence {
+  readonly comparisons: readonly Comparison[];
+  readonly entries: readonly Readonly<{ nodeId: NodeId; index: LogIndex }>[];
 }
 
 /** The circumstances in which a node decides. */
@@ -68,7 +75,7 @@ export function majorityOf(
   const comparisons = voterSetsOf(view, before.configuration).map(({ voters, needed }, at, all) => {
     const counted = voters.filter((voter) => nodeIds.includes(voter));
     const half = all.length === 1 ? "" : at === 0 ? "new " : "old ";
-    const set = `${voters.length} ${half}voter${voters.length === 1 ? "" : "s"}`;
+    const set = pluralize(voters.length, `${half}voter`);
     return check(
       countOf(name, counted),
       operand(`majority of ${set}`, needed),

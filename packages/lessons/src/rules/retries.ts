@@ -73,18 +73,10 @@ export function formatWrite({ key, value }: KeyWrite): string {
   return value === null ? `delete ${key}` : `${key} = ${value}`;
 }
 
-export function explainRetry(nodeId: number, retry: AppliedRetry): RuleVerdict {
-  const entry = `entry ${retry.index} (${formatWrite(retry.write)})`;
-  const reason = `it is a retry of entry ${retry.firstIndex}`;
-  return retry.isExecuted
-    ? ruleVerdict(
-        "violated",
-        "deduplicate",
-        `Node ${nodeId} executes ${entry}, although ${reason}.`,
-      )
-    : ruleVerdict(
-        "prevented",
-        "deduplicate",
-        `Node ${nodeId} does not execute ${entry}: its session shows that ${reason}.`,
-      );
+export function explainRetry({ index, firstIndex, write, isExecuted }: AppliedRetry): RuleVerdict {
+  const retry = `it is a retry of entry ${firstIndex}`;
+  return ruleVerdict(isExecuted ? "violated" : "prevented", "deduplicate", {
+    action: `${isExecuted ? "executes" : "does not execute"} entry ${index}`,
+    detail: ` (${formatWrite(write)})${isExecuted ? ", although" : ": its session shows that"} ${retry}`,
+  });
 }

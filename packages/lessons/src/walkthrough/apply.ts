@@ -2,6 +2,7 @@
 import type { LogIndex } from "@raftarium/raft";
 import { formatEntries, type Decision } from "../rules/decision.ts";
 import { mark, operand } from "../rules/evidence.ts";
+import { formatLearnedCommit } from "../rules/state-changes.ts";
 import type { Moment } from "./decision.ts";
 
 /** Returns the decision if AppendEntries raises a follower's commitIndex to `index` or beyond. */
@@ -16,7 +17,7 @@ export function followedCommit(
   const left = operand("leaderCommit", leaderCommit, request.source);
   const right = operand("previous commitIndex", before.commitIndex, nodeId);
   return {
-    action: `learn{s|} that entry ${index} is committed`,
+    action: formatLearnedCommit(index),
     reason: `: node ${request.source} sends its commitIndex as leaderCommit in AppendEntries, so {it|they} can now apply the entry too`,
     rule: "follow-commit",
     code: "follow-commit",

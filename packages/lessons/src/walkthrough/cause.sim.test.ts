@@ -126,7 +126,9 @@ test("a leader without a committed entry leads to the vote for it, and its PreVo
     rule: "up-to-date",
     code: "grant-vote",
   });
-  expect(textOf(run)).toContain(`Node ${b} would vote for node ${a}, although its own log ends`);
+  expect(textOf(run)).toContain(
+    `Node ${b} would vote for node ${a}, although node ${a}'s log is shorter`,
+  );
   expect(textOf(run)).not.toMatch(/because[^\n]*up-to-date/);
 });
 
@@ -167,7 +169,7 @@ test.each([EDITED, null])(
     run.act({ kind: "partition", groups: [[leader], [a, b]] }).wait(1.5);
     run.ask("put", a).wait(0.3).ask("get", leader).wait(0.1).ask("get", run.leaderId).wait(0.1);
     expect(why(run.observations, "linearizability")).toMatchObject({
-      line: "Read k",
+      line: "Read k: no such key",
       nodeId: leader,
       code: "confirm-by-round",
     });
@@ -273,7 +275,7 @@ test("a victory without the votes of a majority breaks a rule, whatever the winn
   const { run, winnerId } = winByRefusal();
   expect(why(run.observations)).toMatchObject({
     rule: "win-election",
-    sentence: `Node ${winnerId} leads term 2, although it needs 2 of 3 votes and has only 1.`,
+    sentence: `Node ${winnerId} wins the election for term 2, although it needs 2 of 3 votes and has only 1.`,
   });
   expect(textOf(run)).toContain("It had only its own vote.");
 });

@@ -7,7 +7,6 @@ import type { ReplaySubject, Story } from "@raftarium/narration";
 import { lacksEntry, termAt } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation, ViolationView } from "@raftarium/observer";
 import { RuleTracer, type TracedObservation } from "../rules/tracer.ts";
-import type { Decision } from "../rules/decision.ts";
 import { mark } from "../rules/evidence.ts";
 import { decided, type Moment, type Selector, type TimedDecision } from "./decision.ts";
 import type { WalkthroughStep } from "./join.ts";
@@ -127,26 +126,8 @@ export function causeSelector({ nodeId, toUs }: Pick<Cause, "nodeId" | "toUs">):
 /** Returns the moment's decision if it broke a rule. */
 export function brokenDecision(moment: Moment): readonly TimedDecision[] {
   if (moment.verdict?.effect !== "violated") return [];
-  const common = { mark: mark("broke a rule", "no"), isInferred: moment.request !== undefined };
-  const described = replyDecision(moment) ?? roleDecision(moment);
-  return decided(moment, described ?? { ...common, ...actionOf(moment) });
-}
-
-function actionOf({ nodeId, body, inbox }: Moment): Omit<Decision, "mark"> {
-  switch (body.kind) {
-    case "commit-advanced": {
-      const index = body.commitIndex;
-      return { action: `commits entry ${index}`, code: "commit", entries: [{ nodeId, index }] };
-    }
-    case "read-confirmed":
-      return { action: `allows a read at index ${body.index}`, code: "confirm-by-round" };
-    case "votes-changed":
-      return { action: "counts a vote", messages: inbox.slice(-1) };
-    case "configuration-changed":
-      return { action: "changes the voters", code: "change-members" };
-    case "applied":
-      return { action: "executes a retry" };
-    default:
-      return { action: "accepts a request" };
-  }
+  const isInferred = moment.request !== undefined;
+  const minor = { ...moment.verdict, mark: mark("broke a rule", "no"), isInferred };
+  const messages = moment.body.kind === "votes-changed" ? moment.inbox.slice(-1) : [];
+  return decided(moment, replyDecision(moment) ?? roleDecision(moment) ?? { ...minor, messages });
 }

@@ -2,8 +2,8 @@
 import { hasDeliberateBug } from "@raftarium/narration";
 import { canDeliver, hasProcess, type ClusterView } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import type { Decision } from "../rules/decision.ts";
-import type { StepMessage } from "../rules/evidence.ts";
+import type { Decision, RuleVerdict } from "../rules/decision.ts";
+import type { Situation } from "../rules/evidence.ts";
 import type { TracedObservation } from "../rules/tracer.ts";
 
 export interface TimedDecision extends Decision {
@@ -14,9 +14,7 @@ export interface TimedDecision extends Decision {
   readonly view: ClusterView;
 }
 
-export interface Moment extends TracedObservation {
-  /** The latest messages that the node has received, oldest first. */
-  readonly inbox: readonly StepMessage[];
+export interface Moment extends TracedObservation, Situation {
   /** The latest round of heartbeats that the node has sent to confirm reads, or -1 if unknown. */
   readonly readRound: number;
 }
@@ -26,6 +24,10 @@ export interface Selector {
   take(moment: Moment): readonly TimedDecision[];
   /** Removes the decisions that turned out not to matter. */
   prune?(decisions: readonly TimedDecision[]): readonly TimedDecision[];
+}
+
+export function isStep(verdict: RuleVerdict | null | undefined): verdict is RuleVerdict & Decision {
+  return verdict?.mark !== undefined;
 }
 
 /** Attributes a decision, if there is one, to the moment's node. */

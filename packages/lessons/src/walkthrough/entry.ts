@@ -3,6 +3,7 @@ import { entryAt, leaderOf, nodeById, termAt, type BodyOf } from "@raftarium/obs
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { Decision } from "../rules/decision.ts";
 import { check, majorityOf, mark, operand, receivedFrom } from "../rules/evidence.ts";
+import { describeAppend, formatCommitReason } from "../rules/state-changes.ts";
 import type { Moment } from "./decision.ts";
 import { replyDecision } from "./replies.ts";
 import { leadershipChange, lossOf } from "./roles.ts";
@@ -81,9 +82,7 @@ export class FollowedEntry {
     const ownTerm = termAt(nodeById(view, nodeId)!, this.index);
     if (ownTerm === null) return null;
     const common: Decision = {
-      code: kind === "no-op" ? "append-no-op" : "append",
-      action: `appends ${kind === "no-op" ? "a no-op" : "another command"} as entry ${index}`,
-      mark: mark(`appended entry ${index}`),
+      ...describeAppend(nodeId, kind === "no-op" ? "a no-op" : "another command", entry),
       entries: [index, this.index].map((each) => ({ nodeId, index: each })),
       isInferred: true,
     };
@@ -147,7 +146,6 @@ export class FollowedEntry {
     const later = commitIndex === index ? "" : `entry ${commitIndex}, and with it `;
     const own = compareWithCurrentTerm(nodeId, commitIndex, lastTerm ?? before.term, before.term);
     const isJoint = quorum.votersOutgoing.length > 0;
-    const majority = isJoint ? "majorities of the old and the new voters have" : "a majority has";
     const withoutCount = {
       action: `commits ${entry}`,
       reason:
@@ -163,7 +161,7 @@ export class FollowedEntry {
       action: `commits ${later}${entry}`,
       reason:
         term === this.term
-          ? `, ${before.bug === undefined ? "as soon as it" : "and"} knows that ${majority} stored ${later === "" ? "it" : "both"}`
+          ? formatCommitReason(before, isJoint, later === "" ? "it" : "both")
           : loss,
       rule: isJoint ? "joint-consensus" : "commit-majority",
       comparisons: [...copies.comparisons, own],

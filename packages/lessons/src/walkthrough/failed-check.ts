@@ -4,9 +4,9 @@ import type { ReplaySubject } from "@raftarium/narration";
 import type { BodyOf, ViolationView } from "@raftarium/observer";
 import type { Decision } from "../rules/decision.ts";
 import { mark } from "../rules/evidence.ts";
+import { compareRequest } from "../rules/replies.ts";
 import { brokenDecision, causeSelector, type Cause } from "./cause.ts";
 import { decided, type Moment, type Selector, type TimedDecision } from "./decision.ts";
-import { compareRequest } from "./replies.ts";
 
 export type FailedCheck = Extract<ReplaySubject, { kind: "failed-check" }>;
 

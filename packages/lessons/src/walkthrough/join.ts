@@ -1,6 +1,8 @@
 /** Turns decisions into steps: it drops repetitions, and joins nodes that decide the same thing. */
+import { pluralize } from "@raftarium/bytes";
 import { formatSubject } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
+import { inflect } from "../rules/decision.ts";
 import type { RuleName } from "../rules/rules.ts";
 import type { Comparison, Operand } from "../rules/evidence.ts";
 import type { CodeName } from "./code.ts";
@@ -137,13 +139,14 @@ export function stepsOf(
     const { action, reason = "" } = isUniform ? last : last.summary!;
     const nodeIds = [...new Set(group.map(({ nodeId }) => nodeId))];
     const subject = formatSubject(nodeIds);
-    const inflect = (text: string): string =>
-      text.replaceAll(/\{(.*?)\|(.*?)\}/gu, nodeIds.length === 1 ? "$1" : "$2");
     const count = Math.min(...group.map(({ skippedCount }) => skippedCount));
-    const skipped = count === 0 ? "" : ` (after ${count} similar step${count === 1 ? "" : "s"})`;
+    const skipped = count === 0 ? "" : ` (after ${pluralize(count, "similar step")})`;
     return {
-      title: `${subject} ${inflect(action)}${skipped}.`,
-      sentence: failedCheck?.sentence ?? violation ?? `${subject} ${inflect(action + reason)}.`,
+      title: `${subject} ${inflect(action, nodeIds.length)}${skipped}.`,
+      sentence:
+        failedCheck?.sentence ??
+        violation ??
+        `${subject} ${inflect(action + reason, nodeIds.length)}.`,
       meanwhile: at === 0 ? "" : meanwhile.format(all[at - 1]!.at(-1)!.view, group),
       rule,
       isBroken: violation !== undefined,

@@ -1,8 +1,9 @@
 /** Selects the decisions of a membership change, which takes one or more configuration entries. */
+import { agree } from "@raftarium/bytes";
 import { formatMembers, formatNodes } from "@raftarium/narration";
 import type { Configuration, LogIndex, NodeId } from "@raftarium/raft";
 import type { Decision } from "../rules/decision.ts";
-import { mark } from "../rules/evidence.ts";
+import { describeAppend, explainJointChange } from "../rules/state-changes.ts";
 import { repairOf } from "./catch-up.ts";
 import { decided, type Moment, type Selector, type TimedDecision } from "./decision.ts";
 import { FollowedEntry, takeForAll } from "./entry.ts";
@@ -49,9 +50,8 @@ export class MembershipSelector implements Selector {
     this.#entries.push(new FollowedEntry(index, term));
     this.#learnerId = configuration.learners.find((id) => !old.learners.includes(id));
     return {
+      ...describeAppend(nodeId, "a configuration", entry),
       ...describeChange(old, configuration, index),
-      mark: mark(`appended entry ${index}`),
-      entries: [{ nodeId, index }],
     };
   }
 }
@@ -60,28 +60,12 @@ function describeChange(
   old: Configuration,
   next: Configuration,
   index: LogIndex,
-): Omit<Decision, "mark"> {
-  if (next.votersOutgoing.length > 0) {
-    return {
-      action: `enters joint consensus with entry ${index}`,
-      reason: `, so it needs a majority of the old voters (${next.votersOutgoing.join(", ")}) and a majority of the new voters (${next.voters.join(", ")})`,
-      code: "change-members",
-      rule: "joint-consensus",
-    };
-  }
-  if (old.votersOutgoing.length > 0) {
-    return {
-      action: `leaves joint consensus with entry ${index}`,
-      reason: ", because the joint configuration is committed",
-      code: "leave-joint-consensus",
-      rule: "joint-consensus",
-    };
-  }
-  const action = `appends a configuration as entry ${index}`;
+): Partial<Decision> {
+  const joint = explainJointChange(old, next);
+  if (joint !== null) return { ...joint, action: `${joint.action} with entry ${index}` };
   const promotedId = next.voters.find((id) => old.learners.includes(id));
   if (promotedId !== undefined) {
     return {
-      action,
       reason: `, which promotes node ${promotedId} to a voter: the learner has caught up far enough not to delay commits`,
       rule: "configuration-entry",
       code: "promote",
@@ -91,9 +75,9 @@ function describeChange(
   }
   const added = next.learners.filter((id) => !old.learners.includes(id));
   if (added.length > 0) {
-    const reason = `, which adds ${formatNodes(added)} as ${added.length === 1 ? "a learner" : "learners"}: a voter with an empty log could delay commits`;
-    return { action, reason, rule: "learner", code: "change-members" };
+    const reason = `, which adds ${formatNodes(added)} as ${agree(added.length, "a learner", "learners")}: a voter with an empty log could delay commits`;
+    return { reason, rule: "learner", code: "change-members" };
   }
   const code = formatMembers(old) === formatMembers(next) ? "append" : "change-members";
-  return { action, reason: `, with ${formatMembers(next)}`, rule: "configuration-entry", code };
+  return { reason: `, with ${formatMembers(next)}`, rule: "configuration-entry", code };
 }

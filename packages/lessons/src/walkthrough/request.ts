@@ -10,6 +10,7 @@ import {
 import type { NodeId } from "@raftarium/raft";
 import type { Decision } from "../rules/decision.ts";
 import { mark } from "../rules/evidence.ts";
+import { describeAppend } from "../rules/state-changes.ts";
 import { applyDecision, followedCommit } from "./apply.ts";
 import {
   decided,
@@ -194,14 +195,7 @@ export class RequestSelector implements Selector {
     if (!body.entries.some((entry) => entry.index >= index && entry.term === term)) return null;
     const again = this.#entries.length > 0 ? " again" : "";
     this.#entries.push(new FollowedEntry(index, term));
-    return {
-      action: `appends the write${again} as entry ${index}`,
-      reason: `, because it is the leader of term ${term}`,
-      rule: "leader-append",
-      mark: mark(`appended entry ${index}`),
-      code: "append",
-      entries: [{ nodeId, index }],
-    };
+    return describeAppend(nodeId, `the write${again}`, proposal);
   }
 
   /** Returns the first application of the committed entry. The others do not affect the outcome. */

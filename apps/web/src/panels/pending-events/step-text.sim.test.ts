@@ -31,7 +31,7 @@ test("the steps give the reasons why a stale node gets no vote and rejects an ap
   while (steps.length < 40) steps.push(act({ kind: "step", step: { what: "next" } }));
   expect(steps.join(" ")).toContain(`node ${voterId} refused, because it had a newer log.`);
   expect(steps.join(" ")).toContain(
-    `Node ${staleId} rejects: prevLogIndex is 3, but its log ends at index 2.`,
+    `Node ${staleId} rejects AppendEntries with prevLogIndex 3: the request continues from the leader's entry 3, which this follower lacks (its log ends at index 2).`,
   );
   expect(steps).not.toContain("");
 });
