@@ -10,7 +10,7 @@ import {
   type RuleCode,
   type RuleName,
 } from "../../packages/lessons/src/rules/index.ts";
-import { DECISION_CODE } from "../../packages/lessons/src/walkthrough/code.ts";
+import { DECISION_CODE } from "../../packages/lessons/src/rules/code-locations.ts";
 
 const { rules, decisions } = extractRuleCode();
 
@@ -38,9 +38,9 @@ test.each(Object.keys(RAFT_RULES))(
 test.each(Object.keys(DECISION_CODE))(
   "each function of the decision %s shows its doc comment and a marked line",
   (name) => {
-    expect(decisions[name], "update packages/lessons/src/walkthrough/code.ts").toBeDefined();
+    expect(decisions[name], "update packages/lessons/src/rules/code-locations.ts").toBeDefined();
     for (const code of decisions[name]!) {
-      expect(code.isEdited, "update packages/lessons/src/walkthrough/code.ts").toBeUndefined();
+      expect(code.isEdited, "update packages/lessons/src/rules/code-locations.ts").toBeUndefined();
       expectWholeFunction(code);
       expect(code.rows[0]!.text).toMatch(/^\/\*\*/u);
       expect(code.rows.some(({ markLength, isFolded }) => markLength && !isFolded)).toBe(true);

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CodeRow, RuleCode } from "@raftarium/lessons/rules";
-import type { CodeLocation } from "@raftarium/lessons/walkthrough/code";
+import type { CodeLocation } from "@raftarium/lessons/rules/code-locations";
 import { parseSync, Visitor } from "vite";
 
 export const ROOT = join(import.meta.dirname, "../../..");

@@ -9,7 +9,7 @@ import {
   node,
   services,
   type CodeLocation,
-} from "@raftarium/lessons/walkthrough/code";
+} from "@raftarium/lessons/rules/code-locations";
 import type { Plugin } from "vite";
 import {
   extractEdits,

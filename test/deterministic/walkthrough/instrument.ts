@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { build } from "esbuild";
 import { parseAst } from "vitest/node";
 import { extractFunction, ROOT } from "../../../apps/web/bin/extract-function.ts";
-import type { CodeLocation } from "../../../packages/lessons/src/walkthrough/code.ts";
+import type { CodeLocation } from "../../../packages/lessons/src/rules/code-locations.ts";
 import type * as Scenarios from "./scenarios.ts";
 
 interface Syntax {

@@ -1,6 +1,6 @@
 /** Proves that the node of a step ran its marked lines, between the step's input and its observation. */
 import { expect, test } from "vitest";
-import { core, DECISION_CODE } from "../../../packages/lessons/src/walkthrough/code.ts";
+import { core, DECISION_CODE } from "../../../packages/lessons/src/rules/code-locations.ts";
 import { instrument } from "./instrument.ts";
 import { SCENARIOS } from "./scenarios.ts";
 

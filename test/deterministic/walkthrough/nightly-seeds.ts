@@ -1,6 +1,6 @@
 /** Checks every walkthrough of runs with faults against the simulator's state and its probes. */
 import { expect, test } from "vitest";
-import { DECISION_CODE } from "../../../packages/lessons/src/walkthrough/code.ts";
+import { DECISION_CODE } from "../../../packages/lessons/src/rules/code-locations.ts";
 import { instrument } from "./instrument.ts";
 
 const PARTS = 4;

@@ -5,7 +5,7 @@ import {
   runOfSeed,
   WalkthroughRun,
 } from "../../../packages/lessons/src/testing/walkthrough-run.ts";
-import type { CodeName } from "../../../packages/lessons/src/walkthrough/code.ts";
+import type { CodeName } from "../../../packages/lessons/src/rules/code-locations.ts";
 import { hasPassed, recordProbes } from "./probe-recorder.ts";
 
 type NodeIds = readonly [leader: number, a: number, b: number, c: number, d: number];

@@ -2,7 +2,7 @@
 import type { Mark } from "@raftarium/narration";
 import { majorityOf, type ClusterNode, type MessageSummary } from "@raftarium/observer";
 import type { LogIndex, NodeId, RefusedVote, Term } from "@raftarium/raft";
-import type { CodeName } from "../walkthrough/code.ts";
+import type { CodeName } from "./code-locations.ts";
 import type { Comparison, StepMessage } from "./evidence.ts";
 import type { RuleName } from "./rules.ts";
 

@@ -5,7 +5,7 @@
  */
 export { WalkthroughBuilder, type Walkthrough } from "./builder.ts";
 export { CauseFinder, linesAround, positionOf, type Cause } from "./cause.ts";
-export type { CodeName } from "./code.ts";
+export type { CodeName } from "../rules/code-locations.ts";
 export type { Comparison, Operand, StepMessage } from "../rules/evidence.ts";
 export { failedCheckLineOf } from "./failed-check.ts";
 export type { WalkthroughStep } from "./join.ts";

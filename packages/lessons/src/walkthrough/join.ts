@@ -5,7 +5,7 @@ import type { ClusterView } from "@raftarium/observer";
 import { inflect } from "../rules/decision.ts";
 import type { RuleName } from "../rules/rules.ts";
 import type { Comparison, Operand } from "../rules/evidence.ts";
-import type { CodeName } from "./code.ts";
+import type { CodeName } from "../rules/code-locations.ts";
 import type { TimedDecision } from "./decision.ts";
 import type { Meanwhile } from "./meanwhile.ts";
 
