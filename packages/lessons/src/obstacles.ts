@@ -2,6 +2,7 @@
  * Explains why a step is not completing. A step expects only the faults that existed at its start
  * and those that its tasks inject, so most mistakes are detected without lesson-specific checks.
  */
+import { agree } from "@raftarium/bytes";
 import { isFaulty, type ClusterAction } from "@raftarium/faults";
 import {
   activeHostFaults,
@@ -124,7 +125,7 @@ function without(links: readonly LinkView[], others: readonly LinkView[]): reado
 function describeLinks(links: readonly LinkView[]): string {
   const pairs = links.map(({ source, target }) => [source, target].toSorted((a, b) => a - b));
   const names = [...new Set(pairs.map((pair) => pair.join("–")))].toSorted();
-  return `${names.length === 1 ? "link" : "links"} ${formatList(names)}`;
+  return `${agree(names.length, "link")} ${formatList(names)}`;
 }
 
 function linkObstacle(

@@ -1,4 +1,5 @@
 /** Summarizes a node's state in about three sentences for readers who are new to Raft. */
+import { agree } from "@raftarium/bytes";
 import {
   hasProcess,
   isAttached,
@@ -73,7 +74,7 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
       .map((other) => other.nodeId)
       .filter((other) => canRoundTrip(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
-    const followers = others.length === 1 ? "follower" : "followers";
+    const followers = agree(others.length, "follower");
     return richText`${reachable.length} of ${others.length} ${followers} responding.`;
   }
   if (votedFor === null) return null;
