@@ -44,6 +44,7 @@ export interface CoreView {
   readonly electionTimeoutTicks: number;
   readonly unwritten: boolean;
   readonly termStartIndex: number;
+  readonly steadySinceTick: number;
   readonly uncommittedBytes: number;
   readonly transfer: {
     readonly targetId: NodeId;

@@ -123,11 +123,19 @@ export class LivenessObligations {
       return this.#fail("stays in a joint configuration that is committed");
     }
     const { identities, voters } = configuration;
-    if (identities === undefined || this.#core.transfer !== null) return;
+    if (this.#core.transfer !== null) return;
+    if (identities === undefined) return this.#checkFirstRegistration();
     for (const voter of voters) {
       const isKnown = (this.#core.peers.get(voter)?.directoryId ?? 0) !== 0;
       if (!isKnown || identities.directories[voter] !== undefined) continue;
       this.#fail(`does not register the directory of voter ${voter}, which it knows`);
     }
+  }
+
+  /** Checks that a leader waits at most one election timeout for the founders that have not started. */
+  #checkFirstRegistration(): void {
+    const { now, steadySinceTick, options } = this.#core;
+    if (!options.directoryId || now - steadySinceTick <= options.electionTicksMax) return;
+    this.#fail("registers no directory, although it has waited for the other founders");
   }
 }
