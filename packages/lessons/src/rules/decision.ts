@@ -57,7 +57,7 @@ export interface Decision {
   readonly failedCheck?: { readonly invariant: string; readonly sentence: string };
 }
 
-/** A decision as the rules judge it. One without a `mark` is too minor for a step of a walkthrough. */
+/** A decision, with its rules. One without a `mark` is too minor for a step of a walkthrough. */
 export interface RuleVerdict extends Partial<Decision> {
   readonly action: string;
   /** The rules that decided, the most specific one first. */
