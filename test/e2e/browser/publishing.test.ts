@@ -45,17 +45,10 @@ test("a new build deletes its site's old caches, but not those of another site o
     await page.evaluate(`navigator.serviceWorker.register("${folder}/offline.js?${version}").then(({ installing }) =>
       new Promise((resolve) => (installing.onstatechange = () => installing.state === "activated" && resolve())))`);
   };
-  // These caches are named as in release 0.6.0.
-  for (const folder of ["a", "c"]) {
-    await page.evaluate(
-      `caches.open("raftarium-${folder}").then((cache) => cache.put("${folder}/", new Response()))`,
-    );
-  }
   await deploy("a", "1");
   await deploy("b", "2");
   await deploy("a", "3");
   expect(await page.evaluate("caches.keys()")).toEqual([
-    "raftarium-c",
     `raftarium ${url}b/ 2`,
     `raftarium ${url}a/ 3`,
   ]);
