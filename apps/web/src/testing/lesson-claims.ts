@@ -197,7 +197,8 @@ const LOG_CLAIMS: readonly Claim[] = [
   [
     /Node \d saved its state at index \d+/gu,
     (run, id, index) =>
-      run.node(id).snapshotIndex === index && run.node(crashedId(run)).lastIndex < index,
+      run.node(id).snapshotIndex === index &&
+      run.node(crashedId(run)).lastIndex + 1 < run.node(id).firstIndex,
   ],
   [
     /sent an InstallSnapshot message/gu,
