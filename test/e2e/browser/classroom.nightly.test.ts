@@ -43,6 +43,17 @@ async function completeStep(number: number): Promise<void> {
   await waitForStep(number + 1);
 }
 
+/** Waits until a later visit would continue at a step. */
+function waitUntilSaved(name: string, step: number): Promise<void> {
+  const readStep = `new Promise((resolve) => {
+    indexedDB.open("raftarium").onsuccess = ({ target: { result: database } }) => {
+      const request = database.transaction("values").objectStore("values").get("unfinished-lesson.${name}");
+      request.onsuccess = () => resolve(request.result?.progress.at + 1);
+    };
+  })`;
+  return expect.poll(() => page.evaluate(readStep)).toBe(step);
+}
+
 test("a win by hand counts after the shown solution was taken back", async () => {
   await open("?challenge=double-voter");
   await button("Show a solution").click();
@@ -62,9 +73,7 @@ test("a lesson continues after the list, a reload and a later visit, until it is
   await button("Lessons").click();
   await page.getByRole("list", { name: "Lessons" }).locator("[aria-current]").click();
   await completeStep(2);
-  await expect
-    .poll(() => page.evaluate("localStorage['raftarium.unfinished-lesson.a-write']"))
-    .toContain('"at":2');
+  await waitUntilSaved("a-write", 3);
   await page.evaluate("sessionStorage.clear()");
   await page.goto("about:blank");
   await page.goto(address);
@@ -79,6 +88,17 @@ test("a lesson continues after the list, a reload and a later visit, until it is
   await waitForStep(1);
   await page.goto(address);
   await waitForStep(1);
+});
+
+test("a later visit continues a step that began with a crash in frozen time", async () => {
+  await open("?lesson=no-answer");
+  const address = page.url();
+  for (const step of [1, 2]) await completeStep(step);
+  await waitUntilSaved("no-answer", 3);
+  await page.goto("about:blank");
+  await page.goto(address);
+  await page.locator(".prediction").waitFor();
+  await completeStep(3);
 });
 
 test("a reload keeps the score of Practice", async () => {
@@ -102,7 +122,9 @@ test("the editor saves the second copy of a question in its own place", async ()
 });
 
 test("at 400 % zoom each step opens at its title, and a printed prediction has its options", async () => {
-  await open("?lesson=a-write", { viewport: { width: 320, height: 225 } });
+  await open("?lesson=a-write");
+  await page.setViewportSize({ width: 320, height: 225 });
+  await page.goto(page.url());
   for (const number of [1, 2]) {
     await page.locator("[data-highlight]").first().waitFor();
     await expect.poll(() => isWhollyVisible(lesson().locator("h3"))).toBe(true);

@@ -24,9 +24,6 @@ const session = () => sessionStorage;
 export const readLocalStorage = (key: string) => read(local, key);
 /** Writes a value to local storage and returns true on success. */
 export const writeLocalStorage = (key: string, value: string) => write(local, key, value);
-export function removeLocalStorage(key: string): void {
-  if (readLocalStorage(key) !== null) localStorage.removeItem(key);
-}
 /** Returns the keys of local storage that start with a prefix. */
 export function listLocalStorage(prefix: string): readonly string[] {
   try {

@@ -19,5 +19,5 @@ export async function loadLessonRun(
     const names = LESSONS.map((each) => each.name).join(", ");
     throw new Error(`There is no lesson '${name}'. There are: ${names}.`);
   }
-  return resumeLesson(name, { restarts }) ?? { ...lessonRunOf(lesson), traceHash: null };
+  return (await resumeLesson(name, restarts)) ?? { ...lessonRunOf(lesson), traceHash: null };
 }

@@ -1,5 +1,5 @@
 /**
- * Saves lesson progress. Session storage has it for a reload. Local storage has each unfinished
+ * Saves lesson progress. Session storage has it for a reload. IndexedDB has each unfinished
  * simulated lesson together with its run, for a later visit.
  */
 import {
@@ -16,13 +16,8 @@ import { IS_IN_IFRAME } from "../state/framed.ts";
 import { isCurrentAddress, isReload } from "../sources/saved-run.ts";
 import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
-import {
-  readLocalStorage,
-  readSessionStorage,
-  removeLocalStorage,
-  writeLocalStorage,
-  writeSessionStorage,
-} from "../base/browser-storage.ts";
+import { readDatabase, removeFromDatabase, writeDatabase } from "../base/browser-database.ts";
+import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { viewAt } from "../state/seek.ts";
 import type { LessonCluster } from "./moves.ts";
 
@@ -70,46 +65,52 @@ function savedViews(): readonly ClusterView[] {
   return saved?.build === import.meta.url ? saved.views : [];
 }
 
-interface UnfinishedLesson {
-  /** Another build may have other steps, whose results would not be true of this run. */
-  readonly build: string;
+function viewsOf({ results, begun, start }: LessonProgress): readonly ClusterView[] {
+  return [...results.map(({ view }) => view), begun, start];
+}
+
+/** Another build ignores this record, because its steps may not be true of the run. */
+interface UnfinishedLesson extends SavedViews {
   readonly progress: SavedProgress;
   readonly session: SavedSession;
 }
 
-const unfinishedKeyOf = (name: string): string => `raftarium.unfinished-lesson.${name}`;
+const unfinishedKeyOf = (name: string): string => `unfinished-lesson.${name}`;
 
 /**
  * Returns the run of a lesson that an earlier visit left unfinished, whose progress
  * `restoreProgress` then returns. A lesson in a slide always starts at its first step.
  */
-export function resumeLesson(name: string, { restarts = false } = {}): SavedSession | null {
+export async function resumeLesson(name: string, restarts: boolean): Promise<SavedSession | null> {
   savedJson = null;
-  if (restarts) removeLocalStorage(unfinishedKeyOf(name));
-  const text = IS_IN_IFRAME ? null : readLocalStorage(unfinishedKeyOf(name));
-  const saved = text === null ? null : (JSON.parse(text) as UnfinishedLesson);
+  if (IS_IN_IFRAME) return null;
+  if (restarts) await removeFromDatabase(unfinishedKeyOf(name));
+  const saved = (await readDatabase(unfinishedKeyOf(name))) as UnfinishedLesson | undefined;
   if (saved?.build !== import.meta.url) return null;
-  savedJson = JSON.stringify({ ...saved.progress, address: location.href });
-  return saved.session;
+  const { build, views, progress, session } = saved;
+  savedJson = JSON.stringify({ ...progress, address: location.href });
+  history.replaceState({ build, views } satisfies SavedViews, "");
+  return session;
 }
 
 async function saveForLaterVisit(
-  { lesson, at, results }: LessonProgress,
+  current: LessonProgress,
   progress: SavedProgress,
   simulation: Simulation,
 ): Promise<void> {
+  const { lesson, at, results } = current;
   const key = unfinishedKeyOf(lesson.name);
   const isFinished = results.length > lesson.steps.length;
   // While an earlier step is shown, the record of the furthest step stays.
   const isEarlierStep = at < results.length && progress.branchIds!.length > results.length + 1;
   if (results.length === 0 || (isEarlierStep && !isFinished)) return;
   const session = await simulation.saveSession();
-  if (isFinished) removeLocalStorage(key);
+  if (isFinished) return void removeFromDatabase(key);
   // A rewind fails the request, and the progress is then saved again.
-  else if ("futures" in session) {
-    const saved: UnfinishedLesson = { build: import.meta.url, progress, session };
-    writeLocalStorage(key, JSON.stringify(saved));
-  }
+  if (!("futures" in session)) return;
+  const views = viewsOf(current);
+  const saved: UnfinishedLesson = { build: import.meta.url, views, progress, session };
+  void writeDatabase(key, saved);
 }
 
 export function saveProgress(
@@ -131,8 +132,8 @@ export function saveProgress(
   };
   writeSessionStorage(KEY, JSON.stringify(saved));
   if (simulation !== null && !IS_IN_IFRAME) void saveForLaterVisit(progress, saved, simulation);
-  if (results.length === savedViews().length) return;
-  const views = results.map(({ view }) => view);
+  const views = viewsOf(progress);
+  if (views.length === savedViews().length) return;
   history.replaceState({ build: import.meta.url, views } satisfies SavedViews, "");
 }
 
@@ -142,11 +143,12 @@ export async function restoreProgress(
   { timeline }: Pick<LessonCluster, "timeline">,
   simulation: Simulation | null,
 ): Promise<{ readonly progress: LessonProgress; readonly branchIds: readonly number[] } | null> {
+  // `resumeLesson` has set the saved progress by the time that the run is ready.
+  if (simulation !== null) await whenReady(simulation);
   const text = savedJson;
   savedJson = null;
   const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
   if (saved === null || !isCurrentAddress(saved.address)) return null;
-  if (simulation !== null) await whenReady(simulation);
   const { at, names, begunUs, startUs, attempt = NEW_STEP_ATTEMPT, branchIds = [] } = saved;
   const restoreView = async (atUs: number) =>
     savedViews().find(({ timeUs }) => timeUs === atUs) ?? (await viewAt(timeline, atUs));
