@@ -3,7 +3,7 @@
 import { types } from "node:util";
 import { withKnobs } from "@raftarium/bytes";
 import * as fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, expectTypeOf, test } from "vitest";
 import { EntryContext } from "../apply-context.ts";
 import { decodeOutcome, decodeValue, defineStateMachine, encodeValue } from "./index.ts";
 import type { CommandOutcome, DefinedStateMachine } from "./index.ts";
@@ -431,4 +431,20 @@ test("a later version can keep generateCommandFromState by its name", () => {
   expect(
     second.generateCommandFromState?.({ total: 3, count: 1 }, new EntryContext(1).random),
   ).toBe(-3);
+});
+
+test("the generators and migrate may return literal types without an annotation", () => {
+  type Command = { type: "open"; id: number } | { type: "close"; ids: number[] };
+  const previous = defineStateMachine({ name: "doors", initial: () => ({ id: 1 }), apply() {} });
+  const doors = defineStateMachine({
+    name: "doors",
+    version: 2,
+    previous,
+    initial: () => ({ id: 1, last: "close" as Command["type"] }),
+    apply: (state, command: Command) => (state.last = command.type),
+    migrate: ({ id }) => ({ id, last: "open" }),
+    generateCommand: (random) => ({ type: "open", id: random.integer(1, 9) }),
+    generateCommandFromState: ({ id }) => (id > 0 ? { type: "close", ids: [id] } : undefined),
+  });
+  expectTypeOf(doors.generateCommand!).returns.toEqualTypeOf<Command>();
 });
