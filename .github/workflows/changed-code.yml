@@ -6,7 +6,7 @@ on:
     branches: [main]
     paths: &paths
       - apps/see/**
-      - packages/any-raft/**
+      - packages/see/**
       - test/e2e/see/**
       - apps/playground/src/local/**
       - apps/playground/src/web-ui/**

@@ -15,7 +15,7 @@ const REPEATED = [
   "packages/transport/src/peer-stream.",
   "packages/transport/src/forwarding.",
   "packages/disk/src/disk.",
-  "packages/node/src/machine/",
+  "packages/state-machine/src/machine/",
   "packages/server/src/runtime/secure-random.",
   "apps/simulate/src/sequence/plain-javascript.",
   "test/e2e/parity/graceful-shutdown.",

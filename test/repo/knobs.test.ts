@@ -7,7 +7,9 @@ import { filesMatching } from "../support/files.ts";
 const root = join(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
 
-const sources = filesMatching("packages/{raft,node,storage,kv,services,protocol}/src/**/*.ts")
+const sources = filesMatching(
+  "packages/{raft,node,state-machine,client-core,storage,kv,services,protocol}/src/**/*.ts",
+)
   .filter((file) => !/\.test\.ts$|\/(testing|gen)\b/.test(file))
   .map((file) => ({ module: file.replaceAll(/^packages\/|src\/|\.ts$/g, ""), text: read(file) }));
 

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import type { TimedAction } from "@raftarium/faults";
 import { readActionFile } from "@raftarium/faults/action-file";
 import { readFileUpTo } from "@raftarium/system/bounded-files";
-import { TEXT_BYTES_MAX, textOfFile } from "@raftarium/protocol/file-text";
+import { TEXT_BYTES_MAX, textOfFile } from "@raftarium/bytes/file-text";
 import { FAULT_KINDS, type FaultKind, type PlanOptions } from "./plan.ts";
 import { parseIntegerOption } from "../../test/support/command.ts";
 

@@ -22,11 +22,11 @@ table also omits the files that only serve observers.
 Prints Markdown tables. The exit code is that of \`pnpm simulate\`.
 `;
 
-const PACKAGES = ["raft", "node", "storage", "kv", "services"];
+const PACKAGES = ["raft", "node", "state-machine", "storage", "kv", "services", "client-core"];
 /** The files that only describe a node to observers, which ordinary seeds do not have. */
 const OBSERVERS = [
   "packages/node/src/observations/",
-  "packages/node/src/machine/display.ts",
+  "packages/state-machine/src/machine/display.ts",
   "packages/kv/src/inspect/",
 ];
 const ROOT = realpathSync(join(import.meta.dirname, "../.."));

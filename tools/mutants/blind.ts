@@ -289,10 +289,10 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     bug: "only the last attempt decides whether a write's outcome is unknown",
     // A session write takes effect with an unknown outcome, its last retry is rejected, and the
     // client reports a definite failure.
-    packageName: "services",
+    packageName: "client-core",
     patches: [
       {
-        file: "client/call-state.ts",
+        file: "call-state.ts",
         from: 'if (outcome === "unknown" && this.kind !== "read") this.outcome = "unknown";',
         to: 'if (this.kind !== "read") this.outcome = outcome;',
       },

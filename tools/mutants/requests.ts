@@ -6,10 +6,10 @@ import type { Mutant } from "./mutant.ts";
 export const REQUEST_MUTANTS: readonly Mutant[] = [
   {
     bug: "a forwarded write is sent again although it may be in the leader's log",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
-        file: "requests/dispatcher.ts",
+        file: "rpc/dispatcher.ts",
         from: '      if (outcome === "unknown") return request.fail(failure);\n',
         to: '      isRetryable ||= outcome === "unknown";\n',
       },
@@ -17,10 +17,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write is proposed again although it is in a deposed leader's log",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
-        file: "requests/dispatcher.ts",
+        file: "rpc/dispatcher.ts",
         from: 'if (outcome.kind === "unknown") return',
         to: "if (outcome.kind === null) return",
       },
@@ -28,10 +28,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write that times out while it is in the log is reported as failed",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
-        file: "requests/dispatcher.ts",
+        file: "rpc/dispatcher.ts",
         from: "    request.inFlight = true;\n    return false",
         to: "    return false",
       },
@@ -39,10 +39,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client reports a write as failed although an earlier attempt may have succeeded",
-    packageName: "services",
+    packageName: "client-core",
     patches: [
       {
-        file: "client/call-state.ts",
+        file: "call-state.ts",
         from: 'if (outcome === "unknown" && this.kind !== "read") this.outcome = "unknown";',
         to: 'if (this.kind !== "read") this.outcome = outcome;',
       },
@@ -50,10 +50,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client without a session retries a write whose outcome is unknown",
-    packageName: "services",
+    packageName: "client-core",
     patches: [
       {
-        file: "client/call-state.ts",
+        file: "call-state.ts",
         from: 'cause === "temporary" && isSafe ?',
         to: 'cause === "temporary" ?',
       },
@@ -61,10 +61,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write whose session was evicted is reported as failed after an unknown outcome",
-    packageName: "services",
+    packageName: "client-core",
     patches: [
       {
-        file: "client/call-state.ts",
+        file: "call-state.ts",
         from: '      return this.outcome === "failed" ? "new-session" : "give-up";',
         to: '      this.outcome = "failed";\n      return "new-session";',
       },
@@ -72,10 +72,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a session reuses a sequence number when its writes end out of order",
-    packageName: "services",
+    packageName: "client-core",
     patches: [
       {
-        file: "client/session-pool.ts",
+        file: "session-pool.ts",
         from: "    this.#ended[sequence - this.answeredThrough - 1] = true;",
         to:
           "    if (sequence === this.answeredThrough + 1) this.#ended[0] = true;\n" +
@@ -109,10 +109,10 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a slow read never yields to the event loop",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
-        file: "requests/cooperative-scheduler.ts",
+        file: "rpc/cooperative-scheduler.ts",
         from: "while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX.value)",
         to: "while (this.#waiting.length > 0)",
       },

@@ -96,10 +96,10 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader that is cut off renews a lease without confirming its leadership",
-    packageName: "node",
+    packageName: "services",
     patches: [
       {
-        file: "requests/confirm-leadership.ts",
+        file: "rpc/confirm-leadership.ts",
         from: "  node.read((outcome) => {",
         to: '  return done({ kind: "applied", index: 0, term, result: null });\n  node.read((outcome) => {',
       },

@@ -1,5 +1,5 @@
 /** Tests `raftarium see` against the simulator, for false alarms and for missed bugs. */
-import { createReader, mainFinding, verdictOf, type Run } from "@raftarium/any-raft";
+import { createReader, mainFinding, verdictOf, type Run } from "@raftarium/see";
 import { createObservationChecker } from "@raftarium/checker";
 import { spansToText } from "@raftarium/narration";
 import { nodeCountOf } from "@raftarium/simulator";

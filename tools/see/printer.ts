@@ -52,7 +52,7 @@ function fieldsOf(message: MessageSummary, source: number): object {
 }
 
 /**
- * Prints observations in the any-raft event format. Consecutive changes to one node are merged into
+ * Prints observations in the see event format. Consecutive changes to one node are merged into
  * a single `state` event.
  */
 export class AnyRaftPrinter {

@@ -1,5 +1,5 @@
 /** Runs a simulated cluster, prints it in the format of `raftarium see`, and checks that output. */
-import { createReader, type ReaderOptions, type Run } from "@raftarium/any-raft";
+import { createReader, type ReaderOptions, type Run } from "@raftarium/see";
 import type { Observation } from "@raftarium/observer";
 import * as correctSimulator from "@raftarium/simulator";
 import type { SimulationResult } from "@raftarium/simulator";

@@ -1,6 +1,6 @@
 /**
  * Variations in what correct Raft programs print, and in which order. Each one tests an assumption
- * that packages/any-raft/README.md lists for the rules, and must cause no false alarm.
+ * that packages/see/README.md lists for the rules, and must cause no false alarm.
  */
 
 type Message = Readonly<Record<string, unknown>>;

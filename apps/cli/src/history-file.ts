@@ -15,7 +15,7 @@ import {
   TEXT_BYTES_MAX,
   FILE_TOO_LARGE_MESSAGE,
   textOfFile,
-} from "@raftarium/protocol/file-text";
+} from "@raftarium/bytes/file-text";
 import { isGzip } from "@raftarium/recording/gzip";
 
 const EXPECTED = "expected at least one operation, got";

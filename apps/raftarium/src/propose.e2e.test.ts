@@ -1,7 +1,7 @@
 /** Tests `raftarium client propose` and `query` against embedded nodes. */
 import { runCli, type CliRunResult } from "@raftarium/app-cli/testing/run";
 import { connectNodes } from "@raftarium/client/connect";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { Auth } from "@raftarium/protocol/etcd";
 import { startCluster } from "@raftarium/server/embedded";
 import { expect, onTestFinished, test } from "vitest";

@@ -2,8 +2,8 @@
 import { createReadStream } from "node:fs";
 import { Readable, pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { RaftLogReader } from "@raftarium/any-raft";
-import { createTextDecoder } from "@raftarium/protocol/file-text";
+import type { RaftLogReader } from "@raftarium/see";
+import { createTextDecoder } from "@raftarium/bytes/file-text";
 
 /** Thrown when the input cannot be read as text. */
 export class UnreadableInputError extends Error {
@@ -35,7 +35,7 @@ function isBinary(text: string): boolean {
  * throws an UnreadableInputError for binary data.
  */
 export function createDecoder(name: string): (chunk: Uint8Array, isLast?: boolean) => string {
-  let decoder: InstanceType<typeof TextDecoder> | null = null;
+  let decoder: ReturnType<typeof createTextDecoder> | null = null;
   let binaryBytes = 0;
   return (chunk, isLast = false) => {
     const isFirst = decoder === null;

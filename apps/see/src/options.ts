@@ -1,7 +1,7 @@
 /** Parses the command line of `raftarium see`. */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
-import { parseMappings, type NameMappings } from "@raftarium/any-raft";
+import { parseMappings, type NameMappings } from "@raftarium/see";
 import { InvalidArgumentError, type Command } from "commander";
 import {
   PORT_MAX,

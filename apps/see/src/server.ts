@@ -1,7 +1,7 @@
 /** The loopback-only HTTP server of `raftarium see`, which serves the web UI and the input logs. */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
-import { formatMappings, type NameMappings } from "@raftarium/any-raft";
+import { formatMappings, type NameMappings } from "@raftarium/see";
 import { checkOrigin } from "@raftarium/app-playground/http/origin-guard";
 import { listenOnLocalhost } from "@raftarium/app-playground/http/localhost";
 import type { WebUi } from "@raftarium/app-playground/gateway";

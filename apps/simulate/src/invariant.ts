@@ -1,5 +1,5 @@
 /** Runs a user's invariant, and interprets what it returns or throws. */
-import { describeViolation, formatValue } from "@raftarium/node/machine";
+import { describeViolation, formatValue } from "@raftarium/state-machine";
 import { exhaustionOf } from "@raftarium/simulator/sequence";
 
 const MESSAGE_CHARACTERS_MAX = 1000;

@@ -1,5 +1,6 @@
-import { runSteps, type VersionedMachine } from "@raftarium/node";
-import { defineStateMachine, encodeValue } from "@raftarium/node/machine";
+import { runSteps } from "@raftarium/node";
+import { type VersionedMachine } from "@raftarium/state-machine/replica";
+import { defineStateMachine, encodeValue } from "@raftarium/state-machine";
 import { expect, test } from "vitest";
 import { withMigrationCheck } from "./migration-check.ts";
 

@@ -1,7 +1,7 @@
 /** Makes a simulated migration throw if it loses data. */
 import { isDeepStrictEqual } from "node:util";
-import { defineStateMachine, describeViolation, formatValue } from "@raftarium/node/machine";
-import type { ApplyContext, StateMachineDefinition } from "@raftarium/node/machine";
+import { defineStateMachine, describeViolation, formatValue } from "@raftarium/state-machine";
+import type { ApplyContext, StateMachineDefinition } from "@raftarium/state-machine";
 
 type State = Record<string, unknown>;
 type Migrate = (state: State, context: ApplyContext) => State;

@@ -1,7 +1,7 @@
 /** Tests that the simulator finds bugs planted in a user's state machine, and passes a correct one. */
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine, type SeededRandom } from "@raftarium/node/machine";
+import { defineStateMachine, type SeededRandom } from "@raftarium/state-machine";
 import { COMMAND_COUNTER_NAMES, simulate, type SimulationResult } from "@raftarium/simulator";
 import { adaptModule } from "./state-machine.ts";
 import { installVirtualHost } from "./virtual-host.ts";

@@ -1,6 +1,6 @@
 /** Tests that seeds and sequences run the timers of a user's state machine. */
 import { expect, test } from "vitest";
-import { defineStateMachine, type StateMachineSpec } from "@raftarium/node/machine";
+import { defineStateMachine, type StateMachineSpec } from "@raftarium/state-machine";
 import {
   COMMAND_COUNTER_NAMES,
   clusterSequenceOf,

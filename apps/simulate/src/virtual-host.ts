@@ -5,7 +5,7 @@
  */
 import crypto from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
-import { createTemporalClock, wrapSecureRandom } from "@raftarium/node/machine";
+import { createTemporalClock, wrapSecureRandom } from "@raftarium/state-machine";
 import type { VirtualHost } from "@raftarium/simulator";
 import { interceptCalls } from "@raftarium/system/intercept";
 

@@ -52,7 +52,7 @@ const FUNCTIONS: Readonly<Record<RuleName, CodeLocation>> = {
   learner: core("membership", "hasCaughtUp"),
   "no-op": core("reads", "mayServe"),
   "serializable-read": services("rpc/reads", "read"),
-  forward: node("requests/dispatcher", "forwardToLeader"),
+  forward: services("rpc/dispatcher", "forwardToLeader"),
   "read-index": core("reads", "releaseReady"),
   "confirm-reads": core("reads", "confirmRound"),
   deduplicate: node("sessions/table", "lookUp"),

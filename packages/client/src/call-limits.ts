@@ -1,6 +1,6 @@
 /** The deadline and the signals that all steps of a call share, including its login. */
 import { Code, ConnectError, createContextKey, type ContextKey } from "@connectrpc/connect";
-import { onAbort, sleep, type Timers } from "@raftarium/services/client";
+import { onAbort, sleep, type Timers } from "@raftarium/client-core";
 import { promiseOf } from "./coroutines.ts";
 import { copyAsFailed } from "./outcome.ts";
 

@@ -1,7 +1,7 @@
 /** Makes calls whose timeouts and pauses follow a cluster's time, which can be slowed or frozen. */
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
-import { createCaller, onAbort, waitFor } from "@raftarium/services/client";
-import type { CallEndpoint, Timers } from "@raftarium/services/client";
+import { createCaller, onAbort, waitFor } from "@raftarium/client-core";
+import type { CallEndpoint, Timers } from "@raftarium/client-core";
 import type { UnaryCall } from "./calls.ts";
 import { promiseOf } from "./coroutines.ts";
 import { attemptErrorOf } from "./outcome.ts";

@@ -1,5 +1,5 @@
 /** Runs the client's pure coroutines on the timers and promises of Node.js or a browser. */
-import { spawn, waitFor, type Coroutine, type Timers } from "@raftarium/services/client";
+import { spawn, waitFor, type Coroutine, type Timers } from "@raftarium/client-core";
 
 export const TIMERS: Timers = {
   nowMs: () => performance.now(),

@@ -1,7 +1,7 @@
 /** User names and passwords as command-line tools take them: from flags, the environment or a prompt. */
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
-import { createTextDecoder } from "@raftarium/protocol/file-text";
+import { createTextDecoder } from "@raftarium/bytes/file-text";
 import type { ClientUser, LoginCredentials } from "./login.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;

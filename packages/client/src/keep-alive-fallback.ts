@@ -1,7 +1,7 @@
 /** Renews leases on etcd, which has no RenewalService. */
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { RenewalService } from "@raftarium/protocol/machine";
-import { NO_FALLBACK_HEADER } from "@raftarium/services/client";
+import { NO_FALLBACK_HEADER } from "@raftarium/client-core";
 
 const KEEP_ALIVE_PATH = "/etcdserverpb.Lease/LeaseKeepAlive";
 

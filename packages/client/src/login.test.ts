@@ -2,7 +2,7 @@
 import { Code, ConnectError, createRouterTransport, type Transport } from "@connectrpc/connect";
 import { Auth, Cluster, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import { OUTDATED_TOKEN_ERROR } from "@raftarium/services/client";
+import { OUTDATED_TOKEN_ERROR } from "@raftarium/client-core";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, createRaftClient } from "./client.ts";
 import { deferred } from "./http2-channel.ts";

@@ -1,5 +1,5 @@
 /** A clock whose rate can change. */
-import type { Timers } from "@raftarium/services/client";
+import type { Timers } from "@raftarium/client-core";
 
 export class ScaledClock implements Timers {
   #rate = 1;

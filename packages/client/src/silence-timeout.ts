@@ -1,6 +1,6 @@
 /** A timeout for one attempt of a read, which starts over whenever a part of its response arrives. */
 import { Code, ConnectError } from "@connectrpc/connect";
-import { onAbort, type Signal, type Timers } from "@raftarium/services/client";
+import { onAbort, type Signal, type Timers } from "@raftarium/client-core";
 
 export interface SilenceTimeout {
   /** Aborted after `silenceMs` without progress, after `totalMs`, or with the caller's signal. */

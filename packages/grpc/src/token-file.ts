@@ -1,6 +1,6 @@
 /** Reads tokens. No error message contains any part of a token. */
 import { readSmallFile } from "@raftarium/system/bounded-files";
-import { textOfFile } from "@raftarium/protocol/file-text";
+import { textOfFile } from "@raftarium/bytes/file-text";
 
 /** Matches a character that gRPC metadata cannot carry. */
 const NOT_IN_METADATA = /[^ -~]/;

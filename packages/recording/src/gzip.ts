@@ -4,7 +4,7 @@
  * other programs see the concatenated members as one ordinary gzip file.
  */
 import { concatenateBytes } from "@raftarium/bytes";
-import { TEXT_BYTES_MAX, FILE_TOO_LARGE_MESSAGE } from "@raftarium/protocol/file-text";
+import { TEXT_BYTES_MAX, FILE_TOO_LARGE_MESSAGE } from "@raftarium/bytes/file-text";
 
 const HEADER_BYTES = 10;
 const FLAGS_AT = 3;

@@ -4,7 +4,7 @@
  */
 import { linesOf } from "@raftarium/bytes";
 import type { Observation } from "@raftarium/observer";
-import { EncodingError, FILE_TOO_LARGE_MESSAGE, textOfFile } from "@raftarium/protocol/file-text";
+import { EncodingError, FILE_TOO_LARGE_MESSAGE, textOfFile } from "@raftarium/bytes/file-text";
 import { parseRecordedJson } from "./recorded-json.ts";
 import {
   MISSING_INDEX,

@@ -3,7 +3,7 @@
  * an endless device by mistake.
  */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { TEXT_BYTES_MAX, textOfFile } from "@raftarium/protocol/file-text";
+import { TEXT_BYTES_MAX, textOfFile } from "@raftarium/bytes/file-text";
 
 const CHUNK_BYTES = 64 * 1024;
 /**

@@ -1,8 +1,8 @@
 /**
- * Prints simulated Raftarium runs in the any-raft event format, parses the output again, and checks
+ * Prints simulated Raftarium runs in the see event format, parses the output again, and checks
  * the resulting states and violations. `pnpm see:campaign` runs more seeds and all planted bugs.
  */
-import { verdictOf, mainFinding } from "@raftarium/any-raft";
+import { verdictOf, mainFinding } from "@raftarium/see";
 import { createFold, type ClusterView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
@@ -12,7 +12,7 @@ import { OUTPUT_VARIATIONS } from "../../../tools/see/variations.ts";
 import { loadMutant } from "../../../tools/mutants/load.ts";
 
 /**
- * Extracts the part of each node's state that the any-raft event format can express. Entries that a
+ * Extracts the part of each node's state that the see event format can express. Entries that a
  * snapshot covers are ignored, because they may or may not have been compacted.
  */
 function reported({ nodes }: ClusterView, original: ClusterView) {

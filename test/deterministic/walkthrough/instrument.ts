@@ -22,7 +22,7 @@ interface Probe extends Syntax {
 
 /** The expression for the node that runs a file. Any other file runs within a step of its core. */
 const NODE_IDS: Readonly<Record<string, string>> = {
-  "packages/node/src/requests/dispatcher.ts": "this.#node.basicStatus().id",
+  "packages/services/src/rpc/dispatcher.ts": "this.#node.basicStatus().id",
   "packages/services/src/rpc/reads.ts": "this.#requests.host.nodeId",
 };
 

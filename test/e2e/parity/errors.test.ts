@@ -6,7 +6,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Status } from "@raftarium/protocol/rpc";
-import { causeOfAttempt, outcomeOfAttempt } from "../../../packages/services/src/client/outcome.ts";
+import { causeOfAttempt, outcomeOfAttempt } from "../../../packages/client-core/src/outcome.ts";
 import { expect, test } from "vitest";
 
 const root = join(import.meta.dirname, "../../..");

@@ -2,7 +2,7 @@
  * Tests that no logging helper drops data. For each kind of value, two nodes store and apply equal
  * commands in one run, and different commands in the next.
  */
-import { createReader, verdictOf } from "@raftarium/any-raft";
+import { createReader, verdictOf } from "@raftarium/see";
 import { expect, test } from "vitest";
 import { skipIfMissing } from "../../support/requirements.ts";
 import { compileAndRun, missingCompiler, type Language } from "./helper-program.ts";

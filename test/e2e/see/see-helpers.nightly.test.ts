@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createReader } from "@raftarium/any-raft";
+import { createReader } from "@raftarium/see";
 import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { skipIfMissing } from "../../support/requirements.ts";
@@ -176,7 +176,7 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
     expect(lines.length).toBeLessThan(200);
   });
 
-  test("the any-raft event reader parses the helper's output into the expected node state and messages", (context) => {
+  test("the see event reader parses the helper's output into the expected node state and messages", (context) => {
     skipIfMissing(context, missingCompiler(language));
     const printed = compileAndRun(language);
     expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(9);

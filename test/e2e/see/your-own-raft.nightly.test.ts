@@ -6,7 +6,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createReader, mainFinding, type Finding } from "@raftarium/any-raft";
+import { createReader, mainFinding, type Finding } from "@raftarium/see";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { skipIfMissing } from "../../support/requirements.ts";
 

@@ -2,7 +2,7 @@
 import { deepStrictEqual } from "node:assert";
 import { types } from "node:util";
 import { expect, test } from "vitest";
-import { defineStateMachine, type ApplyContext } from "@raftarium/node/machine";
+import { defineStateMachine, type ApplyContext } from "@raftarium/state-machine";
 import { compareWithPlain, generateSequence } from "@raftarium/simulator/sequence";
 import { adaptModule } from "../state-machine.ts";
 import { installVirtualHost, runOnVirtualHost } from "../virtual-host.ts";

@@ -1,7 +1,7 @@
 /** Tests that sequences find and reduce bugs that need many commands, and pass correct machines. */
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine, type ApplyContext, type SeededRandom } from "@raftarium/node/machine";
+import { defineStateMachine, type ApplyContext, type SeededRandom } from "@raftarium/state-machine";
 import {
   clusterSequenceOf,
   simulate,

@@ -1,7 +1,7 @@
 /**
  * The React context of `raftarium see`, and the letters that label the messages in an explanation.
  */
-import type { FindingStep } from "@raftarium/any-raft";
+import type { FindingStep } from "@raftarium/see";
 import { messageKey } from "@raftarium/observer";
 import { createContext, use } from "react";
 import { useStore } from "../state/hooks.ts";

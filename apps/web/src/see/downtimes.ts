@@ -1,5 +1,5 @@
 /** Adds the stops and restarts of killed nodes, which programs do not print, to a run. */
-import type { Downtime } from "@raftarium/any-raft";
+import type { Downtime } from "@raftarium/see";
 import type { Observation } from "@raftarium/observer";
 
 function healthChangesOf({ nodeId, incarnation, fromUs, toUs }: Downtime): readonly Observation[] {

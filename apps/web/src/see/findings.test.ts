@@ -1,5 +1,5 @@
 /** Tests how the findings of a run are grouped, and the time span that shows one. */
-import type { Finding } from "@raftarium/any-raft";
+import type { Finding } from "@raftarium/see";
 import { expect, test } from "vitest";
 import { findingTimeSpanUs, groupFindings } from "./findings.ts";
 

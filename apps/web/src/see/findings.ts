@@ -1,5 +1,5 @@
 /** Arranges the findings of a run for display. */
-import type { Finding, Run } from "@raftarium/any-raft";
+import type { Finding, Run } from "@raftarium/see";
 
 export interface FindingGroup {
   readonly first: Finding;

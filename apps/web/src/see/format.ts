@@ -1,5 +1,5 @@
 /** Formats times, counts, findings and messages for `raftarium see`. */
-import { RULE_STATEMENTS, type Finding, type Run } from "@raftarium/any-raft";
+import { RULE_STATEMENTS, type Finding, type Run } from "@raftarium/see";
 import { invariantName, capitalized } from "@raftarium/narration";
 import type { ReferencedMessage } from "./run-collector.ts";
 import { hasViolation } from "./output-controller.ts";

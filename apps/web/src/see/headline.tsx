@@ -2,7 +2,7 @@
  * The headline of the displayed run. A violation is shown in red, and its suspected cause in the
  * normal text color.
  */
-import { formatMissingOutput, isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
+import { formatMissingOutput, isUnexplained, mainFinding, type Run } from "@raftarium/see";
 import { spansToText } from "@raftarium/narration";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";

@@ -1,5 +1,5 @@
 /** Tests for the inference of message losses. */
-import { createReader } from "@raftarium/any-raft";
+import { createReader } from "@raftarium/see";
 import type { Observation } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { withDroppedMessages } from "./message-loss.ts";

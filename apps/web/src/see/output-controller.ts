@@ -10,7 +10,7 @@ import {
   type Finding,
   type RaftLogReader,
   type Run,
-} from "@raftarium/any-raft";
+} from "@raftarium/see";
 import type { Observation } from "@raftarium/observer";
 import { messageOf } from "../commands/types.ts";
 import { createRecordingAppender } from "../sources/history.ts";

@@ -2,8 +2,8 @@
  * Provides a program's output from a file, pasted text or streaming URLs. The output can be read
  * repeatedly.
  */
-import type { NameMappings, RaftLogReader } from "@raftarium/any-raft";
-import { createTextDecoder } from "@raftarium/protocol/file-text";
+import type { NameMappings, RaftLogReader } from "@raftarium/see";
+import { createTextDecoder } from "@raftarium/bytes/file-text";
 import { decompressedStream } from "@raftarium/recording/gzip";
 
 export interface ProgramOutput {
@@ -53,7 +53,7 @@ function createChunkReader(
   signal: AbortSignal,
   problem: string,
 ) {
-  let decoder: TextDecoder | null = null;
+  let decoder: ReturnType<typeof createTextDecoder> | null = null;
   let reading: ReadableStreamDefaultReader<Uint8Array> | null = null;
   return async (): Promise<string | null> => {
     reading ??= (await open(signal)).getReader();

@@ -1,5 +1,5 @@
 /** Tests for matching the lines that a program printed to Raft events. */
-import type { PrintedLine } from "@raftarium/any-raft";
+import type { PrintedLine } from "@raftarium/see";
 import { expect, test } from "vitest";
 import { linesBetween, linesNear } from "./related-lines.ts";
 

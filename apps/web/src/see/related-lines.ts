@@ -1,5 +1,5 @@
 /** Matches the lines that a program printed to events by time. The lines must be sorted by time. */
-import type { PrintedLine } from "@raftarium/any-raft";
+import type { PrintedLine } from "@raftarium/see";
 import { bisector } from "d3";
 
 /** An output line printed within this time of an event is considered related to the event. */

@@ -1,5 +1,5 @@
 /** Collects the events, printed lines and messages of the run that is open. */
-import type { PrintedLine, Run } from "@raftarium/any-raft";
+import type { PrintedLine, Run } from "@raftarium/see";
 import {
   messageKey,
   type MessageId,

@@ -2,7 +2,7 @@
  * Lists all runs in the output. Each run's own test result is shown separately from the checker's
  * findings.
  */
-import { endingLabelOf, isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
+import { endingLabelOf, isUnexplained, mainFinding, type Run } from "@raftarium/see";
 import { useState } from "react";
 import { invariantName } from "@raftarium/narration";
 import { TextButton } from "../ui/button.tsx";

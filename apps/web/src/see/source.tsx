@@ -1,5 +1,5 @@
 /** The `ObservationSource` for the output of a third-party Raft implementation. */
-import { formatMappings, parseMappings, type NameMappings } from "@raftarium/any-raft";
+import { formatMappings, parseMappings, type NameMappings } from "@raftarium/see";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "../state/source.ts";
 import { OutputController, type InitialSelection } from "./output-controller.ts";

@@ -2,12 +2,7 @@
  * The trace panel, which lists a run's events next to the lines printed at the time. Clicking an
  * event seeks to it.
  */
-import {
-  formatSourceLines,
-  mainFinding,
-  type Finding,
-  type PrintedLine,
-} from "@raftarium/any-raft";
+import { formatSourceLines, mainFinding, type Finding, type PrintedLine } from "@raftarium/see";
 import { messageKey } from "@raftarium/observer";
 import { useEffect, useRef, useState, type ReactNode } from "react";
 import { LessonLink } from "../lessons/lesson-link.tsx";

@@ -1,5 +1,5 @@
 /** Tests for the trace of a third-party run. */
-import type { Finding } from "@raftarium/any-raft";
+import type { Finding } from "@raftarium/see";
 import { expect, test } from "vitest";
 import { RunTrace } from "./trace.ts";
 

@@ -2,7 +2,7 @@
  * Builds a readable trace of a run (elections, commits, truncations and restarts), using the
  * program's own node names.
  */
-import type { Finding } from "@raftarium/any-raft";
+import type { Finding } from "@raftarium/see";
 import type { Observation } from "@raftarium/observer";
 import { plainTerm, richText, strong, type FeedLine, type TextSpan } from "@raftarium/narration";
 import { nodeName } from "../state/node-names.ts";

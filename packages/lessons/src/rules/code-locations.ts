@@ -61,7 +61,7 @@ const APPLY = core(
   "const entries =",
   "core.effects.push(",
 );
-const RETRY = node("requests/dispatcher", "retry", "this.#ports.later(");
+const RETRY = services("rpc/dispatcher", "retry", "this.#ports.later(");
 
 /** The first function of each decision is one that no variant of Raft replaces. */
 export const DECISION_CODE = {
@@ -120,8 +120,8 @@ export const DECISION_CODE = {
 
   // Some writes reach `#forward` only after the core has refused them, so the call is not marked.
   forward: [
-    node("requests/dispatcher", "forwardToLeader", "const isLeaderRemote =", "if (isLeaderRemote…"),
-    node("requests/dispatcher", "#forward", "else this.#ports.forward("),
+    services("rpc/dispatcher", "forwardToLeader", "const isLeaderRemote =", "if (isLeaderRemote…"),
+    services("rpc/dispatcher", "#forward", "else this.#ports.forward("),
   ],
   "hold-write": [RETRY],
   append: [core("replication", "appendOwn", "const entry:", "core.log.append(")],

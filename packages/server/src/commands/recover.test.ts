@@ -149,7 +149,7 @@ test("after a failed recovery of a state on disk, no node starts until it is rep
 test("a recovery does not replay the log with a changed initial()", async () => {
   const { config: base, end } = await pair();
   const config = { ...base, stateMachine: join(base.dataDir, "machine.mjs") };
-  const library = new URL("../../../node/src/machine/index.ts", import.meta.url);
+  const library = new URL("../../../state-machine/src/index.ts", import.meta.url);
   writeFileSync(
     config.stateMachine,
     `import { defineStateMachine } from "${library.href}";

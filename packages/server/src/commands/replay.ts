@@ -1,8 +1,9 @@
 /** Applies a survivor's snapshot and its whole log to the state machine, without starting a node. */
 import { decodeResult, encodeResultWithin } from "@raftarium/kv";
-import { EntryContext, Replica, loggedState, runSteps, withSessions } from "@raftarium/node";
+import { EntryContext, loggedState, runSteps, withSessions } from "@raftarium/node";
+import { Replica } from "@raftarium/state-machine/replica";
 import type { LogIndex, StateMachine, Storage } from "@raftarium/node";
-import type { DefinedReplica } from "@raftarium/node/machine";
+import type { DefinedReplica } from "@raftarium/state-machine";
 import { superviseReplica } from "@raftarium/services";
 import type { Log } from "../base/logger.ts";
 import type { NodeConfig } from "../config/load.ts";

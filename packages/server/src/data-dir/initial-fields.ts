@@ -4,8 +4,8 @@
  */
 import { resolve } from "node:path";
 import { isOutOfSpace } from "@raftarium/disk";
-import type { Replica } from "@raftarium/node";
-import { listInitialFields, type DefinedReplica } from "@raftarium/node/machine";
+import type { Replica } from "@raftarium/state-machine/replica";
+import { listInitialFields, type DefinedReplica } from "@raftarium/state-machine";
 import { z } from "zod";
 import { readJsonFile, writeDurably } from "../base/durable-file.ts";
 

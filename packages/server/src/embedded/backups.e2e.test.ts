@@ -1,7 +1,7 @@
 /** Tests `node.backup` and `restoreFrom`. */
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, onTestFinished, test } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,

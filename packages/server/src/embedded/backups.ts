@@ -1,7 +1,7 @@
 /** Implements `node.backup` and the option `restoreFrom`. */
 import { basename, dirname, resolve } from "node:path";
 import { isStream, replaceFile } from "@raftarium/disk/replace-file";
-import { formatValue } from "@raftarium/node/machine";
+import { formatValue } from "@raftarium/state-machine";
 import { Status, type RpcError } from "@raftarium/protocol/rpc";
 import { RaftError, createRequestError, whenReadyForBackup } from "@raftarium/services";
 import type { BackupChunk, HostedStateMachine } from "@raftarium/services";

@@ -3,7 +3,7 @@ import { randomInt, randomUUID } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { formatValue } from "@raftarium/node/machine";
+import { formatValue } from "@raftarium/state-machine";
 import { waitUntil } from "../base/clock.ts";
 import { listenForConnections } from "../net/port.ts";
 import type { ClusterOptions, NodeOrId, RequestOptions, TestCluster } from "./api.ts";

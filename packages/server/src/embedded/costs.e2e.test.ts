@@ -1,7 +1,7 @@
 /** Tests the optimizations of embedded nodes on real sockets and disks: batches and released memory. */
 import { Session } from "node:inspector/promises";
-import { Replica } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { Replica } from "@raftarium/state-machine/replica";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { ForwardedCalls } from "@raftarium/services";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING, singleNodeOptions } from "../testing/embedded.ts";

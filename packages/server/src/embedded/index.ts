@@ -2,7 +2,7 @@
  * Embedded nodes, which the package publishes as `raftarium/server`. The server's code is loaded on
  * first use, so a module that only defines a state machine stays cheap to import.
  */
-import type { StateMachineDefinition } from "@raftarium/node/machine";
+import type { StateMachineDefinition } from "@raftarium/state-machine";
 import type {
   ByteNode,
   ByteStateMachine,

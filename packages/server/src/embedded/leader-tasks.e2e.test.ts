@@ -1,7 +1,7 @@
 /** Tests `whileLeader` on real nodes. */
 import { once } from "node:events";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING, singleNodeOptions } from "../testing/embedded.ts";
 import { startCluster, startNode } from "./index.ts";

@@ -1,8 +1,8 @@
 /** Tests acknowledgments while a release that has not raised its version runs on some members. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ReplicaCoordinator } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { importUserModule } from "@raftarium/system/user-module";
 import { expect, test, vi } from "vitest";
 import { SLOW_HOST_TIMING, expectRaftError, singleNodeOptions } from "../testing/embedded.ts";

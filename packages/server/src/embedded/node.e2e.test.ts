@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../config/load.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";

@@ -2,7 +2,7 @@
 import { once, type EventEmitter } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,

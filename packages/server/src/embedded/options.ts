@@ -7,7 +7,7 @@ import {
   isStateMachineDefinition,
   isStateMachineName,
   readStateMachineModule,
-} from "@raftarium/node/machine";
+} from "@raftarium/state-machine";
 import { isAddress } from "../base/address.ts";
 import type { Log } from "../base/logger.ts";
 import { validateConfig, type NodeConfig } from "../config/load.ts";

@@ -1,6 +1,7 @@
 /** Tests the calls that a state machine makes to its own node. */
-import { CLUSTER_VERSION, ReplicaCoordinator } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { CLUSTER_VERSION } from "@raftarium/node";
+import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING, singleNodeOptions } from "../testing/embedded.ts";
 import { startCluster, startNode, type EmbeddedNode } from "./index.ts";

@@ -5,7 +5,7 @@ import { createConnection } from "node:net";
 import { duplexPair } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { singleNodeOptions } from "../testing/embedded.ts";
 import { startNode } from "./index.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the state machines that a start refuses, and the restarts that the logged clock makes safe. */
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { singleNodeOptions } from "../testing/embedded.ts";
 import { startNode } from "./index.ts";

@@ -1,5 +1,5 @@
 /** Tests timers on real nodes. The simulator's ledger tests them under faults. */
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING, singleNodeOptions } from "../testing/embedded.ts";
 import { startCluster, startNode } from "./index.ts";

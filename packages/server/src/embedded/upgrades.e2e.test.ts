@@ -1,7 +1,7 @@
 /** Tests upgrades of a state machine and the detection of divergence, on real sockets and disks. */
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { describe, expect, test, vi } from "vitest";
 import {
   singleNodeOptions,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import { createAuthority } from "@raftarium/grpc/testing";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { freePorts } from "@raftarium/supervisor";
 import { beforeEach, expect, onTestFinished, test } from "vitest";

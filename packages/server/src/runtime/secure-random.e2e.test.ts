@@ -6,7 +6,7 @@ test("a named import of randomUUID is observed, and a later mock does not outliv
   const program = `
     import { randomUUID } from "node:crypto";
     import os, { hostname } from "node:os";
-    import { defineStateMachine } from "${import.meta.resolve("@raftarium/node/machine")}";
+    import { defineStateMachine } from "${import.meta.resolve("@raftarium/state-machine")}";
     import "${new URL("state-machine-loader.ts", import.meta.url).href}";
     const original = os.hostname;
     os.hostname = () => "mocked";

@@ -1,7 +1,7 @@
 /** Tests the service of a custom state machine with unexpected input and large results. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { Replica } from "@raftarium/node";
+import { Replica } from "@raftarium/state-machine/replica";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { RpcError } from "@raftarium/protocol/rpc";

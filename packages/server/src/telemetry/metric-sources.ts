@@ -2,7 +2,8 @@
  * The data sources of the metrics, and helpers to register metrics that are read at each scrape.
  */
 import type { KvLimits, KvMachine } from "@raftarium/kv";
-import type { NodeApi, Replica } from "@raftarium/node";
+import type { NodeApi } from "@raftarium/node";
+import type { Replica } from "@raftarium/state-machine/replica";
 import type { OpenedStorage } from "@raftarium/storage";
 import type { PeerTransport } from "@raftarium/transport";
 import { Counter, Gauge, type Registry } from "prom-client";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { withoutInterception, type DiskScenario, type FileCall } from "@raftarium/disk/testing";
 import type { Envelope } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/node/machine";
+import { defineStateMachine } from "@raftarium/state-machine";
 import { expect } from "vitest";
 import { HostedNode } from "../embedded/node.ts";
 import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING } from "./embedded.ts";

@@ -1,6 +1,6 @@
 /** The cryptographic functions that the services need from their host. */
 import type { User } from "@raftarium/kv";
-import type { Executor } from "../base/coroutine.ts";
+import type { Executor } from "@raftarium/client-core";
 
 export interface Cryptography {
   randomBytes(count: number): Uint8Array;

@@ -7,7 +7,7 @@ import { isMember, isRetiredId } from "@raftarium/node";
 import type { Configuration, LogIndex, NodeApi } from "@raftarium/node";
 import { Status } from "@raftarium/protocol/rpc";
 import { failed } from "../base/errors.ts";
-import type { Cancel } from "../base/event-loop.ts";
+import type { Cancel } from "@raftarium/client-core";
 
 /** A check returns this if it must be repeated later. A call gets it at its timeout. */
 export const NOT_CAUGHT_UP = failed(

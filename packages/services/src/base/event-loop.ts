@@ -1,19 +1,14 @@
 /** The clocks and timers of a process. Node.js and the simulator each provide them. */
 
-export type Cancel = () => void;
+import type { Cancel, Timers } from "@raftarium/client-core";
 
-export interface EventLoop {
-  /** Returns a monotonic time. */
-  nowMs(): number;
+export interface EventLoop extends Timers {
   /** Returns the time since the epoch. */
   wallMs(): number;
-  after(delayMs: number, task: () => void): Cancel;
   every(intervalMs: number, task: () => void): Cancel;
   /** Runs `task` in a later turn, after the pending I/O. */
   soon(task: () => void): void;
 }
-
-export type Timers = Pick<EventLoop, "nowMs" | "after">;
 
 /** Polls until the condition holds or `nowMs` reaches the deadline, and tells `done` which came first. */
 export function pollUntil(

@@ -6,7 +6,7 @@ import { queueRange, updateEntry } from "@raftarium/kv";
 import { failed } from "../base/errors.ts";
 import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import type { WaitQueues } from "./wait-queues.ts";
-import { spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
+import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
 import { coroutineHandler } from "../rpc/inner-call.ts";
 
 export function electionService(

@@ -17,7 +17,7 @@ import { Chunks } from "@raftarium/protocol/chunks";
 import { rangeFromWire } from "@raftarium/protocol/kv";
 import { failed, kvFailure } from "../base/errors.ts";
 import { callInternally } from "../rpc/inner-call.ts";
-import { spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
+import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
 
 /**
  * The target size of a chunk. The first chunk has few keys, because their size is not known yet.

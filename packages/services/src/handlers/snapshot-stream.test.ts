@@ -1,5 +1,6 @@
 /** Tests when a node refuses or aborts a backup. */
-import { Replica, type StateMachine } from "@raftarium/node";
+import { Replica } from "@raftarium/state-machine/replica";
+import { type StateMachine } from "@raftarium/node";
 import { Status, type RpcError } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
 import { AccessGuard } from "../auth/guard.ts";

@@ -15,7 +15,7 @@ import { divergenceText } from "../replica/reports.ts";
 import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { API_VERSION } from "../base/api-version.ts";
-import type { Cancel } from "../base/event-loop.ts";
+import type { Cancel } from "@raftarium/client-core";
 
 type SnapshotCall = ServerStreamCall<
   SnapshotRequest,

@@ -11,7 +11,7 @@ import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { TokenService } from "@raftarium/protocol/machine";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { BuiltInTokenProvider } from "../auth/tokens.ts";
-import type { Cancel } from "../base/event-loop.ts";
+import type { Cancel } from "@raftarium/client-core";
 
 const POLL_INTERVAL_MS = 10_000;
 /**

@@ -19,7 +19,7 @@ import { KV, Lease, type RangeResponse, type ResponseHeader } from "@raftarium/p
 import { fromKvResponse, toRangeRequest, toTxnRequest } from "@raftarium/protocol/kv-client";
 import { ERROR_MESSAGES, failed, failureOf, unknown } from "../base/errors.ts";
 import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
-import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
+import { sleep, spawn, waitFor, type Coroutine } from "@raftarium/client-core";
 import type { ServiceHost } from "../rpc/host.ts";
 import type { FailoverChecks, RequireLeaderCheck } from "../rpc/require-leader.ts";
 import type { StaleNodeCheck } from "../rpc/stale-node.ts";

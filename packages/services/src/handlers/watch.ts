@@ -31,7 +31,7 @@ import type { StaleNodeCheck } from "../rpc/stale-node.ts";
 import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchMemory } from "../rpc/watch-memory.ts";
 import type { WritePath } from "../rpc/writes.ts";
-import type { Cancel } from "../base/event-loop.ts";
+import type { Cancel } from "@raftarium/client-core";
 
 /** The approximate memory of a stream without watches. */
 const STREAM_BYTES = 8 * 1024;

@@ -1,4 +1,5 @@
-import { CLUSTER_VERSION, Replica, type StateMachine } from "@raftarium/node";
+import { CLUSTER_VERSION, type StateMachine } from "@raftarium/node";
+import { Replica } from "@raftarium/state-machine/replica";
 import { expect, test, vi } from "vitest";
 import { disputeText, observeDivergence } from "./reports.ts";
 

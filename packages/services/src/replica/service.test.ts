@@ -1,6 +1,6 @@
 /** Tests that overrides and their outcomes keep their meaning between two replicas. */
 import { fromBinary } from "@bufbuild/protobuf";
-import { CHECKSUMS_MAX, Refusal, type ReplicaPeer } from "@raftarium/node";
+import { CHECKSUMS_MAX, Refusal, type ReplicaPeer } from "@raftarium/state-machine/replica";
 import { ReplicaService } from "@raftarium/protocol/machine";
 import { Status, encodeMessage } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";

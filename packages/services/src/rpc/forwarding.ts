@@ -6,7 +6,8 @@
 import type { Message } from "@bufbuild/protobuf";
 import { Status, encodeRequest, pathOf, type RpcError } from "@raftarium/protocol/rpc";
 import { classifyPeer, endpointsOf, isForeign } from "@raftarium/node";
-import type { ForwardFailure, LogIndex, NodeApi, NodeId, RoutedWrite } from "@raftarium/node";
+import type { ForwardFailure, RoutedWrite } from "./dispatcher.ts";
+import type { LogIndex, NodeApi, NodeId } from "@raftarium/node";
 import {
   adviceOf,
   indeterminateErrorOf,

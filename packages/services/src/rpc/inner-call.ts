@@ -8,7 +8,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { CloseListeners, encodeMessage, toRpcError } from "@raftarium/protocol/rpc";
 import type { Call, Caller, UnaryHandler } from "@raftarium/protocol/rpc";
-import { spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
+import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
 
 /** The parts of the client's call that an inner call inherits. */
 export type OuterCall = Pick<Call, "caller" | "cancelled">;

@@ -1,7 +1,7 @@
 /** Tells observers what a request returned, so that links and recordings have it too. */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { labelOf } from "@raftarium/bytes";
-import type { RequestEnd } from "@raftarium/node";
+import type { RequestEnd } from "./open-request.ts";
 import { KV, type RangeRequest, type RangeResponse } from "@raftarium/protocol/etcd";
 import { StateMachineService } from "@raftarium/protocol/machine";
 

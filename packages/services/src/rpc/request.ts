@@ -13,20 +13,16 @@ import {
 } from "@raftarium/protocol/rpc";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
 import { RESPONSE_BYTES_MAX, type Principal } from "@raftarium/kv";
-import {
-  CooperativeScheduler,
-  LongReadLimiter,
-  OpenRequest,
-  RequestTracker,
-  isSteps,
-} from "@raftarium/node";
+import { CooperativeScheduler, isSteps } from "./cooperative-scheduler.ts";
+import { LongReadLimiter } from "./long-reads.ts";
+import { OpenRequest, RequestTracker } from "./open-request.ts";
 import type {
   IndeterminateReason,
   FailureReason,
-  NodeId,
   RequestEnd,
   RequestMetadata,
-} from "@raftarium/node";
+} from "./open-request.ts";
+import type { NodeId } from "@raftarium/node";
 import type { ClientView, ObservationBody } from "@raftarium/observer";
 import type { Header } from "@raftarium/protocol";
 import { KV } from "@raftarium/protocol/etcd";
@@ -48,8 +44,9 @@ import type { Authenticator } from "../auth/principals.ts";
 import { describeResponse } from "./observed-response.ts";
 import type { ServiceHost } from "./host.ts";
 import { Backpressure } from "./backpressure.ts";
-import type { Cancel, EventLoop } from "../base/event-loop.ts";
-import type { Executor } from "../base/coroutine.ts";
+import type { Cancel } from "@raftarium/client-core";
+import type { EventLoop } from "../base/event-loop.ts";
+import type { Executor } from "@raftarium/client-core";
 
 /** The interval at which open requests are checked for timeouts. */
 const SWEEP_INTERVAL_MS = 100;

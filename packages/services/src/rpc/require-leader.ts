@@ -4,7 +4,7 @@
  * survives an election. Unlike in etcd, a call that waits for a lock or an election ends like a stream.
  */
 import type { DescService } from "@bufbuild/protobuf";
-import { LeaderlessTimer } from "@raftarium/node";
+import { LeaderlessTimer } from "./leaderless-timer.ts";
 import type { NodeApi } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
 import { Status, withPrecheck } from "@raftarium/protocol/rpc";
@@ -12,7 +12,7 @@ import type { Call, ServerStreamCall, ServiceHandlers, RpcError } from "@raftari
 import { failed, failureOf, exclusionErrorOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 import { requiresLeader, type StaleNodeCheck } from "./stale-node.ts";
-import type { Cancel } from "../base/event-loop.ts";
+import type { Cancel } from "@raftarium/client-core";
 
 /** The interval at which the node checks whether it has a leader. */
 const POLL_INTERVAL_MS = 500;

@@ -1,6 +1,6 @@
 /** Tests how long a stopping node waits for the comparison of its acknowledged commands. */
 import { expect, test } from "vitest";
-import { spawn } from "../base/coroutine.ts";
+import { spawn } from "@raftarium/client-core";
 import { handOverLeadership } from "./handover.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** Tests which effects of a fault abandon a script, instead of counting as a wrong response. */
 import { REJECTION_MESSAGES } from "@raftarium/kv";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
-import { spawn, type Coroutine } from "@raftarium/services/client";
+import { spawn, type Coroutine } from "@raftarium/client-core";
 import { expect, test, vi } from "vitest";
 import { Abandoned, ApiClient } from "./api-client.ts";
 

@@ -22,7 +22,7 @@ import {
   TokenService,
 } from "@raftarium/protocol/machine";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
-import { REQUIRE_LEADER, sessionHeadersOf, type Coroutine } from "@raftarium/services/client";
+import { REQUIRE_LEADER, sessionHeadersOf, type Coroutine } from "@raftarium/client-core";
 import { encodeAscii } from "../base/text.ts";
 import { under, watchOf, type ApiClient, type StepOptions } from "./api-client.ts";
 

@@ -10,7 +10,7 @@ import {
   outcomeOfAttempt,
   spawn,
   type Coroutine,
-} from "@raftarium/services/client";
+} from "@raftarium/client-core";
 import { createController } from "../base/controller.ts";
 import { encodeAscii } from "../base/text.ts";
 import { Abandoned, watchOf, type ApiClient } from "./api-client.ts";

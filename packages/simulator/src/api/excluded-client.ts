@@ -4,7 +4,7 @@ import { Cluster, KV, Maintenance, Watch, type WatchResponse } from "@raftarium/
 import type { ResponseHeader } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
-import { spawn, type Coroutine } from "@raftarium/services/client";
+import { spawn, type Coroutine } from "@raftarium/client-core";
 import type { OpenCall } from "../base/calls.ts";
 import { VirtualClient } from "../clients/virtual-client.ts";
 import type { VirtualProcess } from "../environment/process.ts";

@@ -5,7 +5,7 @@
 import { NO_LINK_FAULT, type LinkView } from "@raftarium/faults";
 import { Auth, Cluster, KV } from "@raftarium/protocol/etcd";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
-import { waitFor, type Coroutine } from "@raftarium/services/client";
+import { waitFor, type Coroutine } from "@raftarium/client-core";
 import { encodeAscii } from "../base/text.ts";
 import { onceAt, type Reply } from "../clients/virtual-client.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";

@@ -4,7 +4,7 @@ import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { handOverLeadership } from "@raftarium/services";
-import { spawn, waitFor, type Coroutine } from "@raftarium/services/client";
+import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
 import { Abandoned, type ApiClient, type StepOptions } from "./api-client.ts";
 

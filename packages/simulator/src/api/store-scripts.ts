@@ -16,8 +16,8 @@ import {
 import { ANSWERED_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { toTxnRequest } from "@raftarium/protocol/kv-client";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
-import { sessionHeadersOf, REQUIRE_LEADER, outcomeOfAttempt } from "@raftarium/services/client";
-import type { Coroutine, AttemptError } from "@raftarium/services/client";
+import { sessionHeadersOf, REQUIRE_LEADER, outcomeOfAttempt } from "@raftarium/client-core";
+import type { Coroutine, AttemptError } from "@raftarium/client-core";
 import { encodeAscii } from "../base/text.ts";
 import { ApiClient, under, watchOf } from "./api-client.ts";
 import { KEY_PREFIX } from "../base/workload-keys.ts";

@@ -1,8 +1,8 @@
 /** The script that checks that a lock passes to its waiter whenever a majority is reachable. */
 import { KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import { REQUIRE_LEADER, acquireLock, sleep, spawn } from "@raftarium/services/client";
-import type { AcquiredLock, Coroutine, Outcome } from "@raftarium/services/client";
+import { REQUIRE_LEADER, acquireLock, sleep, spawn } from "@raftarium/client-core";
+import type { AcquiredLock, Coroutine, Outcome } from "@raftarium/client-core";
 import { createController } from "../base/controller.ts";
 import { encodeAscii } from "../base/text.ts";
 import { leaderOf } from "../environment/fleet.ts";

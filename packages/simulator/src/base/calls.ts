@@ -2,7 +2,7 @@
 import type { DescMethod } from "@bufbuild/protobuf";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
 import type { ForwardedCalls, NodeServices, ServiceHost } from "@raftarium/services";
-import type { AttemptError } from "@raftarium/services/client";
+import type { AttemptError } from "@raftarium/client-core";
 
 export interface CallRequest {
   readonly method: DescMethod;

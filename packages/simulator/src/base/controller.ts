@@ -1,5 +1,5 @@
 /** An `AbortController` for pure code. */
-import type { Controller } from "@raftarium/services/client";
+import type { Controller } from "@raftarium/client-core";
 
 export function createController(): Controller {
   const listeners = new Set<() => void>();

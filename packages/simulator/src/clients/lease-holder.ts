@@ -3,7 +3,7 @@ import type { KeyCommand } from "@raftarium/kv";
 import { Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
-import type { AttemptError } from "@raftarium/services/client";
+import type { AttemptError } from "@raftarium/client-core";
 import type { Timeline } from "../base/timeline.ts";
 import type { VirtualClient, CallPlan, Reply } from "./virtual-client.ts";
 import type { Fleet } from "../environment/fleet.ts";

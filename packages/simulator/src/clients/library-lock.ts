@@ -10,7 +10,7 @@ import {
   type Coroutine,
   type Signal,
   type UnaryCaller,
-} from "@raftarium/services/client";
+} from "@raftarium/client-core";
 import { createController } from "../base/controller.ts";
 import { decodeAscii, encodeAscii } from "../base/text.ts";
 import type { LeaseChecker } from "./lease-checker.ts";

@@ -1,10 +1,10 @@
 /** Runs the client library's calls over simulated connections, and checks the outcomes that it reports. */
 import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
 import type { KvResponse } from "@raftarium/kv";
-import type { CallKind } from "@raftarium/services/client";
+import type { CallKind } from "@raftarium/client-core";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
-import { createCaller, spawn, waitFor } from "@raftarium/services/client";
+import { createCaller, spawn, waitFor } from "@raftarium/client-core";
 import type {
   AttemptError,
   CallEndpoint,
@@ -15,7 +15,7 @@ import type {
   Signal,
   Timers,
   UnaryCaller,
-} from "@raftarium/services/client";
+} from "@raftarium/client-core";
 import type { CallRequest, Dial, OpenCall } from "../base/calls.ts";
 import { createController } from "../base/controller.ts";
 import type { Environment } from "../base/environment.ts";

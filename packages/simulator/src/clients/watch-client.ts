@@ -10,7 +10,7 @@ import {
   REQUIRE_LEADER,
   resumeRevision,
   type AttemptError,
-} from "@raftarium/services/client";
+} from "@raftarium/client-core";
 import type { OpenCall } from "../base/calls.ts";
 import type { VirtualClient } from "./virtual-client.ts";
 

@@ -8,7 +8,7 @@ import {
   type ProposeResponse,
   type QueryResponse,
 } from "@raftarium/protocol/machine";
-import { WriteNumbers } from "@raftarium/services/client";
+import { WriteNumbers } from "@raftarium/client-core";
 import type { RunContext } from "../clients/run-context.ts";
 import { VirtualClient, onceAt, type CallPlan } from "../clients/virtual-client.ts";
 import type { VirtualProcess } from "../environment/process.ts";

@@ -1,6 +1,6 @@
 /** Classifies the errors of a user's code where they are caught. */
 import type { Violation } from "@raftarium/checker";
-import { MISSING_METHOD, isProgrammingError } from "@raftarium/node/machine";
+import { MISSING_METHOD, isProgrammingError } from "@raftarium/state-machine";
 import { formatThrownValue, type MachineError } from "./machine.ts";
 
 /** A violation by a user's state machine. */

@@ -2,8 +2,9 @@
  * Gives the simulated nodes a custom state machine. A scenario supplies it, acts as the operator, and
  * checks the outcome.
  */
-import { Replica } from "@raftarium/node";
-import type { ReplicaCoordinator, ReplicaNode, StateMachine } from "@raftarium/node";
+import { Replica } from "@raftarium/state-machine/replica";
+import type { ReplicaCoordinator, ReplicaNode } from "@raftarium/state-machine/replica";
+import type { StateMachine } from "@raftarium/node";
 import { superviseReplica } from "@raftarium/services";
 import type { CustomMachineHost, HostedMachine } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";

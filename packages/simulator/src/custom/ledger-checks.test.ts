@@ -1,6 +1,7 @@
 /** Tests which lost commands the ledger's checks excuse. */
-import { CLUSTER_VERSION, Replica } from "@raftarium/node";
-import { encodeValue } from "@raftarium/node/machine";
+import { CLUSTER_VERSION } from "@raftarium/node";
+import { Replica } from "@raftarium/state-machine/replica";
+import { encodeValue } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { LedgerChecks } from "./ledger-checks.ts";
 import { createLedger } from "./ledger.ts";

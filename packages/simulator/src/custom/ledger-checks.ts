@@ -1,12 +1,7 @@
 /** Checks a ledger's replicas against the guarantees for state machines in docs/internals/safety.md. */
-import {
-  readReplicaEntry,
-  runSteps,
-  type IndexRange,
-  type Steps,
-  type StateMachine,
-} from "@raftarium/node";
-import { decodeOutcome, decodeValue } from "@raftarium/node/machine";
+import { readReplicaEntry, type IndexRange } from "@raftarium/state-machine/replica";
+import { runSteps, type Steps, type StateMachine } from "@raftarium/node";
+import { decodeOutcome, decodeValue } from "@raftarium/state-machine";
 import type { RunContext } from "../clients/run-context.ts";
 import type { ReplicaProcess, ClientChecks } from "./hosted-machine.ts";
 import { ledgerText, readLedger, type LedgerCommand, type Ledger } from "./ledger.ts";

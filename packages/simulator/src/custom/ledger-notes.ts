@@ -4,7 +4,7 @@
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 import { nameOf } from "@raftarium/bytes";
-import { decodeValue, encodeValue, type SeededRandom } from "@raftarium/node/machine";
+import { decodeValue, encodeValue, type SeededRandom } from "@raftarium/state-machine";
 
 interface Containers {
   readonly list: unknown[];

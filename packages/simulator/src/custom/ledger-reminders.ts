@@ -2,7 +2,7 @@
  * The part of the ledger that uses timers. It mirrors them in the state, so it notices a timer that
  * fires twice, early, out of order or after it was canceled. A lost timer stays in the mirror.
  */
-import type { CommandContext, MigrationContext } from "@raftarium/node/machine";
+import type { CommandContext, MigrationContext } from "@raftarium/state-machine";
 
 export interface Reminders {
   readonly pending: Map<string, { readonly id: number; readonly atMs: number }>;

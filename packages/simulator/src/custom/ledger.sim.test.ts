@@ -1,5 +1,5 @@
 /** Tests upgrades, divergence and repairs of a custom state machine in the simulator. */
-import { Replica, type VersionedMachine } from "@raftarium/node";
+import { Replica, type VersionedMachine } from "@raftarium/state-machine/replica";
 import { ReplicaService } from "@raftarium/protocol/machine";
 import { decodeMessage, encodeMessage, pathOf } from "@raftarium/protocol/rpc";
 import { ForwardedCalls } from "@raftarium/services";

@@ -6,8 +6,9 @@ import {
   type CommandContext,
   type DefinedStateMachine,
   type MigrationContext,
-} from "@raftarium/node/machine";
-import type { StateMachine, VersionedMachine } from "@raftarium/node";
+} from "@raftarium/state-machine";
+import type { StateMachine } from "@raftarium/node";
+import type { VersionedMachine } from "@raftarium/state-machine/replica";
 import { createNotes, editNotes, editNotesInvalidly, type Notes } from "./ledger-notes.ts";
 import { editReminders, migrateReminders, remind } from "./ledger-reminders.ts";
 import type { ReminderCommand, Reminders } from "./ledger-reminders.ts";

@@ -1,5 +1,6 @@
 /** Defines what the simulator needs in order to run a user's state machine instead of the store. */
-import type { StateMachine, StateMachineVersions } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import type { StateMachineVersions } from "@raftarium/state-machine/replica";
 import type { Rng } from "../base/rng.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 

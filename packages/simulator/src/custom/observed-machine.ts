@@ -1,8 +1,9 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
 import { concatenateBytes } from "@raftarium/bytes";
 import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
-import { runSteps, type EntryContext, type Steps, type VersionedMachine } from "@raftarium/node";
-import type { TimerQueue } from "@raftarium/node/machine";
+import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
+import { type VersionedMachine } from "@raftarium/state-machine/replica";
+import type { TimerQueue } from "@raftarium/state-machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { classifyError } from "./errors.ts";

@@ -1,6 +1,6 @@
 /** Tries the pending timers of a user's state machine, which may not be due until after a run. */
 import { EntryContext, type ApplyContext } from "@raftarium/node";
-import { encodeTimerCommand, type Timer } from "@raftarium/node/machine";
+import { encodeTimerCommand, type Timer } from "@raftarium/state-machine";
 import type { MachineError } from "./machine.ts";
 import type { ObservedMachine } from "./observed-machine.ts";
 

@@ -7,7 +7,7 @@
 import { concatenateBytes } from "@raftarium/bytes";
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
 import type { Applied, ApplyContext, StateRow } from "@raftarium/node";
-import { encodeTimerCommand } from "@raftarium/node/machine";
+import { encodeTimerCommand } from "@raftarium/state-machine";
 import { capitalized } from "@raftarium/narration";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";

@@ -1,7 +1,8 @@
 /** Runs a user's state machine under a `ReplicaChecker`, with a rolling upgrade if there are two releases. */
 import { concatenateBytes } from "@raftarium/bytes";
-import { runSteps, type StateMachine, type VersionedMachine } from "@raftarium/node";
-import type { TimerQueue } from "@raftarium/node/machine";
+import { runSteps, type StateMachine } from "@raftarium/node";
+import { type VersionedMachine } from "@raftarium/state-machine/replica";
+import type { TimerQueue } from "@raftarium/state-machine";
 import type { CustomMachineHost } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";

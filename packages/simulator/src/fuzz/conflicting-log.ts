@@ -2,7 +2,7 @@
  * A fault that gives a leader a long log that conflicts with its successor's. The leader rejoins once
  * the successor has compacted the first conflicting entry, so a snapshot must replace its log.
  */
-import { sleep, type Coroutine } from "@raftarium/services/client";
+import { sleep, type Coroutine } from "@raftarium/client-core";
 import type { ConflictingLogAction } from "../base/faults.ts";
 import { encodeAscii } from "../base/text.ts";
 import { onceAt, VirtualClient } from "../clients/virtual-client.ts";

@@ -5,7 +5,7 @@
 import { CUT, NO_DISK_FAULT } from "@raftarium/faults";
 import { queueRange } from "@raftarium/kv";
 import { LINK_BYTES_PER_SECOND_MIN } from "@raftarium/node";
-import { acquireLock, spawn, type AcquiredLock } from "@raftarium/services/client";
+import { acquireLock, spawn, type AcquiredLock } from "@raftarium/client-core";
 import { createController } from "../base/controller.ts";
 import { encodeAscii } from "../base/text.ts";
 import { VirtualClient } from "../clients/virtual-client.ts";

@@ -2,7 +2,7 @@
 import { NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import { REQUIRE_LEADER } from "@raftarium/services/client";
+import { REQUIRE_LEADER } from "@raftarium/client-core";
 import { expect, test } from "vitest";
 import { VirtualClient, onceAt } from "../clients/virtual-client.ts";
 import { GET_REQUEST } from "../testing/observed-cluster.ts";

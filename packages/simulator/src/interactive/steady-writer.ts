@@ -3,7 +3,7 @@ import { createSteadyWriter } from "@raftarium/faults";
 import { STEADY_WRITER } from "@raftarium/observer";
 import { KV } from "@raftarium/protocol/etcd";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import { spawn } from "@raftarium/services/client";
+import { spawn } from "@raftarium/client-core";
 import { VirtualClient, type VirtualClientPorts } from "../clients/virtual-client.ts";
 import type { ClusterServices } from "./options.ts";
 

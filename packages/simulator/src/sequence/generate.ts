@@ -1,5 +1,5 @@
 /** Generates a seed's sequence while it executes it, so that commands can depend on the state. */
-import { encodeTimerCommand } from "@raftarium/node/machine";
+import { encodeTimerCommand } from "@raftarium/state-machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import {
   EPOCH_MS,

@@ -3,8 +3,8 @@
  * a library misreads a proxy.
  */
 import type { EntryContext } from "@raftarium/node";
-import { decodeOutcome, findDifference, formatValue } from "@raftarium/node/machine";
-import type { DefinedReplica } from "@raftarium/node/machine";
+import { decodeOutcome, findDifference, formatValue } from "@raftarium/state-machine";
+import type { DefinedReplica } from "@raftarium/state-machine";
 import { createRng } from "../base/rng.ts";
 import type { SimulatedStateMachine } from "../custom/machine.ts";
 import { ObservedMachine } from "../custom/observed-machine.ts";

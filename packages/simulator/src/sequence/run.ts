@@ -3,7 +3,7 @@
  * the checker's reference, and the second is replaced by one that restores its snapshot at intervals.
  */
 import type { EntryContext, StateRow } from "@raftarium/node";
-import { encodeTimerCommand } from "@raftarium/node/machine";
+import { encodeTimerCommand } from "@raftarium/state-machine";
 import { FaultCounts, countsWithPrefix } from "../base/fault-counts.ts";
 import type { MachineViolation } from "../custom/errors.ts";
 import { EPOCH_MS, type SimulatedStateMachine } from "../custom/machine.ts";

@@ -1,6 +1,6 @@
 /** Connects clients to the processes of a fleet. */
 import { Status } from "@raftarium/protocol/rpc";
-import type { AttemptError } from "@raftarium/services/client";
+import type { AttemptError } from "@raftarium/client-core";
 import type { Dial, OpenCall } from "../base/calls.ts";
 import type { Fleet } from "../environment/fleet.ts";
 

@@ -41,7 +41,7 @@ function Autopilot() {
 /** Reads a file of actions, with code that is loaded on first use. */
 async function readActions(file: File): Promise<ActionFile> {
   const { readActionFile } = await import("@raftarium/faults/action-file");
-  const { TEXT_BYTES_MAX, textOfFile } = await import("@raftarium/protocol/file-text");
+  const { TEXT_BYTES_MAX, textOfFile } = await import("@raftarium/bytes/file-text");
   try {
     const start = await file.slice(0, TEXT_BYTES_MAX + 1).arrayBuffer();
     return readActionFile(textOfFile(new Uint8Array(start)));

@@ -1,0 +1,30 @@
+/**
+ * State machines made of ordinary values. `defineStateMachine(spec).create()` returns a byte-level
+ * `StateMachine`, which takes `encodeValue(command)` and returns bytes for `decodeOutcome`. The
+ * answers to its queries are for `decodeValue`.
+ */
+export {
+  defineStateMachine,
+  isStateMachineDefinition,
+  isStateMachineName,
+} from "./machine/define.ts";
+export type { StateMachineDefinition } from "./machine/define.ts";
+export type { DefinedReplica } from "./machine/defined-replica.ts";
+export type { DefinedStateMachine, StateMachineSpec } from "./machine/spec.ts";
+export type { ApplyContext, SeededRandom } from "@raftarium/node";
+export type { CommandContext, MigrationContext, PendingTimer } from "@raftarium/node";
+export { encodeTimerCommand } from "./machine/timers.ts";
+export type { Timer, TimerQueue } from "./replica/versions.ts";
+export { readStateMachineModule, requireStateHash } from "./machine/module.ts";
+export type { StateMachineModule } from "./machine/module.ts";
+export { MISSING_METHOD, isProgrammingError } from "./machine/bugs.ts";
+export { decodeAnswer } from "./machine/answers.ts";
+export { findDifference } from "./machine/difference.ts";
+export { checkInitialState, listInitialFields } from "./machine/initial-state.ts";
+export { createTemporalClock } from "./machine/logged-globals.ts";
+export { wrapSecureRandom } from "./machine/secure-random.ts";
+export { formatValue } from "./machine/display.ts";
+export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./machine/encoding.ts";
+export type { CommandOutcome, CommandRejection } from "./machine/encoding.ts";
+export { withFakeDateAdvice } from "./machine/values.ts";
+export { describeViolation } from "./machine/violation.ts";

@@ -1,0 +1,165 @@
+/**
+ * Makes the clock and `Math.random` follow the log while `apply` or `migrate` runs. The globals are
+ * replaced for each call, so the host program keeps its own, and so does a reference that it has saved.
+ */
+/* oxlint-disable no-restricted-globals, no-restricted-properties -- This file replaces them. */
+import type { ApplyContext, EntryContext } from "@raftarium/node";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import { createRandom } from "@raftarium/node";
+import type { Steps } from "@raftarium/node";
+import { dateAt } from "./values.ts";
+
+export type LoggedContext = ApplyContext & Partial<EntryContext>;
+
+/** Logged commands depend on the numbers of `Math.random`, so no release may change these constants. */
+const FRACTION_STEPS = 2 ** 48;
+/** Separates the seeds of `Math.random` from those of `context.random`. */
+const SEED_OFFSET = 2 ** 52;
+
+/** Returns true unless the entry belongs to an earlier cluster version. */
+export const hasVersion4Rules = ({
+  clusterVersion = LATEST_CLUSTER_VERSION,
+}: LoggedContext): boolean => clusterVersion >= CLUSTER_VERSION.deterministicGlobals;
+
+/** The time and the random numbers of one entry. */
+export class LoggedGlobals {
+  readonly timeMs: number;
+  readonly #seed: number;
+  #random: ReturnType<typeof createRandom> | undefined;
+
+  constructor({ timeMs, index, seed = 0 }: Pick<LoggedContext, "timeMs" | "index" | "seed">) {
+    this.timeMs = timeMs;
+    this.#seed = SEED_OFFSET + seed + index;
+  }
+
+  fraction(): number {
+    this.#random ??= createRandom(this.#seed);
+    return this.#random.integer(0, FRACTION_STEPS - 1) / FRACTION_STEPS;
+  }
+
+  /** Calls `work` with the globals replaced. */
+  run<Value>(work: () => Value): Value {
+    const outer = current;
+    const { Date: hostDate } = globalThis;
+    const { random: hostRandom } = Math;
+    const { constructor: hostConstructor } = DATE_PROTOTYPE;
+    const hostNow = TEMPORAL?.Now;
+    if (hostDate !== LoggedDate)
+      underlyingDate = hostDate.prototype === BuiltInDate.prototype ? hostDate : BuiltInDate;
+    install(this, LoggedDate, loggedRandom, LoggedDate, LOGGED_NOW);
+    try {
+      return work();
+    } finally {
+      install(outer, hostDate, hostRandom, hostConstructor, hostNow);
+    }
+  }
+}
+
+/** Calls `work` with the entry's globals, or with the host's if the entry has earlier rules. */
+export function withLoggedGlobals<Value>(context: LoggedContext, work: () => Value): Value {
+  return hasVersion4Rules(context) ? new LoggedGlobals(context).run(work) : work();
+}
+
+/** Makes the commands of a byte-level state machine run with their entries' globals. */
+export function useLoggedGlobals(machine: StateMachine): StateMachine {
+  const apply = machine.apply.bind(machine);
+  machine.apply = (command, index, context) =>
+    context === undefined
+      ? apply(command, index)
+      : withLoggedGlobals(context, () => apply(command, index, context));
+  const applyInSteps = machine.applyInSteps?.bind(machine);
+  if (applyInSteps === undefined) return machine;
+  machine.applyInSteps = (command, index, context) => {
+    if (context === undefined || !hasVersion4Rules(context))
+      return applyInSteps(command, index, context);
+    const globals = new LoggedGlobals(context);
+    const steps = globals.run(() => applyInSteps(command, index, context));
+    return steps && runEachStep(steps, globals);
+  };
+  return machine;
+}
+
+function* runEachStep<Value>(steps: Steps<Value>, globals: LoggedGlobals): Steps<Value> {
+  try {
+    for (;;) {
+      const step = globals.run(() => steps.next());
+      if (step.done === true) return step.value;
+      yield step.value;
+    }
+  } finally {
+    // An abandoned command must still run its `finally` blocks.
+    steps.return?.(undefined as Value);
+  }
+}
+
+/** Null outside the calls. A replacement that was saved during a call then acts like the original. */
+let current: LoggedGlobals | null = null;
+
+const DATE_PROTOTYPE = Object.getPrototypeOf(dateAt(0)) as { constructor: DateConstructor };
+const BuiltInDate = DATE_PROTOTYPE.constructor;
+/** The host's `Date` if it creates ordinary dates, as the simulator's does. Those of fake timers cannot be stored. */
+let underlyingDate = BuiltInDate;
+const builtInRandom = Math.random;
+
+const loggedNow = (): number => current?.timeMs ?? BuiltInDate.now();
+const loggedRandom = (): number => current?.fraction() ?? builtInRandom();
+const LoggedDate: DateConstructor = new Proxy(BuiltInDate, {
+  construct: (target, args, newTarget): object =>
+    Reflect.construct(
+      underlyingDate,
+      args.length === 0 ? [loggedNow()] : args,
+      newTarget === LoggedDate ? target : newTarget,
+    ) as Date,
+  apply: () => new BuiltInDate(loggedNow()).toString(),
+  get: (target, key): unknown => (key === "now" ? loggedNow : Reflect.get(target, key)),
+});
+
+/** The parts of `Temporal` that are used here. Node.js has it from version 26. */
+interface TemporalApi {
+  Now: { timeZoneId(): string };
+  readonly ZonedDateTime: new (epochNs: bigint, zone: string) => ZonedTime;
+}
+
+interface ZonedTime extends Record<
+  "toInstant" | "toPlainDateTime" | "toPlainDate" | "toPlainTime",
+  () => unknown
+> {
+  withTimeZone(zone: unknown): ZonedTime;
+}
+
+const TEMPORAL = Reflect.get(globalThis, "Temporal") as TemporalApi | undefined;
+
+/** Returns the methods of `Temporal.Now` that read the clock, for another clock. Null without `Temporal`. */
+export function createTemporalClock(nowMs: (method: string) => number): object | null {
+  if (TEMPORAL === undefined) return null;
+  const { Now, ZonedDateTime } = TEMPORAL;
+  const at = (method: string, zone: unknown = Now.timeZoneId()): ZonedTime =>
+    new ZonedDateTime(BigInt(Math.floor(nowMs(method))) * 1_000_000n, "UTC").withTimeZone(zone);
+  return {
+    instant: () => at("instant", "UTC").toInstant(),
+    zonedDateTimeISO: (zone: unknown) => at("zonedDateTimeISO", zone),
+    plainDateTimeISO: (zone: unknown) => at("plainDateTimeISO", zone).toPlainDateTime(),
+    plainDateISO: (zone: unknown) => at("plainDateISO", zone).toPlainDate(),
+    plainTimeISO: (zone: unknown) => at("plainTimeISO", zone).toPlainTime(),
+  };
+}
+
+const LOGGED_NOW =
+  TEMPORAL && (Object.setPrototypeOf(createTemporalClock(loggedNow), TEMPORAL.Now) as object);
+
+/** `Reflect.set` leaves a frozen global as it is, whereas an assignment would reject every command. */
+function install(
+  globals: LoggedGlobals | null,
+  date: DateConstructor,
+  random: () => number,
+  constructor: DateConstructor,
+  now: object | undefined,
+): void {
+  current = globals;
+  Reflect.set(globalThis, "Date", date);
+  Reflect.set(Math, "random", random);
+  // This keeps `value.constructor === Date` true.
+  Reflect.set(DATE_PROTOTYPE, "constructor", constructor);
+  if (TEMPORAL !== undefined) Reflect.set(TEMPORAL, "Now", now);
+}

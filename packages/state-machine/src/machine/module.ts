@@ -1,0 +1,164 @@
+/** Interprets the exports of a module that provides a custom state machine. */
+import type { SeededRandom } from "@raftarium/node";
+import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import { checksumOf } from "../replica/checksums.ts";
+import {
+  isStateMachineDefinition,
+  isStateMachineName,
+  type StateMachineDefinition,
+} from "./define.ts";
+import { createReplica, type DefinedReplica } from "./defined-replica.ts";
+import { formatValue } from "./display.ts";
+import { encodeValue, toUtf8 } from "./encoding.ts";
+import { useLoggedGlobals } from "./logged-globals.ts";
+
+const METHODS = ["apply", "query", "snapshot", "restore", "describe", "rows"] as const;
+
+export interface StateMachineModule {
+  /** The state machine's name, or undefined if the module declares none. */
+  readonly name: string | undefined;
+  /** The result of `defineStateMachine`, or null for a byte-level state machine. */
+  readonly definition: StateMachineDefinition | null;
+  /** A hash of the source text that decides a definition's commands, or 0 for a byte-level state machine. */
+  readonly sourceHash: number;
+  /**
+   * Creates a replica in the initial state.
+   *
+   * @throws Error if the module's function throws, or if its result lacks a method
+   */
+  readonly create: () => StateMachine;
+  /** Returns an encoded random command. Null if the module has no `generateCommand`. */
+  readonly generateCommand: Generate | null;
+  /**
+   * Returns an encoded command that suits a replica's state, or null if the module's function returns
+   * undefined. It is missing if the module has no such function.
+   */
+  readonly generateCommandFromState?: (
+    machine: StateMachine,
+    random: SeededRandom,
+  ) => Uint8Array | null;
+  /** Returns an encoded random query. Null if the module does not export `generateQuery`. */
+  readonly generateQuery: Generate | null;
+  /** The module's `invariant` export, which receives the state, or else the byte-level machine. */
+  readonly invariant: Invariant | null;
+}
+
+type Generate = (random: SeededRandom) => Uint8Array;
+type Invariant = (stateOrMachine: object) => boolean | string | undefined;
+
+/**
+ * Accepts a module whose default export is the result of `defineStateMachine`, or a function that
+ * returns a new `StateMachine`.
+ *
+ * @param file the module's path, for error messages
+ * @throws Error if the module does not have the required shape
+ */
+export function readStateMachineModule(
+  exports: Readonly<Record<string, unknown>>,
+  file: string,
+): StateMachineModule {
+  const machine = readMachine(exports, file);
+  const { definition } = machine;
+  // A node needs none of these, so an export of the same name that is not a function is ignored.
+  const functionOf = (name: string): unknown =>
+    typeof exports[name] === "function" ? exports[name] : undefined;
+  const encode = definition === null ? encodeBytes : encodeValue;
+  const encoding = (generate: unknown): Generate | null =>
+    typeof generate === "function" ? (random) => encode(generate(random)) : null;
+  const fromState: unknown =
+    functionOf("generateCommandFromState") ??
+    Reflect.get(definition ?? {}, "generateCommandFromState");
+  return {
+    ...machine,
+    sourceHash: definition === null ? 0 : checksumOf(sourceTextOf(definition)),
+    ...(typeof fromState === "function" && {
+      generateCommandFromState(replica, random) {
+        // The command may contain parts of the draft, so it is encoded while the draft is valid.
+        const generate = (state: object): Uint8Array | null => {
+          const command: unknown = fromState(state, random);
+          return command === undefined ? null : encode(command);
+        };
+        if (definition !== null) return (replica as DefinedReplica).readState(generate);
+        return generate({
+          query: (query: Uint8Array) => new Uint8Array(replica.query(query)),
+          rows: (rowsMax: number) =>
+            replica.rows(rowsMax).map(({ key, value }) => ({ key, value })),
+        });
+      },
+    }),
+    generateCommand: encoding(functionOf("generateCommand") ?? definition?.generateCommand),
+    generateQuery: encoding(functionOf("generateQuery")),
+    invariant: (functionOf("invariant") ?? null) as Invariant | null,
+  };
+}
+
+/** Includes the earlier versions, because a later `apply` often calls them. */
+function sourceTextOf(definition: StateMachineDefinition): string {
+  const previous: unknown = Reflect.get(definition, "previous");
+  const earlier = isStateMachineDefinition(previous) ? sourceTextOf(previous) : "";
+  return [earlier, definition.initial, definition.apply].join("\n");
+}
+
+/** @throws TypeError if the replicas of the machine could not be compared */
+export function requireStateHash(machine: Pick<StateMachine, "stateHash">): void {
+  if (typeof machine.stateHash === "function") return;
+  throw new TypeError(
+    "expected a byte-level state machine to have stateHash, found none, so its replicas could differ " +
+      "unnoticed; add a method that returns a hash of the whole state, or for a small state its text, " +
+      "as in stateHash: () => JSON.stringify(state). The stored data needs no change",
+  );
+}
+
+function encodeBytes(value: unknown): Uint8Array {
+  if (typeof value === "string") return toUtf8(value);
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  throw new TypeError(
+    `expected the generator to return a Uint8Array or a string, got ${formatValue(value)}`,
+  );
+}
+
+/** The module may import an earlier release of the library, which lacks this release's rules. */
+function createDefined(definition: StateMachineDefinition): StateMachine {
+  const machine = definition.create();
+  const { latestClusterVersion = 0 } = machine as Partial<DefinedReplica>;
+  return latestClusterVersion >= LATEST_CLUSTER_VERSION ? machine : createReplica(definition);
+}
+
+function readMachine(
+  exports: Readonly<Record<string, unknown>>,
+  file: string,
+): Pick<StateMachineModule, "name" | "definition" | "create"> {
+  const { default: exported, stateMachineName: name } = exports;
+  if (isStateMachineDefinition(exported)) {
+    return { name: exported.name, definition: exported, create: () => createDefined(exported) };
+  }
+  if (typeof exported !== "function") {
+    throw new Error(
+      `expected ${file} to export a function by default, got ${typeof exported}; ` +
+        "export the result of defineStateMachine, or a function that returns a StateMachine",
+    );
+  }
+  if (name !== undefined && !isStateMachineName(name)) {
+    throw new Error(
+      `expected stateMachineName in ${file} to be a string of 1 to 64 letters, ` +
+        `digits or _ . / @ -, got ${typeof name === "string" ? JSON.stringify(name) : typeof name}`,
+    );
+  }
+  const create = (): StateMachine => {
+    const machine = (exported as () => Partial<StateMachine> | undefined)();
+    const missing = METHODS.filter((method) => typeof machine?.[method] !== "function");
+    if (Object.prototype.toString.call(machine?.apply) === "[object AsyncFunction]") {
+      throw new TypeError(
+        `expected apply in ${file} to be synchronous, got an async function; do the asynchronous ` +
+          "work first, and put its outcome into the command",
+      );
+    }
+    if (missing.length === 0) return useLoggedGlobals(machine as StateMachine);
+    throw new Error(
+      `expected ${file} to create an object with the methods ${METHODS.join(", ")}; ` +
+        `it lacks ${missing.join(", ")}`,
+    );
+  };
+  return { name, definition: null, create };
+}

@@ -1,0 +1,97 @@
+/** The types of a state machine's specification, and of the replicas that are built from it. */
+import type { CommandContext, MigrationContext, SeededRandom } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import type { StateMachineVersions } from "../replica/versions.ts";
+
+/** The argument of `defineStateMachine`. All functions must be synchronous. */
+export interface StateMachineSpec<
+  State extends object,
+  Command,
+  Result,
+  Query,
+  Answer,
+  Before extends object = never,
+> {
+  /**
+   * Identifies the state machine. A node refuses data directories, backups and peers with another
+   * name. A name has 1 to 64 letters, digits or `_ . / @ -`.
+   */
+  readonly name: string;
+  /**
+   * Defaults to 1. Raise it whenever `initial` or the effect of `apply` changes. The cluster switches
+   * to the new version at one log index, once every member has it.
+   */
+  readonly version?: number;
+  /**
+   * The unchanged definition of the previous version. It applies commands and answers queries until
+   * the cluster switches to this version.
+   */
+  readonly previous?: { readonly initial: () => Before; create(): DefinedStateMachine };
+  /**
+   * Converts the state of `previous` to this version's state. By default, the state stays as it is.
+   * Like `apply`, it must depend only on its arguments. A node passes one context, which a unit test
+   * may omit.
+   */
+  readonly migrate?: (
+    state: NoInfer<Before>,
+    ...context: MigrationContext<NoInfer<Command>>[]
+  ) => NoInfer<State>;
+  /** Returns the state before the first command. */
+  readonly initial: () => State;
+  /**
+   * Changes the state in place, and returns the result for the proposer. It must depend only on its
+   * arguments: no I/O or outer variables, and the time and random numbers only from `context`. If it
+   * throws, its changes are discarded and the proposer gets the error.
+   */
+  readonly apply: (
+    state: State,
+    command: Command,
+    context: CommandContext<NoInfer<Command>>,
+  ) => Result;
+  /** Answers a query. Changes to the state are discarded. By default, the answer is the state. */
+  readonly query?: (state: State, query: Query) => Answer;
+  /** Returns a short text for a command in the web UI's log. */
+  readonly describe?: (command: NoInfer<Command>) => string;
+  /** Returns true if a command shrinks the state. Only such commands are accepted while the disks are full. */
+  readonly freesSpace?: (command: NoInfer<Command>) => boolean;
+  // `NoInfer` wraps the whole function, because TypeScript would otherwise widen the literals that it returns.
+  /** Returns a random command for `raftarium simulate`. */
+  readonly generateCommand?: NoInfer<(random: SeededRandom) => Command>;
+  /**
+   * Returns a random command that suits the state, or undefined to leave the choice to
+   * `generateCommand`. Only the sequences of `raftarium simulate` use it. Changes to the state are
+   * discarded.
+   */
+  readonly generateCommandFromState?:
+    | NoInfer<(state: State, random: SeededRandom) => Command | undefined>
+    | undefined;
+  /**
+   * Is checked after every command by `raftarium simulate`, on a plain copy of the state. It reports a
+   * violation by throwing, or by returning false or a message.
+   */
+  readonly invariant?: (state: State) => boolean | string | undefined | void;
+}
+
+/**
+ * A spec as `defineStateMachine` takes it. Its `migrate` has exactly two parameters, so that it can
+ * forward them with a spread. That of `StateMachineSpec` must stay callable without a context.
+ */
+export interface SpecArgument<
+  State extends object,
+  Command,
+  Result,
+  Query,
+  Answer,
+  Before extends object,
+> extends StateMachineSpec<State, Command, Result, Query, Answer, Before> {
+  // A typed context would fix `Command` as unknown whenever `migrate` precedes `apply`.
+  readonly migrate?: NoInfer<(state: Before, context: MigrationContext) => State>;
+}
+
+/** One replica of a definition. Its commands, queries and results are encoded values. */
+export interface DefinedStateMachine extends StateMachine {
+  /** A new replica is at the latest version. */
+  readonly versions: StateMachineVersions;
+  /** Returns a description of the violation, or null if the invariant holds or there is none. */
+  checkInvariant(): string | null;
+}

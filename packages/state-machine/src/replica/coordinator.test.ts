@@ -1,0 +1,442 @@
+/** Tests the operator's requests and the refusals of a coordinator, with a fake node and fake peers. */
+import { describe, expect, test, vi } from "vitest";
+import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import { ReplicaCoordinator } from "./coordinator.ts";
+import {
+  EMPTY_CHECKPOINT,
+  checkpointEntry,
+  readReplicaEntry,
+  timestampedEntry,
+  versionSwitchEntry,
+} from "./entries.ts";
+import { INTERVAL_MS } from "./polls.ts";
+import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
+import type { CoordinatorPorts, ReplicaNode, ReplicaPeer, Report, StateChunk } from "./ports.ts";
+import { Replica } from "./replica.ts";
+
+const COMMAND = Uint8Array.of(1);
+const LOST = new Error("lost");
+const MACHINE: StateMachine = {
+  apply: () => ({ result: COMMAND, changes: [], checksum: 7 }),
+  query: () => COMMAND,
+  snapshot: () => [COMMAND].values(),
+  restore: () => ({ write() {}, end() {} }),
+  describe: () => "",
+  rows: () => [],
+};
+
+/** Node 1 of three voters. It commits each proposal in the next turn. */
+class Rig {
+  readonly replica: Replica;
+  readonly coordinator: ReplicaCoordinator;
+  readonly status = {
+    id: 1,
+    term: 1,
+    role: "leader",
+    leaderId: 1,
+    appliedIndex: 0,
+    snapshotIndex: 0,
+  };
+  readonly entries: Uint8Array[] = [];
+  readonly replies: unknown[] = [];
+  readonly reply = (result: unknown): void => void this.replies.push(result);
+  readonly log = vi.fn<CoordinatorPorts["log"]>();
+  readonly readState = vi.fn<ReplicaPeer["readState"]>();
+  readonly override = vi.fn<ReplicaPeer["override"]>();
+  /** The fields in which each peer's report differs from that of node 1, or null if it hangs. */
+  reports: Record<number, Partial<Report> | null> = {};
+  atRest = (task: () => void): void => task();
+  hasQuorum = true;
+  nowMs = 1000;
+  readonly #tasks: (() => void)[] = [];
+
+  constructor(clusterVersion = LATEST_CLUSTER_VERSION, machine = MACHINE) {
+    const now = (): number => this.nowMs;
+    this.replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: now });
+    // The leader's no-op entry.
+    this.status.appliedIndex = 1;
+    if (clusterVersion > 0) this.apply(versionSwitchEntry({ clusterVersion, version: 1 }, 9, 0));
+    this.coordinator = new ReplicaCoordinator(this.#node(), this.replica, {
+      stateChunkBytes: 1024,
+      peer: (id) => this.#peer(id),
+      clusterMs: now,
+      monotonicMs: now,
+      wallMs: now,
+      randomSeed: () => 1,
+      defer: (task) => void this.#tasks.push(task),
+      after: () => () => {},
+      keepState: (_index, done) => done(null),
+      log: this.log,
+    });
+  }
+
+  apply(entry: Uint8Array) {
+    this.entries.push(entry);
+    const index = (this.status.appliedIndex += 1);
+    const { result } = this.replica.replicated.apply(entry, index);
+    return { kind: "applied", index, term: 1, result } as const;
+  }
+
+  /** Advances the time, and returns all replies so far. */
+  run(durationMs = 8 * INTERVAL_MS): unknown[] {
+    for (let leftMs = durationMs; leftMs > 0; leftMs -= INTERVAL_MS) {
+      this.nowMs += INTERVAL_MS;
+      this.coordinator.tick();
+      while (this.#tasks.length > 0) this.#tasks.shift()!();
+    }
+    return this.replies;
+  }
+
+  becomeFollower(): this {
+    Object.assign(this.status, { role: "follower", leaderId: 2 });
+    return this;
+  }
+
+  /** Responds to the pending request for a state, and to the one that follows the backup. */
+  sendState(): void {
+    const data = Buffer.concat([...this.replica.replicated.snapshot()]);
+    const chunk = { index: this.status.appliedIndex, data, isLast: true };
+    for (let count = 0; count < 2; count += 1) this.readState.mock.lastCall![1](chunk);
+  }
+
+  #node(): ReplicaNode {
+    const refused = { kind: "refused", reason: "no-leader", leaderId: null } as const;
+    const node: Partial<ReplicaNode> = {
+      basicStatus: () => this.status as never,
+      status: () => this.status as never,
+      configuration: () => ({ voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} }),
+      follow: () => () => {},
+      atRest: (task) => this.atRest(task),
+      requestSnapshot: () => 0,
+      transferLeadership() {},
+      read: (done) =>
+        done(this.hasQuorum ? { kind: "ready", index: this.status.appliedIndex } : refused),
+      propose: (entry, done) =>
+        void this.#tasks.push(() =>
+          done(this.hasQuorum ? this.apply(entry) : { kind: "unknown", leaderId: null }),
+        ),
+    };
+    return node as ReplicaNode;
+  }
+
+  #peer(id: number): ReplicaPeer {
+    const poll: ReplicaPeer["poll"] = (request, reply) => {
+      if (this.reports[id] === null) return;
+      this.coordinator.poll(request, (own) =>
+        this.#tasks.push(() => reply({ ...(own as Report), ...this.reports[id] })),
+      );
+    };
+    return { poll, readState: this.readState, override: this.override };
+  }
+}
+
+/** Matches an error of exactly this class, because only a `Refusal` guarantees that nothing happened. */
+function errorOf(constructor: new () => Error, text: string): unknown {
+  return expect.objectContaining({ constructor, message: expect.stringContaining(text) });
+}
+
+describe("overrides", () => {
+  test.each([
+    ["no response", 2, null],
+    ["ahead of the log", 2, { isAheadOfLog: true }],
+    ["node 2 lacks it", 1, { clusterVersion: 1 }],
+  ])("the leader refuses a source with the reason '%s'", (reason, clusterVersion, report) => {
+    const rig = new Rig(clusterVersion);
+    rig.reports = { 2: report };
+    rig.coordinator.repair(2, rig.reply);
+    expect(rig.run()).toEqual([errorOf(Refusal, reason)]);
+    expect(rig.entries.map((entry) => readReplicaEntry(entry).kind)).not.toContain("source");
+  });
+
+  test("the leader waits for a slow source, and logs the index from which it had diverged", () => {
+    const rig = new Rig();
+    rig.reports = { 2: null };
+    rig.coordinator.override({ kind: "source", sourceId: 2 }, rig.reply);
+    expect(rig.run(INTERVAL_MS)).toEqual([]);
+    rig.reports = { 2: { divergedIndex: 2 } };
+    expect(rig.run()).toEqual([expect.any(Number)]);
+    expect(rig.entries.map(readReplicaEntry)).toContainEqual({
+      kind: "source",
+      sourceId: 2,
+      disputedIndex: 2,
+    });
+  });
+
+  test("an override whose entry may still commit is not reported as refused", () => {
+    const rig = new Rig();
+    rig.run();
+    rig.hasQuorum = false;
+    rig.coordinator.override({ kind: "time-reset" }, rig.reply);
+    expect(rig.run()).toEqual([errorOf(Error, "could not commit")]);
+  });
+
+  test("a former leader refuses both queued and new overrides", () => {
+    const rig = new Rig();
+    rig.coordinator.override({ kind: "time-reset" }, rig.reply);
+    rig.becomeFollower().coordinator.override({ kind: "time-reset" }, rig.reply);
+    const refusal = errorOf(Refusal, "the leader has changed");
+    expect(rig.run()).toEqual([refusal, refusal]);
+  });
+
+  test("a follower forwards an override after a read, and replies once it has applied the entry", () => {
+    const rig = new Rig().becomeFollower();
+    rig.hasQuorum = false;
+    rig.coordinator.resetTime(rig.reply);
+    expect(rig.override).not.toHaveBeenCalled();
+    rig.hasQuorum = true;
+    rig.run();
+    rig.override.mock.lastCall![1](3);
+    expect(rig.run()).toEqual([]);
+    rig.status.appliedIndex = 3;
+    expect(rig.run()).toEqual([3]);
+  });
+
+  test("the leader warns of a logged time in the future, which a reset lowers to the voters' time", () => {
+    const rig = new Rig();
+    rig.apply(timestampedEntry(1e9, COMMAND));
+    rig.run();
+    expect(rig.log.mock.calls).toEqual([["warn", expect.stringContaining("timeMs stands still")]]);
+    rig.coordinator.resetTime(rig.reply);
+    rig.run(INTERVAL_MS);
+    expect(rig.replica.state.timeMs).toBe(rig.nowMs);
+  });
+});
+
+describe("repairs", () => {
+  test("a node does not send its state to a non-member", () => {
+    const rig = new Rig();
+    rig.coordinator.readState(
+      { nodeId: 4, transferId: 1, appliedIndex: 0, sequence: 0 },
+      rig.reply,
+    );
+    expect(rig.replies).toEqual([errorOf(Error, "does not know node 4")]);
+  });
+
+  test.each([
+    ["found a tie", 2, 0],
+    ["expected a log entry after this node's snapshot", 0, 2],
+  ])("a repair is refused with the reason '%s'", (reason, tiedIndex, snapshotIndex) => {
+    const rig = new Rig().becomeFollower();
+    rig.replica.state.tiedIndex = tiedIndex;
+    rig.status.snapshotIndex = snapshotIndex;
+    rig.coordinator.repair(null, rig.reply);
+    expect(rig.run()).toEqual([errorOf(Refusal, reason)]);
+  });
+
+  test("concurrent repairs share one transfer, and succeed only once the state is saved", () => {
+    const rig = new Rig().becomeFollower();
+    rig.coordinator.repair(null, rig.reply);
+    rig.coordinator.repair(null, rig.reply);
+    expect(rig.readState).toHaveBeenCalledOnce();
+    rig.sendState();
+    expect(rig.run()).toEqual([]);
+    rig.status.snapshotIndex = 2;
+    expect(rig.run()).toEqual([2, 2]);
+  });
+
+  test("a repair fails if the node diverges before it has saved the state", () => {
+    const rig = new Rig().becomeFollower();
+    rig.coordinator.repair(null, rig.reply);
+    rig.sendState();
+    rig.replica.verifier.markDiverged(3, 3);
+    expect(rig.run()).toEqual([errorOf(Error, "diverged again")]);
+  });
+
+  test.each([
+    [null, Refusal, "found none (node 2: lost; node 3: lost)"],
+    [2, Error, "node 2 is the source, but this node has not copied it"],
+  ])(
+    "a repair from source %s fails and resumes the replica if no member sends its state",
+    (sourceId, type, text) => {
+      const rig = new Rig();
+      rig.readState.mockImplementation((_request, reply) => reply(LOST));
+      rig.coordinator.repair(sourceId, rig.reply);
+      expect(rig.run()).toEqual([errorOf(type, text)]);
+      expect(rig.replica.isPaused).toBe(false);
+    },
+  );
+
+  test("a node is quarantined once a read shows that its state on disk is ahead of the log", () => {
+    const rig = new Rig(2, { ...MACHINE, storedIndex: () => 50 }).becomeFollower();
+    for (const hasQuorum of [false, true]) {
+      rig.hasQuorum = hasQuorum;
+      rig.run();
+      expect(rig.replica.verifier.isQuarantined).toBe(hasQuorum);
+    }
+  });
+});
+
+describe("proposals", () => {
+  test("a proposal is refused if no majority reports its clock in time", () => {
+    const rig = new Rig();
+    rig.reports = { 2: null, 3: { clockMs: 0 } };
+    rig.coordinator.propose(COMMAND, rig.reply);
+    expect(rig.run(PEER_TIMEOUT_MS - INTERVAL_MS)).toEqual([]);
+    expect(rig.run(INTERVAL_MS)).toMatchObject([{ kind: "refused" }]);
+  });
+
+  test("the log gets only plain commands while a member supports no other entries", () => {
+    const rig = new Rig(0);
+    rig.reports = { 2: { clusterVersion: 0 } };
+    rig.coordinator.propose(COMMAND, rig.reply);
+    expect(rig.run()).toMatchObject([{ kind: "applied" }]);
+    expect(rig.entries).toEqual([COMMAND]);
+    expect(rig.coordinator.switchObstacle).toContain("node 2 lacks it");
+  });
+
+  test("a rejection has an unknown outcome if the majority computed another result", () => {
+    const rig = new Rig();
+    rig.run();
+    rig.replica.isRejection = () => true;
+    rig.reports = { 2: { checksums: [100] }, 3: { checksums: [100] } };
+    rig.coordinator.propose(COMMAND, rig.reply);
+    expect(rig.run()).toMatchObject([{ kind: "unknown" }]);
+  });
+
+  test("without state hashes, tied checksums are kept until the missing voter decides", () => {
+    const rig = new Rig();
+    rig.run();
+    rig.reports = { 2: { checksums: [100] }, 3: null };
+    const { index } = rig.apply(timestampedEntry(1, COMMAND));
+    rig.run();
+    expect(rig.replica.state.tiedIndex).toBe(index);
+    rig.reports[3] = { checksums: [100] };
+    rig.run();
+    expect(rig.replica.verifier.divergedIndex).toBe(index);
+  });
+
+  test.each([
+    ["they are verified", {}],
+    ["they are disputed", { 2: { checksums: [100] }, 3: { checksums: [200] } }],
+    ["it has lost its quorum", { 2: null, 3: null }],
+  ])("a stopping leader waits for its acknowledged commands until %s", (_condition, reports) => {
+    const rig = new Rig();
+    rig.run();
+    expect(rig.coordinator.settle()()).toBe(true);
+    rig.reports = { 2: null, 3: null };
+    rig.coordinator.propose(COMMAND, rig.reply);
+    rig.run(INTERVAL_MS);
+    const isSettled = rig.coordinator.settle();
+    expect(isSettled()).toBe(false);
+    rig.reports = reports;
+    rig.run();
+    expect(isSettled()).toBe(true);
+  });
+});
+
+test("a stopping node that no longer leads waits for its acknowledged commands", () => {
+  const rig = new Rig().becomeFollower();
+  const { index } = rig.apply(timestampedEntry(5, COMMAND));
+  rig.replica.verifier.recordAcknowledgment(index);
+  const isSettled = rig.coordinator.settle();
+  expect(isSettled()).toBe(false);
+  const disputed = { firstIndex: index, lastIndex: index };
+  rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, disputed }, LATEST_CLUSTER_VERSION));
+  expect(isSettled()).toBe(true);
+});
+
+describe("a stopping leader whose diverged state was replaced", () => {
+  /** Returns a leader with an undisputed command of its replaced state. */
+  function repairedLeader() {
+    const rig = new Rig(LATEST_CLUSTER_VERSION, { ...MACHINE, stateHash: () => 1 });
+    const { verifier } = rig.replica;
+    const acknowledge = (): number => {
+      const { index } = rig.apply(timestampedEntry(5, COMMAND));
+      verifier.recordAcknowledgment(index);
+      return index;
+    };
+    const dispute = (firstIndex: number): void => {
+      const disputed = { firstIndex, lastIndex: firstIndex };
+      rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, disputed }, LATEST_CLUSTER_VERSION));
+    };
+    rig.run();
+    const replacedIndex = acknowledge();
+    verifier.markDiverged(replacedIndex, replacedIndex);
+    const restoring = rig.replica.replaceState(replacedIndex);
+    restoring.write(Buffer.concat([...rig.replica.replicated.snapshot()]));
+    restoring.end();
+    expect(verifier).toMatchObject({ divergedIndex: null, isUnverifiable: true });
+    return { rig, replacedIndex, acknowledge, dispute };
+  }
+
+  test("waits for a comparison of the commands that it acknowledged after the repair", () => {
+    const { rig, replacedIndex, acknowledge, dispute } = repairedLeader();
+    const index = acknowledge();
+    const isSettled = rig.coordinator.settle();
+    dispute(replacedIndex);
+    expect(isSettled()).toBe(false);
+    rig.run();
+    expect(rig.replica.verifier.verifiedIndex).toBeGreaterThanOrEqual(index);
+    expect(isSettled()).toBe(true);
+  });
+
+  test("waits for the dispute of the replaced commands, even if a later range is disputed", () => {
+    const { rig, dispute } = repairedLeader();
+    dispute(rig.apply(timestampedEntry(5, COMMAND)).index);
+    const isSettled = rig.coordinator.settle();
+    expect(isSettled()).toBe(false);
+    rig.run();
+    expect([rig.replica.verifier.isUnverifiable, isSettled()]).toEqual([false, true]);
+  });
+});
+
+test("a tie is reported once, and only if it still holds when the node has caught up", () => {
+  const rig = new Rig().becomeFollower();
+  const onTied = vi.fn();
+  rig.replica.listeners.add({ onTied });
+  const applyTie = (tiedIndex: number, hasQuorum: boolean): void => {
+    rig.apply(checkpointEntry({ ...EMPTY_CHECKPOINT, tiedIndex }, LATEST_CLUSTER_VERSION));
+    rig.hasQuorum = hasQuorum;
+    rig.run();
+  };
+  applyTie(2, false);
+  applyTie(0, true);
+  applyTie(4, true);
+  expect(onTied.mock.calls).toEqual([[4, [1, 2, 3]]]);
+});
+
+describe("copies of the state", () => {
+  test("a node sends the state and the index that it has once it is at rest", () => {
+    const rig = new Rig();
+    const stateOf = (): Buffer => Buffer.concat([...rig.replica.replicated.snapshot()]);
+    const tasks: (() => void)[] = [];
+    rig.atRest = (task) => void tasks.push(task);
+    const chunks: StateChunk[] = [];
+    const read = (): void => {
+      const request = { nodeId: 2, transferId: 1, appliedIndex: 1, sequence: chunks.length };
+      rig.coordinator.readState(request, (chunk) => void chunks.push(chunk as StateChunk));
+      rig.apply(timestampedEntry(rig.status.appliedIndex, COMMAND));
+      tasks.shift()!();
+    };
+    read();
+    const [index, state] = [rig.status.appliedIndex, stateOf()];
+    while (!chunks.at(-1)!.isLast) {
+      rig.apply(timestampedEntry(rig.status.appliedIndex, COMMAND));
+      read();
+    }
+    expect(Buffer.concat(chunks.map(({ data }) => data))).toEqual(state);
+    expect(chunks.map((chunk) => chunk.index)).toEqual(chunks.map(() => index));
+  });
+
+  test("a repair neither saves nor replaces a state that has half of a command", () => {
+    const rig = new Rig(LATEST_CLUSTER_VERSION, {
+      ...MACHINE,
+      *applyInSteps(command, index) {
+        yield;
+        return MACHINE.apply(command, index);
+      },
+    }).becomeFollower();
+    const index = rig.status.appliedIndex + 1;
+    const steps = rig.replica.replicated.applyInSteps!(timestampedEntry(5, COMMAND), index)!;
+    steps.next();
+    rig.replica.verifier.markDiverged(index - 1, index - 1);
+    rig.coordinator.repair(null, rig.reply);
+    rig.run();
+    expect(rig.readState).not.toHaveBeenCalled();
+    expect(steps.next().done).toBe(true);
+    rig.run();
+    expect(rig.readState).toHaveBeenCalledOnce();
+    expect(rig.replica.holds(() => {})).toBe(true);
+  });
+});

@@ -1,0 +1,448 @@
+/**
+ * Connects a `Replica` to the other members. On every node it answers their requests and runs
+ * repairs. On the leader it also adds timestamps to proposals, and runs a `ReplicaLeader`.
+ */
+import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
+import type { ProposalOutcome } from "@raftarium/node";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import type { SessionNotice } from "@raftarium/node";
+import { CHANGED_CHECKSUM, UNKNOWN_CHECKSUM } from "./checksums.ts";
+import { CLOCK_TOLERANCE_MS } from "./clock.ts";
+import { timestampedEntry } from "./entries.ts";
+import { ReplicaLeader } from "./leader.ts";
+import { INTERVAL_MS } from "./polls.ts";
+import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
+import type { CoordinatorPorts, Override, Poll, ReplicaNode, ReplicaPeer } from "./ports.ts";
+import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
+import { StateSender, fetchState } from "./repair.ts";
+import type { Replica } from "./replica.ts";
+import { MigrationTrial } from "./switches.ts";
+import { isCovered } from "./verifier.ts";
+
+type Outcome = ProposalOutcome<Uint8Array | SessionNotice>;
+
+/** A refusal after which the client tries again. */
+const TRY_AGAIN: Outcome = { kind: "refused", reason: "transferring", leaderId: null };
+/** A blocked switch is logged only after this long, so that an ordinary restart is not logged. */
+const OBSTACLE_LOG_MS = 2000;
+
+interface Waiter {
+  readonly isReady: () => boolean;
+  readonly deadlineMs: number;
+  readonly done: (isReady: boolean) => void;
+}
+
+export class ReplicaCoordinator implements ReplicaPeer {
+  readonly #node: ReplicaNode;
+  readonly #replica: Replica;
+  readonly #ports: CoordinatorPorts;
+  readonly #trial: MigrationTrial;
+  readonly #sender: StateSender;
+  #leader: ReplicaLeader | null = null;
+  /** The proposals that wait for a switch or for the voters' clocks, in order. */
+  #held: Parameters<ReplicaNode["propose"]>[] = [];
+  #heldSinceMs = 0;
+  #waiters: Waiter[] = [];
+  /** The callers of the repair in progress, or null if there is none. */
+  #repairing: Reply<LogIndex>[] | null = null;
+  #nextRepairMs = 0;
+  #obstacle = { text: "", logAtMs: Infinity };
+  #clockWarning = "";
+  #reportedTiedIndex: LogIndex = 0;
+  #isReading = false;
+  #isAwake = false;
+  #isClosed = false;
+
+  constructor(node: ReplicaNode, replica: Replica, ports: CoordinatorPorts) {
+    this.#node = node;
+    this.#replica = replica;
+    this.#ports = ports;
+    this.#trial = new MigrationTrial(replica, ports);
+    this.#sender = new StateSender(replica, ports);
+    node.follow(() => {
+      const hasNewTimer = this.#leader?.timers.needsStep === true;
+      if (this.#waiters.length > 0 || this.#hasUnreportedTie || hasNewTimer) this.#wake();
+    });
+    replica.listeners.add({
+      // After a snapshot, this node no longer needs the earlier versions of the state machine.
+      onSwitched: () => ports.defer(() => node.requestSnapshot()),
+      onMigrationFailed: (version, error) => this.#trial.fail(version, error),
+      onHashStarted: () => ports.defer(this.#stepHash),
+    });
+    this.#stepHash();
+  }
+
+  /** The reason why the cluster cannot switch to a later version, as the leader last reported it. */
+  get switchObstacle(): string | null {
+    return this.#obstacle.text || null;
+  }
+
+  get isLeading(): boolean {
+    return this.#currentLeader() !== null;
+  }
+
+  /** Takes the place of the node's `propose` for commands and session entries. */
+  readonly propose: ReplicaNode["propose"] = (command, done, onAccepted) => {
+    const { verifier, state } = this.#replica;
+    const leader = this.#currentLeader();
+    if (leader === null) {
+      // The node would batch the proposal, and could be the leader when it appends the batch.
+      const { id, leaderId } = this.#node.basicStatus();
+      return done({
+        kind: "refused",
+        reason: "not-leader",
+        leaderId: leaderId === id ? null : leaderId,
+      });
+    }
+    if (verifier.lacksMajority) return done(TRY_AGAIN);
+    const timeMs = this.#held.length > 0 ? null : leader.timestamp();
+    if (timeMs === null) {
+      if (this.#held.push([command, done, onAccepted]) === 1)
+        this.#heldSinceMs = this.#ports.clusterMs();
+      return this.#wake();
+    }
+    if (state.version === 0) return this.#node.propose(command, done, onAccepted);
+    const finish = (outcome: Outcome): void => this.#confirm(leader, outcome, done);
+    this.#node.propose(timestampedEntry(timeMs, command), finish, onAccepted);
+  };
+
+  /** Must be called periodically while cluster time advances. */
+  tick(): void {
+    const nowMs = this.#ports.clusterMs();
+    this.#trial.tick();
+    this.#sender.expire(nowMs);
+    if (this.#replica.needsRepair && this.#repairing === null && nowMs >= this.#nextRepairMs) {
+      this.#repairSelf(() => (this.#nextRepairMs = this.#ports.clusterMs() + 4 * INTERVAL_MS));
+    }
+    this.#step();
+    if (this.#leader !== null) this.#logProblems(this.#leader, nowMs);
+  }
+
+  poll(poll: Poll, reply: Reply<Report>): void {
+    const index = Math.max(poll.appliedIndex, poll.firstIndex + poll.count - 1);
+    const isReady = (): boolean => this.#appliedIndex >= index || this.#replica.isPaused;
+    this.#when(isReady, reply, () => reply(this.#report(poll)));
+  }
+
+  readState(request: StateRequest, reply: Reply<StateChunk>): void {
+    if (!membersOf(this.#node.configuration()).includes(request.nodeId)) {
+      return reply(new Error(`it does not know node ${request.nodeId} as a member`));
+    }
+    const isReady = (): boolean =>
+      this.#appliedIndex >= request.appliedIndex || this.#replica.isPaused;
+    this.#when(isReady, reply, () =>
+      this.#node.atRest(() => {
+        const index = Math.max(this.#appliedIndex, this.#replica.appliedIndex);
+        reply(this.#sender.read(request, index));
+      }),
+    );
+  }
+
+  override(request: Override, reply: Reply<LogIndex>): void {
+    const leader = this.#currentLeader();
+    if (leader === null) reply(new Refusal("the leader has changed"));
+    else leader.override(request, reply);
+  }
+
+  /**
+   * Gives this node the state of a healthy member, if it has diverged. With a source, the state of that
+   * node becomes the cluster's, and all other members repair themselves.
+   *
+   * @param reply receives the applied index once this node has saved the right state
+   */
+  repair(sourceId: NodeId | null, reply: Reply<LogIndex>): void {
+    if (sourceId === null) {
+      return this.#afterRead(reply, () => {
+        if (this.#replica.verifier.canHash) return this.#repairSelf(reply);
+        // Without hashes, a node may differ unnoticed, even in its latest snapshot. Only a state at a
+        // later index replaces that snapshot.
+        if (this.#node.status().snapshotIndex < this.#appliedIndex)
+          return this.#repairSelf(reply, true);
+        const advice = "propose any command, and then repeat the repair";
+        reply(
+          new Refusal(`expected a log entry after this node's snapshot, found none; ${advice}`),
+        );
+      });
+    }
+    this.#askLeader({ kind: "source", sourceId }, (index) => {
+      if (index instanceof Error) return reply(index);
+      const done = `node ${sourceId} is the source, but this node has not copied it yet`;
+      this.#repairSelf((end) =>
+        reply(end instanceof Error ? new Error(`${done}: ${end.message}`) : end),
+      );
+    });
+  }
+
+  /** Sets `timeMs` to the voters' time, even if that lowers it. */
+  resetTime(reply: Reply<LogIndex>): void {
+    this.#askLeader({ kind: "time-reset" }, reply);
+  }
+
+  /**
+   * Hurries the comparison of the commands that this node has acknowledged, because it is about to
+   * stop. If it no longer leads, the next leader compares them at the usual pace.
+   * Returns a function that says whether there is nothing left to wait for.
+   */
+  settle(): () => boolean {
+    const { verifier, state } = this.#replica;
+    const leader = this.#currentLeader();
+    if (verifier.acknowledged === null) return () => true;
+    const lastIndex = verifier.acknowledgedSinceRestore?.lastIndex ?? 0;
+    if (leader !== null) leader.isHurried = true;
+    this.#wake();
+    return () => {
+      if (this.#currentLeader()?.reachesQuorum === false) return true;
+      if (verifier.isUnverifiable) return false;
+      const firstIndex = verifier.acknowledgedSinceRestore?.firstIndex ?? Infinity;
+      return firstIndex > lastIndex || isCovered({ firstIndex, lastIndex }, state.disputes);
+    };
+  }
+
+  /** Fails everything that waits. The ports must deliver no further callbacks. */
+  close(): void {
+    this.#isClosed = true;
+    this.#sender.expire(Infinity);
+    this.#step();
+    for (const reply of this.#repairing?.splice(0) ?? []) reply(new Error("the node has stopped"));
+  }
+
+  get #appliedIndex(): LogIndex {
+    return this.#node.basicStatus().appliedIndex;
+  }
+
+  #currentLeader(): ReplicaLeader | null {
+    const { role, term } = this.#node.basicStatus();
+    const isLeader = role === "leader" && !this.#isClosed;
+    const previous = this.#leader;
+    if (isLeader && previous?.term === term) return previous;
+    const host = { node: this.#node, replica: this.#replica, ports: this.#ports, wake: this.#wake };
+    this.#leader = isLeader ? new ReplicaLeader({ ...host, report: this.#report }) : null;
+    previous?.close();
+    return this.#leader;
+  }
+
+  readonly #wake = (): void => {
+    if (this.#isAwake) return;
+    this.#isAwake = true;
+    this.#ports.defer(() => {
+      this.#isAwake = false;
+      this.#step();
+    });
+  };
+
+  #step(): void {
+    const nowMs = this.#ports.clusterMs();
+    for (const waiter of this.#waiters.splice(0)) {
+      if (!this.#isClosed && waiter.isReady()) waiter.done(true);
+      else if (this.#isClosed || nowMs >= waiter.deadlineMs) waiter.done(false);
+      else this.#waiters.push(waiter);
+    }
+    if (!this.#isClosed) this.#checkAfterRead();
+    if (this.#replica.takeSnapshotRequest(this.#appliedIndex)) this.#node.requestSnapshot();
+    const leader = this.#currentLeader();
+    leader?.step(this.#held.length > 0);
+    if (this.#held.length === 0) return;
+    if (leader?.timestamp() !== null)
+      for (const each of this.#held.splice(0)) this.propose(...each);
+    else if (nowMs >= this.#heldSinceMs + PEER_TIMEOUT_MS) {
+      for (const [, done] of this.#held.splice(0)) done(TRY_AGAIN);
+    }
+  }
+
+  readonly #stepHash = (): void => {
+    if (this.#replica.verifier.stepHash()) this.#ports.defer(this.#stepHash);
+    else this.#wake();
+  };
+
+  /** Runs `task` once a condition holds, or calls `fail` after the timeout. */
+  #when(
+    isReady: () => boolean,
+    fail: Reply<never>,
+    task: () => void,
+    timeoutMs = PEER_TIMEOUT_MS,
+  ): void {
+    if (isReady()) return task();
+    const done = (isMet: boolean): void =>
+      isMet ? task() : fail(new Error("the node has no leader, or has not caught up with it"));
+    this.#waiters.push({ isReady, deadlineMs: this.#ports.clusterMs() + timeoutMs, done });
+  }
+
+  readonly #report = (poll: Poll): Report => {
+    const { verifier, versions, state } = this.#replica;
+    const { own } = verifier;
+    // A node that ignores divergence must still not outvote the source that the operator has named.
+    const isQuarantined = verifier.isQuarantined || this.#replica.needsRepair;
+    const text = poll.switchObstacle;
+    if (text !== this.#obstacle.text) {
+      this.#obstacle = {
+        text,
+        logAtMs: text === "" ? Infinity : this.#ports.clusterMs() + OBSTACLE_LOG_MS,
+      };
+    }
+    this.#trial.request(poll.trialVersion);
+    let checksums = isQuarantined ? [] : verifier.pending.slice(poll.firstIndex, poll.count);
+    if (state.clusterVersion < CLUSTER_VERSION.stateHashes) {
+      // Raftarium 0.3.0 would take this value for a hash that differs from its own.
+      checksums = checksums.map((each) => (each === CHANGED_CHECKSUM ? UNKNOWN_CHECKSUM : each));
+    }
+    return {
+      clusterVersion: LATEST_CLUSTER_VERSION,
+      latestVersion: versions.latest,
+      ...this.#trial.result,
+      clockMs: this.#ports.wallMs(),
+      isDiverged: isQuarantined,
+      divergedIndex: verifier.divergedIndex ?? 0,
+      checksums,
+      hashIndex: own.index,
+      hash: own.hash,
+      needsHash:
+        verifier.needsHash && !this.#replica.isPaused && this.#appliedIndex >= verifier.storedIndex,
+      acknowledged: verifier.acknowledged,
+      isUnverifiable: verifier.isUnverifiable,
+      isAheadOfLog: this.#appliedIndex < this.#replica.startIndex,
+      sourceHash: this.#replica.sourceHash,
+      moduleHash: this.#replica.moduleHash,
+    };
+  };
+
+  /**
+   * Delays a rejection until a checkpoint confirms it, because other replicas may apply the command.
+   * A success waits too while they may run other code, and therefore reject the command.
+   */
+  #confirm(leader: ReplicaLeader, outcome: Outcome, done: (outcome: Outcome) => void): void {
+    if (outcome.kind !== "applied") return done(outcome);
+    const { verifier, sourceHash } = this.#replica;
+    const unknown = { kind: "unknown", leaderId: null } as const;
+    if (outcome.index <= verifier.storedIndex || verifier.isQuarantined) return done(unknown);
+    if (!(outcome.result instanceof Uint8Array)) return done(outcome);
+    const isRejection = this.#replica.isRejection(outcome.result);
+    if (!isRejection) {
+      verifier.recordAcknowledgment(outcome.index);
+      if (leader.sharesSource || sourceHash === 0 || !verifier.stopsOnDivergence)
+        return done(outcome);
+    }
+    verifier.whenSettled(outcome.index, (agrees) =>
+      done(agrees && (isRejection || verifier.isAccepted(outcome.index)) ? outcome : unknown),
+    );
+    this.#wake();
+  }
+
+  get #hasUnreportedTie(): boolean {
+    return this.#replica.state.tiedIndex !== this.#reportedTiedIndex;
+  }
+
+  /**
+   * Reports a tie, or a state on disk that is ahead of the log. A node that replays or catches up sees
+   * both in passing, so they count only if they outlast a linearizable read.
+   */
+  #checkAfterRead(): void {
+    const { verifier, state, listeners } = this.#replica;
+    if (state.tiedIndex === 0) this.#reportedTiedIndex = 0;
+    const isAhead = this.#appliedIndex < verifier.storedIndex && verifier.divergedIndex === null;
+    if (!(isAhead || this.#hasUnreportedTie) || this.#isReading) return;
+    this.#isReading = true;
+    this.#node.read(({ kind }) => {
+      this.#isReading = false;
+      if (kind !== "ready") return;
+      this.#replica.checkStartIndex(this.#appliedIndex);
+      if (state.tiedIndex === 0 || !this.#hasUnreportedTie) return;
+      this.#reportedTiedIndex = state.tiedIndex;
+      const { voters } = this.#node.configuration();
+      for (const listener of listeners) listener.onTied?.(state.tiedIndex, voters);
+    });
+  }
+
+  /** Runs `task` once this node has a leader, and has applied everything that is committed now. */
+  #afterRead(fail: Reply<never>, task: () => void): void {
+    let progress: "idle" | "reading" | "done" = "idle";
+    const isReady = (): boolean => {
+      if (progress === "idle" && this.#node.basicStatus().leaderId !== null) {
+        progress = "reading";
+        this.#node.read(({ kind }) => {
+          progress = kind === "ready" ? "done" : "idle";
+          if (kind === "ready") this.#replica.checkStartIndex(this.#appliedIndex);
+        });
+      }
+      return progress === "done";
+    };
+    this.#when(isReady, fail, task, 6 * PEER_TIMEOUT_MS);
+  }
+
+  /** Has the leader append an override, and replies once this node has applied it. */
+  #askLeader(request: Override, reply: Reply<LogIndex>): void {
+    this.#afterRead(reply, () => {
+      const { id, leaderId } = this.#node.basicStatus();
+      const leader = leaderId === null || leaderId === id ? this : this.#ports.peer(leaderId);
+      leader.override(request, (index) => {
+        if (index instanceof Error) return reply(index);
+        this.#when(
+          () => this.#appliedIndex >= index,
+          reply,
+          () => reply(index),
+        );
+      });
+    });
+  }
+
+  #repairSelf(reply: Reply<LogIndex>, alwaysCopies = false): void {
+    const [node, replica] = [this.#node, this.#replica];
+    const { verifier, state } = replica;
+    if (this.#repairing !== null) return void this.#repairing.push(reply);
+    if (state.tiedIndex > 0) {
+      const advice = "name the node whose state the cluster should keep as the source";
+      return reply(
+        new Refusal(`expected a majority of the voters to agree, found a tie; ${advice}`),
+      );
+    }
+    const callers = (this.#repairing = [reply]);
+    const finish: Reply<LogIndex> = (result) => {
+      this.#repairing = null;
+      for (const caller of callers.splice(0)) caller(result);
+    };
+    const isSaved = (): boolean => node.status().snapshotIndex >= replica.repairedIndex;
+    const hasDiverged = (): boolean =>
+      verifier.divergedIndex !== null && !verifier.isCheckingRestored;
+    const awaitSnapshot = (): void => {
+      const relapse = new Error("the node has diverged again; correct the cause first");
+      const end = (): void => finish(hasDiverged() ? relapse : this.#appliedIndex);
+      this.#when(() => isSaved() || hasDiverged(), finish, end, Infinity);
+    };
+    const fetch = (): void => {
+      if (!hasDiverged() && !alwaysCopies) return awaitSnapshot();
+      replica.pause();
+      fetchState(node, replica, this.#ports, (index) => {
+        replica.resume();
+        if (index instanceof Error) finish(index);
+        else awaitSnapshot();
+      });
+    };
+    this.#when(() => replica.isAtRest, finish, fetch, Infinity);
+  }
+
+  #logProblems({ clockOffsetMs }: ReplicaLeader, nowMs: number): void {
+    const ports = this.#ports;
+    if (nowMs >= this.#obstacle.logAtMs) {
+      this.#obstacle.logAtMs = Infinity;
+      ports.log("warn", this.#obstacle.text);
+    }
+    if (clockOffsetMs === null) return;
+    const aheadMs = this.#replica.state.timeMs - (ports.wallMs() + clockOffsetMs);
+    const problem =
+      aheadMs > 2 * CLOCK_TOLERANCE_MS ? "frozen" : clockOffsetMs === 0 ? "" : "skewed";
+    if (problem === this.#clockWarning) return;
+    this.#clockWarning = problem;
+    if (problem === "frozen") {
+      ports.log(
+        "warn",
+        `timeMs stands still: expected it to follow the voters' clocks, found it ${aheadMs} ms ahead; ` +
+          "if the clocks are right, call resetTime() or run `raftarium client reset-time`",
+      );
+    } else if (problem === "skewed") {
+      ports.log(
+        "warn",
+        `expected this node's clock to agree with the other voters', found a difference of ` +
+          `${Math.abs(clockOffsetMs)} ms, so timeMs follows theirs; synchronize the clocks`,
+      );
+    }
+  }
+}

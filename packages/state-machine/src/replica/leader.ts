@@ -1,0 +1,296 @@
+/**
+ * The work of a custom state machine's leader during one term. It polls the members, and appends the
+ * entries of entries.ts one at a time, so that each decision is based on all earlier ones.
+ */
+import { knob } from "@raftarium/bytes";
+import { membersOf, votersOf, type LogIndex, type NodeId, type Term } from "@raftarium/raft";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { decideCheckpoint, type Survey } from "./checkpoints.ts";
+import { CLOCK_TOLERANCE_MS, agreedOffsetOf, clockOffsetOf } from "./clock.ts";
+import { checkpointEntry, sourceEntry, timeResetEntry, versionSwitchEntry } from "./entries.ts";
+import { INTERVAL_MS, Polls } from "./polls.ts";
+import { Refusal, isQuorum } from "./ports.ts";
+import type { CoordinatorPorts, Override, Poll, ReplicaNode, Reply, Report } from "./ports.ts";
+import type { Replica } from "./replica.ts";
+import { planFirstSwitch, planSwitch } from "./switches.ts";
+import { TimerProposer } from "./timer-proposer.ts";
+
+/** The number of entries that one poll and one checkpoint can cover. */
+export const CHECKSUMS_MAX = knob("replica.checksumsMax", 16_384, [8, 16]);
+/** Hashes are this many times their own cost apart, so that they take 2.5 % of the time. */
+const HASH_SPACING = 40;
+
+/** The leader's own node. */
+export interface LeaderHost {
+  readonly node: ReplicaNode;
+  readonly replica: Replica;
+  readonly ports: CoordinatorPorts;
+  report(poll: Poll): Report;
+  /** Calls `step` soon, if this is still the leader. */
+  readonly wake: () => void;
+}
+
+export class ReplicaLeader {
+  readonly term: Term;
+  /** True if the next checkpoint is due at once and at any cost, because the node is stopping. */
+  isHurried = false;
+  /** True while a majority of the voters reports this node's source text, and no voter reports another. */
+  sharesSource = false;
+  readonly timers: TimerProposer;
+  readonly #id: NodeId;
+  readonly #host: LeaderHost;
+  #polls: Polls;
+  /** The current poll. A change replaces the object, which makes the members' responses outdated. */
+  #poll: Poll = { appliedIndex: 0, firstIndex: 0, count: 0, trialVersion: 0, switchObstacle: "" };
+  /** True while a read or an entry of this class is in flight. */
+  #isBusy = false;
+  /** The cluster times of the last events of their kind. */
+  readonly #lastMs = {
+    failure: -Infinity,
+    checksums: -Infinity,
+    hash: -Infinity,
+    handover: -Infinity,
+  };
+  /** The wall clock minus the monotonic clock. It changes when the wall clock jumps. */
+  #epochMs: number;
+  /** The correction of this node's clock, or null until a majority has reported its clocks. */
+  #offsetMs: number | null = null;
+  readonly #overrides: { readonly request: Override; readonly reply: Reply<LogIndex> }[] = [];
+
+  constructor(host: LeaderHost) {
+    this.#host = host;
+    this.timers = new TimerProposer(host);
+    ({ id: this.#id, term: this.term } = host.node.basicStatus());
+    this.#polls = new Polls(host.ports, host.wake);
+    this.#epochMs = host.ports.wallMs() - host.ports.monotonicMs();
+  }
+
+  get clockOffsetMs(): number | null {
+    return this.#offsetMs;
+  }
+
+  get reachesQuorum(): boolean {
+    const configuration = this.#host.node.configuration();
+    return isQuorum(
+      configuration,
+      votersOf(configuration).filter((id) => !this.#polls.isSilent(id)),
+    );
+  }
+
+  /** Returns the timestamp for a proposal, or null if the proposal has to wait. */
+  timestamp(): number | null {
+    const { ports, replica } = this.#host;
+    const { clusterVersion } = replica.state;
+    if (this.timers.holdsProposals) return null;
+    // Commands get the latest rules from the start, unless a member is known to prevent that.
+    if (clusterVersion < LATEST_CLUSTER_VERSION && this.#poll.switchObstacle === "") return null;
+    return clusterVersion < CLUSTER_VERSION.stateHashes ? ports.wallMs() : this.#agreedTime();
+  }
+
+  override(request: Override, reply: Reply<LogIndex>): void {
+    this.#overrides.push({ request, reply });
+    this.#host.wake();
+  }
+
+  close(): void {
+    this.timers.close();
+    for (const { reply } of this.#overrides.splice(0)) reply(new Refusal("the leader has changed"));
+  }
+
+  /** @param hasProposals true if proposals are waiting */
+  step(hasProposals: boolean): void {
+    const { node, replica } = this.#host;
+    this.#updateClock();
+    this.#compareSources();
+    if (!this.#isBusy && this.#isDue("failure")) {
+      if (this.#poll.appliedIndex === 0) this.#catchUp();
+      // An empty cluster waits for its first proposal, so that its directories accept any state machine.
+      else if (!replica.isEmpty || hasProposals || this.#overrides.length > 0) this.#decide();
+    }
+    this.#proposeTimers();
+    if (replica.verifier.isQuarantined && (!this.#isBusy || replica.isPaused)) this.#handOver();
+    // Reports must be fresh when the first proposal arrives, because members may still be starting.
+    if (replica.isEmpty && !hasProposals && this.#overrides.length === 0) return;
+    for (const id of membersOf(node.configuration())) {
+      if (id !== this.#id) this.#polls.send(id, this.#poll);
+    }
+  }
+
+  /** Only a node that has applied the entries of earlier leaders, and has the cluster's state, knows the timers. */
+  #proposeTimers(): void {
+    const { replica } = this.#host;
+    if (this.#poll.appliedIndex === 0 || replica.verifier.lacksMajority || replica.needsRepair)
+      return;
+    const timeMs = this.#agreedTime();
+    if (timeMs !== null) this.timers.step(timeMs);
+  }
+
+  /** After this read, the node has applied all entries of earlier leaders. */
+  #catchUp(): void {
+    const { node } = this.#host;
+    this.#isBusy = true;
+    node.read(({ kind }) =>
+      this.#finish(kind === "ready" ? node.basicStatus().appliedIndex : null),
+    );
+  }
+
+  #append(entry: Uint8Array, reply?: Reply<LogIndex>): void {
+    this.#isBusy = true;
+    this.#host.node.propose(entry, (outcome) => {
+      const index = outcome.kind === "applied" ? outcome.index : null;
+      this.#finish(index);
+      reply?.(index ?? new Error("the leader could not commit the entry"));
+    });
+  }
+
+  #finish(appliedIndex: LogIndex | null): void {
+    this.#isBusy = false;
+    if (appliedIndex === null) this.#lastMs.failure = this.#host.ports.clusterMs();
+    else this.#poll = { ...this.#poll, appliedIndex, firstIndex: 0, count: 0 };
+    this.#host.wake();
+  }
+
+  #isDue(event: "failure" | "checksums" | "hash" | "handover", intervalMs = INTERVAL_MS): boolean {
+    return this.#host.ports.clusterMs() >= this.#lastMs[event] + intervalMs;
+  }
+
+  #decide(): void {
+    const { replica, ports } = this.#host;
+    const { verifier, state } = replica;
+    const { firstIndex, count } = verifier.pending;
+    const isUrgent = this.isHurried || (verifier.hasOutcomeWaiters && state.tiedIndex === 0);
+    const isFull = count >= CHECKSUMS_MAX.value && state.tiedIndex === 0;
+    if (this.#poll.count === 0 && count > 0 && (isUrgent || isFull || this.#isDue("checksums"))) {
+      this.#poll = { ...this.#poll, firstIndex, count: Math.min(count, CHECKSUMS_MAX.value) };
+      this.#lastMs.checksums = ports.clusterMs();
+    }
+    const survey = this.#survey();
+    this.#switch(survey);
+    if (!this.#isBusy) this.#override(survey);
+    if (this.#isBusy || state.version === 0) return;
+
+    const spacingMs = Math.max(INTERVAL_MS / 2, HASH_SPACING * verifier.hashCostMs);
+    // While commands arrive, only their checkpoints start hashes, which halves the number of entries.
+    const hasOccasion = survey.poll.count > 0 || count === 0;
+    const isHashDue = hasOccasion && (this.isHurried || this.#isDue("hash", spacingMs));
+    const checkpoint = decideCheckpoint(replica, survey, isHashDue);
+    if (checkpoint === null) return;
+    if (checkpoint.startsHash) this.#lastMs.hash = ports.clusterMs();
+    this.#append(checkpointEntry(checkpoint, state.clusterVersion));
+  }
+
+  #survey(): Survey {
+    const configuration = this.#host.node.configuration();
+    const poll = this.#poll;
+    const reports = new Map([[this.#id, this.#host.report(poll)]]);
+    const latest = new Map(reports);
+    const awaited: NodeId[] = [];
+    for (const id of membersOf(configuration)) {
+      if (id === this.#id) continue;
+      const result = this.#polls.resultOf(id);
+      if (result?.poll === poll) reports.set(id, result.report);
+      if (this.#polls.isSilent(id)) continue;
+      if (result !== null) latest.set(id, result.report);
+      if (result?.poll !== poll) awaited.push(id);
+    }
+    return { configuration, poll, reports, latest, awaited };
+  }
+
+  #switch(survey: Survey): void {
+    const { replica, ports, wake } = this.#host;
+    const plan = replica.isEmpty ? planFirstSwitch(survey) : planSwitch(replica, survey);
+    const { target, trialVersion, obstacle: switchObstacle } = plan;
+    if (trialVersion !== this.#poll.trialVersion || switchObstacle !== this.#poll.switchObstacle) {
+      this.#poll = { ...this.#poll, trialVersion, switchObstacle };
+      wake();
+    }
+    if (target === null) return;
+    // Only a migration needs the time.
+    const timeMs = trialVersion === 0 ? 0 : this.#agreedTime();
+    if (timeMs !== null) this.#append(versionSwitchEntry(target, ports.randomSeed(), timeMs));
+  }
+
+  #override({ reports, awaited }: Survey): void {
+    const timeMs = this.#overrides.length === 0 ? null : this.timestamp();
+    if (timeMs === null) return;
+    const { request, reply } = this.#overrides[0]!;
+    if (request.kind === "source" && awaited.includes(request.sourceId)) return;
+    this.#overrides.shift();
+    if (this.#host.replica.state.clusterVersion < CLUSTER_VERSION.stateHashes) {
+      return reply(new Refusal(this.#poll.switchObstacle));
+    }
+    if (request.kind === "time-reset") return this.#append(timeResetEntry(timeMs), reply);
+    const { sourceId } = request;
+    const source = reports.get(sourceId);
+    if (source?.isAheadOfLog === false)
+      return this.#append(sourceEntry(sourceId, source.divergedIndex), reply);
+    const found = source === undefined ? "no response" : "a state on disk that is ahead of the log";
+    reply(
+      new Refusal(
+        `expected node ${sourceId} to be a running member with this cluster's data, got ${found}; name another source`,
+      ),
+    );
+  }
+
+  /** Transfers leadership from this node, which has diverged, to a voter that has not. */
+  #handOver(): void {
+    if (!this.#isDue("handover")) return;
+    const { node, ports } = this.#host;
+    const { configuration, reports } = this.#survey();
+    const successor = configuration.voters.find((id) => reports.get(id)?.isDiverged === false);
+    if (successor === undefined) return;
+    this.#lastMs.handover = ports.clusterMs();
+    node.transferLeadership(successor);
+  }
+
+  /** Returns the voters' time, or null if they have not confirmed this node's clock since it jumped. */
+  #agreedTime(): number | null {
+    const { ports, wake } = this.#host;
+    const wallMs = ports.wallMs();
+    const epochMs = wallMs - ports.monotonicMs();
+    if (Math.abs(epochMs - this.#epochMs) > CLOCK_TOLERANCE_MS) {
+      [this.#epochMs, this.#offsetMs] = [epochMs, null];
+      this.#polls = new Polls(ports, wake);
+      wake();
+    }
+    return this.#offsetMs === null ? null : wallMs + this.#offsetMs;
+  }
+
+  #compareSources(): void {
+    const { node, replica } = this.#host;
+    const configuration = node.configuration();
+    const reporting = votersOf(configuration).filter((id) => this.#polls.resultOf(id) !== null);
+    this.sharesSource =
+      isQuorum(configuration, [this.#id, ...reporting]) &&
+      reporting.every((id) => hasSameSource(this.#polls.resultOf(id)!.report, replica));
+  }
+
+  #updateClock(): void {
+    const { node, ports, replica } = this.#host;
+    this.#agreedTime();
+    const configuration = node.configuration();
+    const offsets = new Map([[this.#id, 0]]);
+    let isComplete = true;
+    let roundTripMs = 0;
+    for (const id of votersOf(configuration).filter((voter) => voter !== this.#id)) {
+      const result = this.#polls.resultOf(id);
+      if (result === null) isComplete &&= this.#polls.isSilent(id);
+      else if (result.report.clockMs > 0) {
+        offsets.set(id, clockOffsetOf(result, this.#epochMs));
+        roundTripMs = Math.max(roundTripMs, result.receivedMs - result.sentMs);
+      }
+    }
+    const agreeing = [...offsets.keys()].filter((id) => offsets.get(id) === 0);
+    if (isQuorum(configuration, agreeing)) this.#offsetMs = 0;
+    else if (isComplete && isQuorum(configuration, [...offsets.keys()])) {
+      const loggedOffsetMs = replica.state.timeMs - ports.wallMs();
+      this.#offsetMs = agreedOffsetOf([...offsets.values()], loggedOffsetMs, roundTripMs);
+    }
+  }
+}
+
+/** A node that was given its definition knows no module, and can share a cluster with nodes that do. */
+function hasSameSource({ sourceHash, moduleHash }: Report, own: Replica): boolean {
+  const isComparable = moduleHash !== 0 && own.moduleHash !== 0;
+  return sourceHash === own.sourceHash && (!isComparable || moduleHash === own.moduleHash);
+}

@@ -1,0 +1,410 @@
+/**
+ * Compares one replica with the checkpoints in the log, which record what a majority of the voters
+ * has computed: the hash of the state at one index, and the outcome of each entry.
+ * docs/internals/safety.md lists the guarantees.
+ */
+import type { Entry, LogIndex } from "@raftarium/raft";
+import { CLUSTER_VERSION } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import type { Steps } from "@raftarium/node";
+import { PendingChecksums, REJECTED_CHECKSUM, checksumOf } from "./checksums.ts";
+import { isCheckpoint, readReplicaEntry, type Checkpoint, type IndexRange } from "./entries.ts";
+import { DISPUTES_MAX, type ReplicaState } from "./snapshot-header.ts";
+
+export interface VerifierListener {
+  onDiverged?(index: LogIndex): void;
+  /** The node had diverged, and has the cluster's state again. */
+  onRepaired?(): void;
+  onDisputed?(range: IndexRange): void;
+  /** A hash needs further calls of `stepHash`. */
+  onHashStarted?(): void;
+}
+
+interface Waiter {
+  /** The indexes through which the outcomes and the state must have been compared. */
+  readonly index: LogIndex;
+  readonly stateIndex: LogIndex;
+  readonly done: (agrees: boolean) => void;
+}
+
+export class Verifier {
+  /** The first index at which this node may differ from the majority, or null unless it differs. */
+  divergedIndex: LogIndex | null = null;
+  /** If false, a node that has diverged continues as if it had not. */
+  stopsOnDivergence = true;
+  stopsOnTie = false;
+  /** The last index at which this process had the state that a majority confirmed, or 0. */
+  verifiedIndex: LogIndex = 0;
+  /** The index that a state on disk or from a repair already reflects, or 0. */
+  storedIndex: LogIndex = 0;
+  pending = new PendingChecksums();
+  /** This node's latest hash. Its value is 0 while it is being computed. */
+  own = { index: 0, hash: 0 };
+  /** The time that the latest hash has taken. */
+  hashCostMs = 0;
+  /** Commands that this node acknowledged with a diverged state that has been replaced since. */
+  #replaced: IndexRange | null = null;
+
+  readonly #machine: Pick<StateMachine, "stateHash">;
+  readonly #state: ReplicaState;
+  readonly #listeners: Iterable<VerifierListener>;
+  readonly #monotonicMs: () => number;
+  #hashSteps: Iterator<unknown, number> | null = null;
+  /** The hash that a restored snapshot records, while the restored state is being hashed. Otherwise 0. */
+  #restoredHash = 0;
+  /** The index of the last change of the state. Only a hash from this index on covers the state. */
+  #changeIndex: LogIndex = 0;
+  /** The first changes after `verifiedIndex` and after `own.index`, or 0. */
+  #unverifiedIndex: LogIndex = 0;
+  #unhashedIndex: LogIndex = 0;
+  /** The last index at which this node's hash was compared, whatever the result. */
+  #comparedIndex: LogIndex = 0;
+  /** The index of the last entry that showed a divergence. Only a later hash can end it. */
+  #detectedIndex: LogIndex = 0;
+  /** The last entry whose outcome on this node is not the majority's for certain. */
+  #unconfirmedIndex: LogIndex = 0;
+  /** The last entry that succeeded on this node, but that no majority is known to have accepted. */
+  #unacceptedIndex: LogIndex = 0;
+  readonly #acknowledged = { firstIndex: 0, lastIndex: 0 };
+  #waiters: Waiter[] = [];
+  /** The contents of the checkpoints that are in the log, and may not be applied yet. */
+  readonly #ahead = { rejected: new Set<LogIndex>(), nextIndex: 0, hashIndex: 0 };
+
+  constructor(
+    machine: Pick<StateMachine, "stateHash">,
+    state: ReplicaState,
+    listeners: Iterable<VerifierListener>,
+    monotonicMs: () => number,
+  ) {
+    this.#machine = machine;
+    this.#state = state;
+    this.#listeners = listeners;
+    this.#monotonicMs = monotonicMs;
+  }
+
+  /** True if this node must serve neither queries nor proposals. */
+  get isQuarantined(): boolean {
+    return this.divergedIndex !== null && this.stopsOnDivergence;
+  }
+
+  /** True if this node must serve neither proposals nor linearizable queries until a tie ends. */
+  get isStoppedByTie(): boolean {
+    return this.#state.tiedIndex > 0 && this.stopsOnTie;
+  }
+
+  /** True if this node refuses requests, because it knows that no majority shares its state. */
+  get lacksMajority(): boolean {
+    return this.isQuarantined || this.isStoppedByTie;
+  }
+
+  get canHash(): boolean {
+    const isSupported = this.#state.clusterVersion >= CLUSTER_VERSION.stateHashes;
+    return isSupported && typeof this.#machine.stateHash === "function";
+  }
+
+  get needsHash(): boolean {
+    return this.canHash && this.own.index < this.#changeIndex;
+  }
+
+  /** The first change that no hash has confirmed, or 0. */
+  get unverifiedIndex(): LogIndex {
+    return this.#unverifiedIndex;
+  }
+
+  /** The commands that this node has acknowledged as the leader, and that are not verified yet. */
+  get acknowledged(): IndexRange | null {
+    return this.isUnverifiable ? this.#replaced : this.acknowledgedSinceRestore;
+  }
+
+  /** The unverified commands of the current state. `acknowledged` omits them while `isUnverifiable`. */
+  get acknowledgedSinceRestore(): IndexRange | null {
+    return this.#acknowledged.firstIndex === 0 ? null : { ...this.#acknowledged };
+  }
+
+  /** True until the log disputes the commands whose state was replaced. `acknowledged` names them. */
+  get isUnverifiable(): boolean {
+    return this.#replaced !== null && !isCovered(this.#replaced, this.#state.disputes);
+  }
+
+  /** True if a rejection or a snapshot waits for the outcomes of entries. */
+  get hasOutcomeWaiters(): boolean {
+    return this.#waiters.some(({ index }) => index >= this.pending.firstIndex);
+  }
+
+  /** Reads the checkpoints among entries that were recovered or appended. */
+  readAhead(entries: readonly Entry[]): void {
+    const ahead = this.#ahead;
+    for (const { kind, data } of entries) {
+      if (kind !== "command" || !isCheckpoint(data)) continue;
+      const { firstIndex, checksums, hashIndex } = readReplicaEntry(data) as Checkpoint;
+      const endIndex = firstIndex + checksums.length;
+      // If two leaders' checkpoints overlap, the first one counts.
+      const startIndex = Math.max(firstIndex, ahead.nextIndex, this.#state.commandIndex + 1);
+      for (let index = startIndex; index < endIndex; index += 1) {
+        if (checksums[index - firstIndex] === REJECTED_CHECKSUM) ahead.rejected.add(index);
+      }
+      ahead.nextIndex = Math.max(ahead.nextIndex, endIndex);
+      ahead.hashIndex = Math.max(ahead.hashIndex, hashIndex);
+    }
+  }
+
+  /** Returns true if the log records that the cluster rejected an entry that is not applied yet. */
+  wasRejected(index: LogIndex): boolean {
+    const { rejected } = this.#ahead;
+    return rejected.size > 0 && rejected.has(index);
+  }
+
+  /** Returns true if `range` overlaps this node's unverified commands, even those of a replaced state. */
+  hasAcknowledged(range: IndexRange): boolean {
+    return [this.#replaced, this.acknowledgedSinceRestore].some(
+      (own) => own !== null && overlaps(own, range),
+    );
+  }
+
+  recordChange(index: LogIndex): void {
+    this.#changeIndex = Math.max(this.#changeIndex, index);
+    this.#unverifiedIndex ||= index;
+    this.#unhashedIndex ||= index;
+  }
+
+  recordAcknowledgment(index: LogIndex): void {
+    let firstIndex = index;
+    if (index !== this.#state.commandIndex) {
+      // The response to a duplicate is the cached result of any earlier command.
+      this.recordChange(index);
+      firstIndex = Math.min(index, this.canHash ? this.#unverifiedIndex : this.pending.firstIndex);
+    }
+    this.#acknowledged.firstIndex = Math.min(this.#acknowledged.firstIndex || index, firstIndex);
+    this.#acknowledged.lastIndex = index;
+  }
+
+  /**
+   * Records that no hash can confirm the unverified commands any more, because the state was replaced.
+   * They are disputed only if that state had diverged, because any deposed leader may need a snapshot.
+   */
+  abandonAcknowledged(): void {
+    if (!this.canHash || this.#acknowledged.firstIndex === 0) return;
+    if (this.divergedIndex !== null)
+      this.#replaced = spanOf([this.acknowledged!, this.#acknowledged]);
+    Object.assign(this.#acknowledged, { firstIndex: 0, lastIndex: 0 });
+  }
+
+  recordDispute(range: IndexRange): void {
+    const { disputes } = this.#state;
+    const joined = spanOf([range, ...disputes.filter((other) => overlaps(other, range))]);
+    const all = [...disputes.filter((other) => !overlaps(other, range)), joined];
+    all.sort((left, right) => left.firstIndex - right.firstIndex);
+    if (all.length > DISPUTES_MAX) all.splice(0, 2, spanOf(all.slice(0, 2)));
+    this.#state.disputes = all;
+    for (const listener of this.#listeners) listener.onDisputed?.(joined);
+  }
+
+  /** Begins the comparison of the state at `index`, which is the entry that is being applied. */
+  startComparison(index: LogIndex): void {
+    this.#state.hashIndex = index;
+    this.#startHash(index);
+  }
+
+  /**
+   * Checks that `restore` has rebuilt the state that the snapshot's writer had.
+   *
+   * @param isReplaced true if the state comes from another member. A divergence ends once it is checked.
+   */
+  checkRestored(index: LogIndex, storedHash: number, isReplaced: boolean): void {
+    if (storedHash !== 0 && this.canHash) this.#startHash(index, storedHash);
+    else if (isReplaced) this.markRepaired();
+  }
+
+  *finishHash(): Steps<void> {
+    while (this.stepHash()) yield;
+  }
+
+  get isCheckingRestored(): boolean {
+    return this.#restoredHash !== 0;
+  }
+
+  /** Continues the hash in progress. Returns true if it needs more steps. */
+  stepHash(): boolean {
+    if (this.#hashSteps === null) return false;
+    const startMs = this.#monotonicMs();
+    const step = this.#hashSteps.next();
+    this.hashCostMs += this.#monotonicMs() - startMs;
+    if (step.done !== true) return true;
+    this.#hashSteps = null;
+    const { index } = this.own;
+    this.own = { index, hash: step.value };
+    if (this.isCheckingRestored) {
+      const isIntact = step.value === this.#restoredHash;
+      // This confirms nothing, so the node still asks for a comparison with the other members.
+      this.abortHash();
+      // If the snapshot itself is wrong, the entry that showed it follows in the log.
+      if (!isIntact) this.markDiverged(index, index);
+      else if (this.#detectedIndex <= index) this.markRepaired();
+    }
+    return false;
+  }
+
+  abortHash(): void {
+    this.#hashSteps?.return?.();
+    this.#hashSteps = null;
+    this.#restoredHash = 0;
+    this.own = { index: 0, hash: 0 };
+  }
+
+  *applyCheckpoint(checkpoint: Checkpoint, index: LogIndex): Steps<void> {
+    const state = this.#state;
+    const { hashIndex, tiedIndex, disputed } = checkpoint;
+    const confirmsHash = hashIndex > 0 && hashIndex === state.hashIndex;
+    if (confirmsHash) {
+      // A node that has restored a later snapshot of the same state can still compare it.
+      if (this.own.index !== hashIndex && state.commandIndex < hashIndex)
+        this.#startHash(hashIndex);
+      yield* this.finishHash();
+      state.hashIndex = 0;
+    }
+    this.#compareOutcomes(checkpoint, index);
+    if (confirmsHash && this.own.index === hashIndex) this.#compareHash(checkpoint.hash, index);
+    state.tiedIndex = tiedIndex;
+    if (disputed !== null) this.recordDispute(disputed);
+    if (checkpoint.startsHash) this.startComparison(index);
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const waiter of waiters) this.#wait(waiter);
+  }
+
+  /** Returns true if a checkpoint has confirmed this node's outcome of an applied entry. */
+  isConfirmed(index: LogIndex): boolean {
+    const agrees = index > this.#unconfirmedIndex && index < (this.divergedIndex ?? Infinity);
+    return this.#state.version > 0 && index < this.pending.firstIndex && agrees;
+  }
+
+  /** Returns true if a majority has accepted a settled entry that succeeded on this node. */
+  isAccepted(index: LogIndex): boolean {
+    return index > this.#unacceptedIndex;
+  }
+
+  /** Calls `done` once checkpoints cover the outcomes through `index`, or with false if this node differs. */
+  whenSettled(index: LogIndex, done: (agrees: boolean) => void): void {
+    this.#wait({ index, stateIndex: 0, done });
+  }
+
+  /** Is like `whenSettled`, but also waits for a comparison of the state at `index` or a later one. */
+  whenCompared(index: LogIndex, done: (agrees: boolean) => void): void {
+    // A node that continues despite a divergence may agree with the majority by now.
+    if (this.divergedIndex !== null) this.recordChange(index);
+    this.#wait({ index, stateIndex: this.canHash ? Math.min(index, this.#changeIndex) : 0, done });
+  }
+
+  /**
+   * Calls `done` once the log's last confirmed hash is compared, or at once if none follows `index`.
+   * A replay skips the earlier hashes, so the state may differ unnoticed until then.
+   */
+  whenLoggedHashCompared(index: LogIndex, done: (agrees: boolean) => void): void {
+    const { hashIndex } = this.#ahead;
+    this.#wait({ index: 0, stateIndex: this.canHash && hashIndex > index ? hashIndex : 0, done });
+  }
+
+  markDiverged(firstIndex: LogIndex, detectedIndex: LogIndex): void {
+    this.#detectedIndex = detectedIndex;
+    if (this.divergedIndex !== null) return;
+    this.divergedIndex = firstIndex;
+    for (const listener of this.#listeners) listener.onDiverged?.(firstIndex);
+  }
+
+  markRepaired(): void {
+    if (this.divergedIndex === null) return;
+    this.divergedIndex = null;
+    for (const listener of this.#listeners) listener.onRepaired?.();
+  }
+
+  /** Forgets what this node has computed through `index`, because another state applies from there. */
+  reset(index: LogIndex): void {
+    this.abortHash();
+    this.pending = new PendingChecksums();
+    this.#changeIndex = index;
+    this.#unconfirmedIndex = index;
+    this.#unverifiedIndex = 0;
+    this.verifiedIndex = 0;
+    for (const { done } of this.#waiters.splice(0)) done(false);
+  }
+
+  #wait(waiter: Waiter): void {
+    const ignoresTie = this.#state.tiedIndex > 0 && !this.stopsOnDivergence;
+    const isCompared = waiter.stateIndex <= this.#comparedIndex || ignoresTie;
+    const isReady = isCompared && waiter.index < this.pending.firstIndex;
+    if (this.isQuarantined || isReady) waiter.done(!this.isQuarantined);
+    else this.#waiters.push(waiter);
+  }
+
+  #startHash(index: LogIndex, restoredHash = 0): void {
+    this.abortHash();
+    if (!this.canHash || index < this.storedIndex) return;
+    // A node that replays or catches up compares only the last hash in its log.
+    if (restoredHash === 0 && index < this.#ahead.hashIndex) return;
+    this.own = { index, hash: 0 };
+    this.#restoredHash = restoredHash;
+    this.#unhashedIndex = 0;
+    this.hashCostMs = 0;
+    this.#hashSteps = hashInSteps(this.#machine);
+    if (this.stepHash()) for (const listener of this.#listeners) listener.onHashStarted?.();
+  }
+
+  #compareOutcomes(checkpoint: Checkpoint, index: LogIndex): void {
+    const lastIndex = checkpoint.firstIndex + checkpoint.checksums.length - 1;
+    const { differingIndex, unconfirmedIndex, unacceptedIndex } = this.pending.settle(checkpoint);
+    this.#unacceptedIndex = Math.max(this.#unacceptedIndex, unacceptedIndex);
+    this.#unconfirmedIndex = Math.max(this.#unconfirmedIndex, unconfirmedIndex);
+    for (const rejectedIndex of this.#ahead.rejected) {
+      if (rejectedIndex > lastIndex) break;
+      this.#ahead.rejected.delete(rejectedIndex);
+    }
+    if (differingIndex > 0) {
+      const unverifiedIndex = (this.canHash && this.#unverifiedIndex) || differingIndex;
+      this.markDiverged(Math.min(differingIndex, unverifiedIndex), index);
+      // The next hash shows whether the states differ too.
+      this.recordChange(index);
+    } else if (!this.canHash && this.divergedIndex === null) this.#confirmAcknowledged(lastIndex);
+  }
+
+  #compareHash(confirmedHash: number, index: LogIndex): void {
+    const { own } = this;
+    this.#comparedIndex = own.index;
+    if (own.hash !== confirmedHash) {
+      return this.markDiverged(Math.min(this.#unverifiedIndex || own.index, own.index), index);
+    }
+    if (own.index < this.#detectedIndex) return;
+    this.verifiedIndex = own.index;
+    this.#unverifiedIndex = this.#unhashedIndex;
+    this.#confirmAcknowledged(own.index);
+    this.markRepaired();
+  }
+
+  #confirmAcknowledged(index: LogIndex): void {
+    const range = this.#acknowledged;
+    range.firstIndex = range.lastIndex > index ? Math.max(range.firstIndex, index + 1) : 0;
+  }
+}
+
+function overlaps(left: IndexRange, right: IndexRange): boolean {
+  return left.firstIndex <= right.lastIndex && right.firstIndex <= left.lastIndex;
+}
+
+export function isCovered(
+  { firstIndex, lastIndex }: IndexRange,
+  ranges: readonly IndexRange[],
+): boolean {
+  return ranges.some((range) => range.firstIndex <= firstIndex && lastIndex <= range.lastIndex);
+}
+
+/** Returns the smallest range that contains all the given ones. */
+export function spanOf(ranges: readonly IndexRange[]): IndexRange {
+  return {
+    firstIndex: Math.min(...ranges.map(({ firstIndex }) => firstIndex)),
+    lastIndex: Math.max(...ranges.map(({ lastIndex }) => lastIndex)),
+  };
+}
+
+export function* hashInSteps(machine: Pick<StateMachine, "stateHash">): Generator<unknown, number> {
+  const hash = machine.stateHash!();
+  return checksumOf(typeof hash === "object" && "next" in hash ? yield* hash : hash);
+}

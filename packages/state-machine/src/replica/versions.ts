@@ -1,0 +1,128 @@
+/** The versions of a state machine that one node can run. */
+import type { ApplyContext } from "@raftarium/node";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import type { StateMachine } from "@raftarium/node";
+import type { Steps } from "@raftarium/node";
+
+export interface Versions {
+  readonly clusterVersion: number;
+  /** The version of the state machine. */
+  readonly version: number;
+}
+
+/**
+ * Switches and snapshots store both versions in one number. Raftarium 0.3.0 reads it as a state machine
+ * version that it lacks, so it stops instead of applying later entries by its own rules.
+ */
+const CLUSTER_VERSION_UNIT = 1e10;
+
+export function packVersions({ clusterVersion, version }: Versions): number {
+  if (clusterVersion <= CLUSTER_VERSION.timestamps) return version;
+  return clusterVersion * CLUSTER_VERSION_UNIT + version;
+}
+
+export function unpackVersions(packed: number): Versions {
+  const clusterVersion = Math.floor(packed / CLUSTER_VERSION_UNIT) || CLUSTER_VERSION.timestamps;
+  return { clusterVersion, version: packed % CLUSTER_VERSION_UNIT };
+}
+
+/** A timer never changes, and is replaced instead. */
+export interface Timer {
+  readonly key: string;
+  readonly atMs: number;
+  /** The encoded command, as text. */
+  readonly command: string;
+}
+
+/** The pending timers, in the order in which they fire. */
+export interface TimerQueue {
+  readonly first: Timer | undefined;
+  get(key: string): Timer | undefined;
+  /** Returns the first timers. The list ends with the first one whose time is after `untilMs`. */
+  earliest(countMax: number, untilMs?: number): Timer[];
+}
+
+/** The members that a machine of `defineStateMachine` has in addition to those of any other. */
+export interface VersionedMachine extends StateMachine {
+  readonly versions: StateMachineVersions;
+  isRejection(result: Uint8Array): boolean;
+  /** Returns the current timers. `apply` removes the one that its context's `timerKey` names. */
+  timers(): TimerQueue;
+  /**
+   * Returns a function that may be called twice. Each call migrates a copy of the same state, and hashes
+   * the outcome.
+   *
+   * @param omitsUnreadContext true to run `migrate` without a context that its first run has ignored
+   */
+  prepareTrial(
+    version: number,
+    context: ApplyContext,
+    omitsUnreadContext?: boolean,
+  ): () => Steps<number>;
+}
+
+export interface StateMachineVersions {
+  /** The node supports every version from `oldest` to `latest`. */
+  readonly oldest: number;
+  readonly latest: number;
+  /** Returns the version to which the state belongs. */
+  current(): number;
+  /** Replaces the state with the initial state of a version. */
+  begin(version: number): void;
+  /**
+   * Migrates the state to a later version.
+   *
+   * @param isTrial true to discard the migrated state
+   * @throws Error if a migration throws, in which case the state is unchanged
+   */
+  migrate(version: number, isTrial?: boolean, context?: ApplyContext): void;
+  /** Returns the fields of the current version's initial state that the state lacks. */
+  missingFields(): readonly string[];
+}
+
+/** The versions of a byte-level state machine. */
+export const FIRST_VERSION_ONLY: StateMachineVersions = {
+  oldest: 1,
+  latest: 1,
+  current: () => 1,
+  begin() {},
+  migrate() {},
+  missingFields: () => [],
+};
+
+/**
+ * Returns the error for a state machine version that this node cannot run.
+ *
+ * @param action completes the phrase "cannot …"
+ */
+export function missingVersionError(
+  action: string,
+  version: number,
+  { oldest, latest }: Pick<StateMachineVersions, "oldest" | "latest">,
+): Error {
+  const found = oldest === latest ? `version ${latest}` : `versions ${oldest} to ${latest}`;
+  const advice =
+    version > latest
+      ? "the cluster has switched to it, so run the release that has it"
+      : "keep the earlier definition as `previous`";
+  const error = new Error(
+    `cannot ${action}: expected version ${version} of the state machine, found only ${found}; ` +
+      `${advice}. The data directory is intact`,
+  );
+  return Object.assign(error, { name: "MissingVersionError" });
+}
+
+/** @throws Error if this node cannot apply the entries from `index` on, which have these versions */
+export function requireVersions(needed: Versions, index: number, own: StateMachineVersions): void {
+  const { clusterVersion, version } = needed;
+  if (clusterVersion > LATEST_CLUSTER_VERSION) {
+    const error = new Error(
+      `cannot apply entry ${index}: expected a cluster version up to ${LATEST_CLUSTER_VERSION}, found ` +
+        `${clusterVersion}; run the later release of Raftarium. The data directory is intact`,
+    );
+    throw Object.assign(error, { name: "MissingVersionError" });
+  }
+  if (version < own.oldest || version > own.latest) {
+    throw missingVersionError(`apply entry ${index}`, version, own);
+  }
+}
