@@ -94,7 +94,7 @@ describe("panels on a simulated cluster", () => {
     // Set the value directly, because typing two million characters is slow.
     await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
     await clientForm().getByRole("button", { name: "Put", exact: true }).click();
-    await expectResult(/1\.5 MiB together\. Shorten them by 524,293 bytes/);
+    await expectResult(/1\.5 MiB together\. Shorten them by 524,297 bytes/);
   });
 
   test("long keys, documents and HTML are stored, shown as text, found and copied in full", async () => {

@@ -89,7 +89,7 @@ test("a dropped third-party log opens at the invariant violation, explains it an
   expect(consoleErrors).toEqual([]);
 });
 
-test("a third-party log can be pasted or chosen as a file, and unrelated text is rejected with an error", async () => {
+test("a third-party log can be pasted or chosen as files, and unrelated text is rejected with an error", async () => {
   const { page, consoleErrors } = await visit("?output");
   const log = runExample("--runs", "1");
   const field = page.getByLabel("What your Raft printed");
@@ -102,9 +102,13 @@ test("a third-party log can be pasted or chosen as a file, and unrelated text is
   await page.goto("?output");
   const fileChooser = page.waitForEvent("filechooser");
   await page.getByRole("button", { name: "Choose a file" }).click();
-  await (
-    await fileChooser
-  ).setFiles({ name: "chosen.txt", mimeType: "text/plain", buffer: Buffer.from(log) });
+  // Only the second file has a run, so the verdict shows that every file is read.
+  const files = ["a banner\n", log].map((text, at) => ({
+    name: `node-${at}.log`,
+    mimeType: "text/plain",
+    buffer: Buffer.from(text),
+  }));
+  await (await fileChooser).setFiles(files);
   await page.getByText(/^No Raft invariant was violated/).waitFor();
   expect(consoleErrors).toEqual([]);
 });
