@@ -11,7 +11,8 @@ test("a named import of randomUUID is observed, and a later mock does not outliv
     const original = os.hostname;
     os.hostname = () => "mocked";
     const machine = defineStateMachine({ name: "a", initial: () => ({}), apply: () => randomUUID() });
-    const { result } = machine.create().apply(new Uint8Array(), 1, { index: 1, term: 1, timeMs: 1 });
+    const context = { index: 1, term: 1, timeMs: 1, clusterVersion: 4 };
+    const { result } = machine.create().apply(new Uint8Array(), 1, context);
     os.hostname = original;
     console.log(hostname === original, randomUUID().length, Buffer.from(result).toString());`;
   const args = ["--input-type=module", "--eval", program];

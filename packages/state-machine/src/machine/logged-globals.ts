@@ -4,7 +4,7 @@
  */
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- This file replaces them. */
 import type { ApplyContext, EntryContext } from "@raftarium/node";
-import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { CLUSTER_VERSION } from "@raftarium/node";
 import type { StateMachine } from "@raftarium/node";
 import { createRandom } from "@raftarium/node";
 import type { Steps } from "@raftarium/node";
@@ -17,9 +17,12 @@ const FRACTION_STEPS = 2 ** 48;
 /** Separates the seeds of `Math.random` from those of `context.random`. */
 const SEED_OFFSET = 2 ** 52;
 
-/** Returns true unless the entry belongs to an earlier cluster version. */
+/**
+ * Returns true unless the entry belongs to an earlier cluster version. A context that a wrapper has
+ * copied has no version, and gets the earlier rules so that old entries replay as they did.
+ */
 export const hasVersion4Rules = ({
-  clusterVersion = LATEST_CLUSTER_VERSION,
+  clusterVersion = CLUSTER_VERSION.plain,
 }: LoggedContext): boolean => clusterVersion >= CLUSTER_VERSION.deterministicGlobals;
 
 /** The time and the random numbers of one entry. */

@@ -123,6 +123,13 @@ test("an iterator still ends early in cluster version 3", () => {
   expect(run((state) => resume(state.set.values()), 3).outcome).toEqual({ value: [1] });
 });
 
+test("a context that a wrapper has copied keeps the rules of cluster version 3", () => {
+  const machine = defineStateMachine({ name: "a", initial, apply: store(withGetter) }).create();
+  const { index, term, timeMs, random } = new EntryContext(1, 1, 1, 0, false, 3);
+  const { result } = machine.apply(encodeValue(undefined), 1, { index, term, timeMs, random });
+  expect(decodeOutcome(result)).toHaveProperty("value");
+});
+
 test("initial(), migrate and its trial follow the same rule", () => {
   const lossy = () => ({ cart: withGetter });
   expect(() => checkInitialState({ initial: lossy })).toThrow("cannot store state.cart");

@@ -80,10 +80,11 @@ export class TimerDraft implements TimerAccess {
   }
 
   #checkUsable(): void {
-    const { clusterVersion = LATEST_CLUSTER_VERSION, isByteLevel } = this.#context;
+    // Only a wrapper passes a context without these fields.
+    const { clusterVersion = LATEST_CLUSTER_VERSION, isByteLevel = true } = this.#context;
     if (clusterVersion < CLUSTER_VERSION.deterministicGlobals)
       throw timersUnavailableError(clusterVersion);
-    if (isByteLevel === true) {
+    if (isByteLevel) {
       throw new Error(
         "cannot use timers: expected the node to run the definition, found it inside a byte-level state " +
           "machine, where they would never fire; pass the result of defineStateMachine instead of its create()",

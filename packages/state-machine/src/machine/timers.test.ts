@@ -186,6 +186,10 @@ test("a definition inside a byte-level state machine cannot set a timer, which w
   replicated.apply(versionSwitchEntry(versions, 9, 0), 1);
   const { result } = replicated.apply(timestampedEntry(1, encodeValue("a")), 2);
   expect(messageOf(decodeOutcome(result as Uint8Array))).toContain("byte-level state machine");
+  // The wrapper may also pass a context of its own.
+  const copied = { index: 3, term: 1, timeMs: 1, random: new EntryContext(3).random };
+  const outcome = decodeOutcome(machine.apply(encodeValue("a"), 3, copied).result);
+  expect(messageOf(outcome)).toContain("byte-level state machine");
 });
 
 test("a timer keeps a copy of its command, which may be a part of the state", () => {
