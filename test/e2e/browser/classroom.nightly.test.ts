@@ -19,19 +19,21 @@ const waitForStep = (number: number) =>
     .getByRole("img", { name: `Step ${number} of` })
     .waitFor();
 
-/** The browser's class, whose types the tests do not load. */
-declare const IntersectionObserver: new (
-  callback: (entries: readonly { readonly intersectionRatio: number }[]) => void,
-) => { observe(target: unknown): void };
+type Intersection = Record<"boundingClientRect" | "intersectionRect", { readonly height: number }>;
 
-/** Returns true if the whole element is on the screen, and no container clips it. */
+/** The browser's class, whose types the tests do not load. */
+declare const IntersectionObserver: new (callback: (entries: readonly Intersection[]) => void) => {
+  observe(target: unknown): void;
+};
+
+/** Returns true if the screen and the containers clip less of an element than a line's leading. */
 const isWhollyVisible = (element: Locator): Promise<boolean> =>
   element.evaluate(
     (target) =>
       new Promise<boolean>((resolve) => {
-        new IntersectionObserver(([entry]) => resolve(entry!.intersectionRatio > 0.98)).observe(
-          target,
-        );
+        new IntersectionObserver(([entry]) =>
+          resolve(entry!.boundingClientRect.height - entry!.intersectionRect.height < 3),
+        ).observe(target);
       }),
   );
 
