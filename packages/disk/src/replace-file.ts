@@ -1,7 +1,7 @@
 /** Writes a file that the user has named, so that a failure or a power loss never leaves a part of it. */
 import { randomBytes } from "node:crypto";
 import { open, rename, rm, stat } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 
 import { syncDirectoryIfPossible } from "./sync-directory.ts";
 
@@ -11,6 +11,16 @@ export async function isStream(path: string): Promise<boolean> {
   if (/^\/dev\/(?:std(?:in|out|err)|fd\/\d+)$/.test(path)) return true;
   const stats = await stat(path).catch(() => null);
   return stats !== null && !stats.isFile() && !stats.isDirectory();
+}
+
+/** Returns a message for the user if the file's directory does not exist, and otherwise null. */
+export async function describeMissingDirectory(path: string): Promise<string | null> {
+  const directory = dirname(resolve(path));
+  const isMissing = await stat(directory).then(
+    () => false,
+    ({ code }: NodeJS.ErrnoException) => code === "ENOENT",
+  );
+  return isMissing ? `expected the directory ${directory}, found none; create it first` : null;
 }
 
 /** Durably replaces the file by one that only its owner can read. If `chunks` throws, the old file stays. */

@@ -156,6 +156,12 @@ test("snapshot save does not replace a named pipe", async () => {
   expect([saved.exitCode, statSync(pipe).isFIFO()]).toEqual([64, true]);
 });
 
+test("snapshot save names a missing directory, and blames no endpoint", async () => {
+  const args = ["--endpoints", await startNode("healthy"), "snapshot", "save", "none/backup.db"];
+  const { stderr } = await runCli(args);
+  expect(stderr).toMatch(/^cannot save a snapshot: expected the directory .*none, found none/);
+});
+
 test("snapshot save - is refused", async () => {
   const saved = await runCli(["--endpoints", await startNode("removed"), "snapshot", "save", "-"]);
   expect([saved.exitCode, saved.stderr]).toEqual([64, expect.stringContaining("save FILE")]);

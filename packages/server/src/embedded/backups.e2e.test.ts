@@ -78,6 +78,7 @@ test("backup and restoreFrom refuse invalid arguments", async () => {
     "expected a path",
   );
   await using node = await startNode(options);
-  for (const path of [undefined as never, "", join(options.dataDir, "identity")])
+  const paths = ["identity", "none/backup.db"].map((name) => join(options.dataDir, name));
+  for (const path of [undefined as never, "", ...paths])
     expect(await expectRaftError(node.backup(path))).toMatchObject({ code: "invalid" });
 });

@@ -1,6 +1,6 @@
 /** Implements `node.backup` and the option `restoreFrom`. */
 import { basename, dirname, resolve } from "node:path";
-import { isStream, replaceFile } from "@raftarium/disk/replace-file";
+import { describeMissingDirectory, isStream, replaceFile } from "@raftarium/disk/replace-file";
 import { formatValue } from "@raftarium/state-machine";
 import { Status, type RpcError } from "@raftarium/protocol/rpc";
 import { RaftError, createRequestError, whenReadyForBackup } from "@raftarium/services";
@@ -32,6 +32,9 @@ export async function saveNodeBackup(
   source: BackupSource,
 ): Promise<void> {
   const file = await checkPath(path, source.config.dataDir);
+  const missing = await describeMissingDirectory(file);
+  if (missing !== null)
+    throw new RaftError("invalid", "failed", `cannot ${BACKUP_ACTION}: ${missing}`);
   const { first, rest } = await beginBackup(source);
   async function* chunks(): AsyncGenerator<Uint8Array> {
     for (let chunk: BackupChunk | undefined = first; chunk; chunk = rest.next().value) {
