@@ -62,7 +62,7 @@ test("an unusable or suspect TLS file is reported with its cause and a remedy", 
   );
   expect(problemWith({ certFile })).toContain("expected a certificate and its key, got only");
   expect(problemWith({ trustedCaFile: "nowhere.crt" })).toContain(
-    "expected a readable file, found",
+    "expected a readable file, found no nowhere.crt in the working directory",
   );
   expect(problemWith(authority.expire(first))).toContain(
     "expected a valid certificate, found one that expired",
