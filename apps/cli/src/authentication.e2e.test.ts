@@ -1,7 +1,7 @@
 /** Tests how raft-client finds its credentials, and its exit code when something unexpected happens. */
 import { Server, status as Status } from "@grpc/grpc-js";
 import { AUTH_FAILED_ERROR } from "@raftarium/client/login";
-import { Auth, KV } from "@raftarium/protocol/etcd";
+import { Auth, Cluster, KV } from "@raftarium/protocol/etcd";
 import { StatusError, addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
@@ -34,9 +34,28 @@ async function serve() {
       done(null, {});
     },
   });
+  addService(server, Cluster, {
+    ...unimplementedHandlers(Cluster),
+    memberAdd: ({ request }, done) =>
+      done(null, { member: { ID: 4n, peerURLs: request.peerURLs, isLearner: true } }),
+  });
   onTestFinished(() => server.forceShutdown());
   return { tokens, endpoints: ["--endpoints", await bindGrpcServer(server)] };
 }
+
+test("member add prints a promotion with the same user, but without the password", async () => {
+  const { endpoints } = await serve();
+  const { stderr } = await runCli([
+    ...endpoints,
+    "--user",
+    "ann:secret",
+    "member",
+    "add",
+    "h:4",
+    "--learner",
+  ]);
+  expect(stderr).toContain(`${endpoints.join(" ")} --user ann member promote 4`);
+});
 
 test.each<[string, TestEnvironment, string]>([
   ["--user ann", { env: { ETCDCTL_PASSWORD: "env" } }, "ann/env"],

@@ -6,10 +6,11 @@ import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
 import type { Member, MemberAddResponse } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import { MembershipService } from "@raftarium/protocol/machine";
+import { shellQuote } from "@raftarium/system/command-line";
 import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
-import type { RunCommand, CommandContext } from "../context.ts";
+import type { RunCommand, CommandContext, GlobalOptions } from "../context.ts";
 import { parseNodeIds, parseInteger, formatTableLines } from "../text.ts";
 
 const WATCH_INTERVAL_MS = 1000;
@@ -69,7 +70,7 @@ function addMemberCommands(member: Command, run: RunCommand): void {
       const { learner: isLearner = false, id } = options;
       const peerURLs = urlsOf(address);
       const headers = id === undefined ? {} : { [MEMBER_ID_HEADER]: `${id}` };
-      return run(async ({ callCluster, io, options: { endpoints } }) => {
+      return run(async ({ callCluster, io, options: connection }) => {
         let steps = "";
         let cluster: string | null = null;
         const exitCode = await callCluster(
@@ -79,7 +80,7 @@ function addMemberCommands(member: Command, run: RunCommand): void {
             return added;
           },
           (added) => {
-            steps = joinSteps(added, cluster, endpoints);
+            steps = joinSteps(added, cluster, connection);
             return membersText(added);
           },
           membersJson,
@@ -134,18 +135,26 @@ async function readClusterName(client: RaftClient): Promise<string | null> {
   return read.outcome === "ok" ? read.value.name : null;
 }
 
+/** Returns the flags with which another command connects in the same way. They omit the password. */
+function formatConnectionFlags({ endpoints, cacert, cert, key, user }: GlobalOptions): string {
+  const credentials = Object.entries({ cacert, cert, key, user: user?.name }).map(([name, value]) =>
+    value === undefined ? "" : ` --${name} ${shellQuote(value)}`,
+  );
+  const addresses = endpoints === DEFAULT_ENDPOINTS ? "" : ` --endpoints ${endpoints.join()}`;
+  return addresses + credentials.join("");
+}
+
 /** Returns a new member's configuration, and the commands that complete its addition. */
 function joinSteps(
   { member, members }: MemberAddResponse,
   cluster: string | null,
-  endpoints: readonly string[],
+  connection: GlobalOptions,
 ): string {
   if (member === undefined) return "";
   const { ID: id, isLearner } = member;
-  const flag = endpoints === DEFAULT_ENDPOINTS ? "" : ` --endpoints ${endpoints.join()}`;
-  const promotion = `Promote it once it has caught up:\n  raftarium client${flag} member promote ${id}`;
+  const promotion = `Promote it once it has caught up:\n  raftarium client${formatConnectionFlags(connection)} member promote ${id}`;
   return `
-Save this as node${id}.yaml, and add a member's other keys, such as stateMachine and tls:
+Save this as node${id}.yaml, and add a member's other keys, such as stateMachine, tls, peerTls and attach:
 
 cluster: ${cluster === null ? "# as in a member's file" : JSON.stringify(cluster)}
 id: ${id}
