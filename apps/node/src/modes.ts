@@ -96,6 +96,7 @@ async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): 
 /** Resolves once the node has started. */
 export async function startNode(args: NodeOptions): Promise<void> {
   const { flags, pod, config, log } = await setUp(args);
+  checkJwtKeys(args.config, config);
   if (args.forceMove)
     log.warn("trusting every address in peers; omit --force-move at the next start");
   const { config: configFile, playground = false, keepRunning = false, previousStarts } = args;

@@ -154,14 +154,17 @@ describe("a manually started cluster", () => {
     });
   });
 
-  test("raft-node --check refuses an empty JWT secret", async () => {
-    const jwt = "jwt: { signMethod: HS256, privKeyFile: /dev/null }";
-    const file = writeModifiedConfig(cluster.members[0]!, (text) => `${text}\n${jwt}\n`);
-    expect(await runUntilExit(["--check", "--config", file])).toEqual({
-      code: 64,
-      output: expect.stringMatching(/jwt.privKeyFile: .* is empty/) as string,
-    });
-  });
+  test.each(["--check --config", "--config"])(
+    "raft-node %s refuses an empty JWT secret",
+    async (flags) => {
+      const jwt = "jwt: { signMethod: HS256, privKeyFile: /dev/null }";
+      const file = writeModifiedConfig(cluster.members[0]!, (text) => `${text}\n${jwt}\n`);
+      expect(await runUntilExit([...flags.split(" "), file])).toEqual({
+        code: 64,
+        output: expect.stringMatching(/jwt.privKeyFile: .* is empty/) as string,
+      });
+    },
+  );
 
   test("raft-node rejects etcd's flags and warns about etcd's environment variables, naming the equivalent setting", async () => {
     const args = ["--check", "--config", cluster.member(1).config];
