@@ -1,5 +1,6 @@
 /** An array-backed map for mostly ascending integer keys. */
 import { knob } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 
 /**
  * The array is compacted once the empty elements at its start number at least this many and make up
@@ -90,6 +91,7 @@ export class SequenceMap<Value> {
   #advance(): void {
     const { length } = this.#values;
     while (this.#start < length && this.#values[this.#start] === undefined) this.#start += 1;
+    assert((this.#start === length) === (this.#size === 0), "the size must match the elements");
     if (this.#start < EMPTY_MAX.value || this.#start * 2 < length) return;
     this.#values.copyWithin(0, this.#start);
     this.#values.length = length - this.#start;

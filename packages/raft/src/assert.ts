@@ -1,7 +1,10 @@
-/** Assertions for the invariants of the core. */
+/**
+ * Assertions for the invariants of the core and of the packages around it. An assertion states what
+ * no input, stored data or fault can violate, and takes constant time on a hot path.
+ */
 
 /**
- * Thrown when an invariant of the core is violated. The process must exit; every vote and
+ * Thrown when an invariant is violated. The process must exit; every vote and
  * acknowledgment that it sent is already durable.
  */
 export class AssertionError extends Error {

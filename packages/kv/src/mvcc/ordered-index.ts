@@ -3,6 +3,7 @@
  * at most one chunk and a lookup takes two binary searches.
  */
 import { knob } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 import { partitionPoint } from "./binary-search.ts";
 
 export interface HasName {
@@ -41,7 +42,9 @@ export class OrderedIndex<Item extends HasName> {
     }
     const at = Math.max(0, this.#chunkOf(item.name));
     const chunk = this.#chunks[at] as Item[];
-    chunk.splice(lowerBound(chunk, item.name), 0, item);
+    const within = lowerBound(chunk, item.name);
+    assert(chunk[within]?.name !== item.name, "cannot insert a name that is already in the index");
+    chunk.splice(within, 0, item);
     if (chunk.length <= CHUNK_LENGTH_MAX.value) return;
     // For ascending inserts, split at the end so that chunks stay full rather than half full.
     const ascending = at === this.#chunks.length - 1 && chunk.at(-1) === item;
@@ -53,7 +56,9 @@ export class OrderedIndex<Item extends HasName> {
   remove(name: string): void {
     const at = this.#chunkOf(name);
     const chunk = this.#chunks[at] as Item[];
-    chunk.splice(lowerBound(chunk, name), 1);
+    const within = lowerBound(chunk, name);
+    assert(chunk[within]?.name === name, "cannot remove a name that is not in the index");
+    chunk.splice(within, 1);
     this.#lastFound = undefined;
     this.#length -= 1;
     if (chunk.length === 0) this.#chunks.splice(at, 1);

@@ -4,6 +4,7 @@
  * the same size.
  */
 import { knob } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 
 /** A region of a block that one page uses. */
 export interface Allocation {
@@ -38,7 +39,8 @@ export class PageAllocator {
   /** Allocates at least `length` bytes. The memory is not zeroed. */
   allocate(length: number): Allocation {
     const steps = Math.ceil(length / STEP_BYTES);
-    const sizeClass = (this.#sizeClasses[steps] ??= createSizeClass());
+    this.#sizeClasses[steps] ??= createSizeClass();
+    const sizeClass = this.#sizeClasses[steps];
     if (sizeClass.free.length === 0) addBlock(sizeClass, steps * STEP_BYTES);
     const allocation = sizeClass.free.pop()!;
     this.#liveCounts.set(allocation.block, (this.#liveCounts.get(allocation.block) ?? 0) + 1);
@@ -50,6 +52,7 @@ export class PageAllocator {
     const sizeClass = this.#sizeClasses[size / STEP_BYTES]!;
     sizeClass.free.push({ block, start, size });
     const liveCount = this.#liveCounts.get(block)! - 1;
+    assert(liveCount >= 0, "an allocation must be released only once");
     this.#liveCounts.set(block, liveCount);
     sizeClass.liveCount -= 1;
     if (sizeClass.liveCount === 0 && sizeClass.free.length > UNUSED_RESERVE_MAX.value) {

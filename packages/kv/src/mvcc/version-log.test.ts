@@ -73,6 +73,7 @@ test("a history stays readable after its first revision is pruned and its blocks
   );
   const position = store.log.latest(entries[0]!, 3)!;
   const versions = store.log.between(entries[0]!, 300, 300).toReversed();
+  store.revision = 300;
   store.compact(300);
   while (!store.reclaim());
   const values = versions.map((version) => nameOf(store.log.fieldsOf(version).value!));

@@ -12,6 +12,7 @@
  * compacted revision, so a long-lived value does not retain its block.
  */
 import { ByteReader, ByteWriter, knob } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 import { retainBytes } from "./byte-copies.ts";
 import { isTombstoneAt, readVersion, writeVersion } from "./entry-codec.ts";
 import { SparseIndex } from "./sparse-index.ts";
@@ -100,6 +101,7 @@ export class VersionLog {
   /** Removes and returns a key's oldest record, which must exist. The value may be a view. */
   shift(entry: KeyEntry): VersionFields {
     const position = entry.oldest;
+    assert(position !== NO_RECORD, "a key that is queued for pruning must have a record");
     const fields = this.fieldsOf(position);
     const block = this.#blockOf(position);
     entry.oldest = block.view.getFloat64(startOf(position) + NEWER_OFFSET, true);

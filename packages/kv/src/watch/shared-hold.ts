@@ -2,6 +2,7 @@
  * A reference-counted hold on a store. Versions that were readable at its creation are not pruned
  * until the last release.
  */
+import { assert } from "@raftarium/raft/assert";
 import type { Store } from "../mvcc/store.ts";
 
 export class SharedCompactionHold {
@@ -29,6 +30,7 @@ export class SharedCompactionHold {
   }
 
   release(): void {
+    assert(this.#referenceCount > 0, "a hold must not be released more often than it was shared");
     this.#referenceCount -= 1;
     if (this.#referenceCount > 0) return;
     this.#held?.release();

@@ -5,6 +5,7 @@
  */
 import { knob } from "@raftarium/bytes";
 import type { Call } from "@raftarium/protocol/rpc";
+import { assert } from "@raftarium/raft/assert";
 import type { EventLoop } from "../base/event-loop.ts";
 
 export interface BackpressureLimits {
@@ -124,6 +125,7 @@ export class Backpressure {
     call.onClose(() => {
       account.bytes -= bytes;
       this.bytes -= bytes;
+      assert(this.bytes >= 0, "more response bytes were sent than were buffered");
       this.#deleteIfIdle(account);
       this.#wakeSoon();
     });
@@ -152,6 +154,7 @@ export class Backpressure {
     this.#accounts.set(peer, account);
     account.bytes += clientBytes;
     this.bytes += nodeBytes;
+    assert(this.bytes >= 0, "more stream bytes were sent than were buffered");
     if (clientBytes > 0) return;
     this.#deleteIfIdle(account);
     this.#wakeSoon();

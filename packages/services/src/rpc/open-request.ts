@@ -6,6 +6,7 @@
 import { STEADY_WRITER } from "@raftarium/observer";
 import type { BodyOf, ClientView, ObservationBody } from "@raftarium/observer";
 import type { LogIndex, NodeId, ProposalRefusal, Term } from "@raftarium/raft";
+import { assert } from "@raftarium/raft/assert";
 
 /** The reason why a request has definitely not taken effect and never will. */
 export type FailureReason =
@@ -109,8 +110,9 @@ export abstract class RequestTracker<Failure> {
   }
 
   delete(request: OpenRequest<Failure>): void {
-    const last = this.#open.pop();
-    if (last === undefined || last === request) return;
+    assert(this.#open[request.listIndex] === request, "a request must finish only once");
+    const last = this.#open.pop()!;
+    if (last === request) return;
     // Fill the gap in the list with the last request.
     last.listIndex = request.listIndex;
     this.#open[last.listIndex] = last;

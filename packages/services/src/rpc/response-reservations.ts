@@ -4,6 +4,7 @@
  */
 import { knob } from "@raftarium/bytes";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
+import { assert } from "@raftarium/raft/assert";
 import type { EventLoop } from "../base/event-loop.ts";
 
 /** A write whose response cannot exceed this size needs no reservation. */
@@ -38,6 +39,10 @@ export class ResponseReservations {
       start: (): void => {
         heldBytes = waiter.bytes;
         this.#reservedBytes += heldBytes;
+        assert(
+          this.#reservedBytes <= this.#bytesMax,
+          "the reservations must not exceed their limit",
+        );
         write((error, response) => {
           stopListening();
           release();
@@ -48,6 +53,7 @@ export class ResponseReservations {
     const release = (): void => {
       this.#waiting.delete(waiter);
       this.#reservedBytes -= heldBytes;
+      assert(this.#reservedBytes >= 0, "more bytes were released than were reserved");
       heldBytes = 0;
       if (this.#waiting.size > 0) this.#loop.soon(() => this.#startWaiting());
     };

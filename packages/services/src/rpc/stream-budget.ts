@@ -10,6 +10,7 @@ import { knob } from "@raftarium/bytes";
 import type { MessageInitShape, DescMessage } from "@bufbuild/protobuf";
 import { Chunks, type ServerStreamCall } from "@raftarium/protocol/rpc";
 import { FifoSet } from "@raftarium/kv";
+import { assert } from "@raftarium/raft/assert";
 import { SMALL_BYTES_MAX, type Backpressure } from "./backpressure.ts";
 import type { EventLoop } from "../base/event-loop.ts";
 
@@ -111,6 +112,7 @@ export class StreamBudget {
     stream.releaseAll();
     connection.streamCount -= 1;
     if (connection.streamCount > 0) return;
+    assert(connection.bytes === 0, "a connection without streams must hold no responses");
     this.#connections.delete(connection.peer);
     this.#waiting.delete(connection);
   }
@@ -161,6 +163,7 @@ export class StreamBudget {
     let nodeBytes = response.ownBytes;
     for (const chunk of response.sharedChunks) {
       const before = this.#referenceCounts.get(chunk) ?? 0;
+      assert(before + sign >= 0, "a shared chunk must be buffered before it is sent");
       if (before + sign === 0) this.#referenceCounts.delete(chunk);
       else this.#referenceCounts.set(chunk, before + sign);
       if (before === 0 || before + sign === 0) nodeBytes += chunk.length;

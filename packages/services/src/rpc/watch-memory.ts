@@ -2,6 +2,7 @@
  * Limits the memory of open watches and watch streams. It is counted apart from unread responses,
  * because waiting does not free it: a watch that exceeds a limit is rejected.
  */
+import { assert } from "@raftarium/raft/assert";
 
 export interface WatchMemoryLimits {
   /** The limit on the memory of the watches of one connection. */
@@ -36,6 +37,7 @@ export class WatchMemory {
 
   release(peer: string, bytes: number): void {
     const peerBytes = this.#bytesByPeer.get(peer)! - bytes;
+    assert(peerBytes >= 0, "a connection must not release more memory than it reserved");
     if (peerBytes === 0) this.#bytesByPeer.delete(peer);
     else this.#bytesByPeer.set(peer, peerBytes);
     this.bytes -= bytes;

@@ -5,6 +5,7 @@
  * while the other is overwritten.
  */
 import { crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 
 import type { DiskCallback, DiskFile } from "../disk.ts";
 import { corruptDurableFile } from "../errors.ts";
@@ -114,10 +115,12 @@ export class DurableFile {
 
   *#write(position: DurablePosition): Coroutine {
     if (this.#busy) {
+      assert(this.#waiting === null, "at most one write may wait for the `durable` file");
       yield* wait((next) => {
         this.#waiting = next;
       });
     }
+    assert(!this.#busy, "the two slots of the `durable` file must not be written at once");
     this.#busy = true;
     if (this.#file === null) yield* this.#create(position);
     else yield* this.#writeThrough(this.#file, position);
@@ -162,6 +165,7 @@ export class DurableFile {
   }
 
   #release(): void {
+    assert(this.#busy, "a write of the `durable` file must complete only once");
     this.#busy = false;
     const waiting = this.#waiting;
     this.#waiting = null;
