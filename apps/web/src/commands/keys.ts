@@ -1,6 +1,6 @@
 /** Reads a key range from the local store of one live node, through the playground. */
 import { createClient, type Transport } from "@connectrpc/connect";
-import { KEYS_PER_PAGE_MAX, toKeyRow, keyRangeOf } from "@raftarium/faults";
+import { KEYS_PER_PAGE_MAX, toKeyRow, keyRangeOf } from "@raftarium/protocol/key-page";
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "./types.ts";

@@ -1,6 +1,6 @@
 /** Lists the keys of a node for the web UI. */
-import { toKeyRow, keyRangeOf, KEYS_PER_PAGE_MAX } from "@raftarium/faults";
-import type { KeyPage, KeyPageRequest } from "@raftarium/faults";
+import { toKeyRow, keyRangeOf, KEYS_PER_PAGE_MAX } from "@raftarium/protocol/key-page";
+import type { KeyPage, KeyPageRequest } from "@raftarium/protocol/key-page";
 import type { Fleet } from "../environment/fleet.ts";
 
 /**

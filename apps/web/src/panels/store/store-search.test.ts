@@ -1,5 +1,5 @@
 /** Tests for the paginated key search of the store table. */
-import type { KeyPage } from "@raftarium/faults";
+import type { KeyPage } from "@raftarium/protocol/key-page";
 import { createFold } from "@raftarium/observer";
 import { SimulatedCluster } from "@raftarium/simulator/cluster";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
 /** Fetches pages of keys from the nodes, for stores that hold more keys than are observed. */
 import { compareBytes, parseLabel } from "@raftarium/bytes";
-import type { KeyPage, KeyRow } from "@raftarium/faults";
+import type { KeyPage, KeyRow } from "@raftarium/protocol/key-page";
 import { leaderOf, type ClusterView, type RowView } from "@raftarium/observer";
 import type { ClusterCommands } from "../../commands/types.ts";
 import { storeTableOf, type StoreTable } from "./store-model.ts";

@@ -19,7 +19,7 @@ export interface KeyRow {
 }
 
 export interface KeyPage {
-  /** At most KEYS_MAX keys, in byte order. */
+  /** At most `KEYS_PER_PAGE_MAX` keys, in byte order. */
   readonly rows: readonly KeyRow[];
   /** The number of matching keys, including those on later pages. */
   readonly count: number;
