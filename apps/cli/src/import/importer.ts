@@ -38,7 +38,7 @@ export interface ImportResult {
   readonly deletedCount: number;
   readonly revision: bigint;
   /** True if the source has changed since `revision`, which means that it still has writers. */
-  readonly goesOn: boolean;
+  readonly hasSourceChanged: boolean;
 }
 
 export class Importer {
@@ -159,10 +159,10 @@ export class Importer {
     const [sourceSize, targetSize] = [await this.#source.size(), await this.#target.size()];
     await this.#leases.renewAll();
     if (this.#leases.hasExpired) return null;
-    const goesOn = sourceSize.revision !== revision;
-    if (!goesOn && sourceSize.count !== targetSize.count) return null;
+    const hasSourceChanged = sourceSize.revision !== revision;
+    if (!hasSourceChanged && sourceSize.count !== targetSize.count) return null;
     const [keyCount, leaseCount] = [targetSize.count, this.#leases.size];
-    return { keyCount, leaseCount, deletedCount: this.#deletedCount, revision, goesOn };
+    return { keyCount, leaseCount, deletedCount: this.#deletedCount, revision, hasSourceChanged };
   }
 
   /** Converts changes to operations, keeping only the last change of each key. */

@@ -8,7 +8,7 @@ const LANES_MAX = 12;
 
 export interface LaneAssignment {
   /** The lane of each operation within its client's row, starting at 0. */
-  readonly of: readonly number[];
+  readonly laneByOperation: readonly number[];
   /** The number of lanes that each client needs. */
   readonly counts: ReadonlyMap<number, number>;
 }
@@ -18,31 +18,33 @@ export interface LaneAssignment {
  * response never frees its lane.
  */
 export function assignLanes(history: readonly Operation[]): LaneAssignment {
-  const of = history.map(() => 0);
-  const lastOf = new Map<number, Operation[]>();
+  const laneByOperation = history.map(() => 0);
+  /** For each client, the latest operation in each of its lanes. */
+  const latestByClient = new Map<number, Operation[]>();
   const byCall = history.map((operation, at) => ({ operation, at }));
   byCall.sort((left, right) => left.operation.call - right.operation.call);
   for (const { operation, at } of byCall) {
-    const last = lastOf.get(operation.client) ?? [];
-    lastOf.set(operation.client, last);
-    const free = last.findIndex((before) => isOver(before, operation));
-    if (free !== -1) of[at] = free;
-    else if (last.length < LANES_MAX) of[at] = last.length;
-    else of[at] = firstToEnd(last);
-    last[of[at]] = operation;
+    const latest = latestByClient.get(operation.client) ?? [];
+    latestByClient.set(operation.client, latest);
+    const lane = chooseLane(latest, operation);
+    latest[lane] = operation;
+    laneByOperation[at] = lane;
   }
-  const counts = new Map([...lastOf].map(([client, last]) => [client, last.length]));
-  return { of, counts };
+  const counts = new Map([...latestByClient].map(([client, latest]) => [client, latest.length]));
+  return { laneByOperation, counts };
+}
+
+function chooseLane(latest: readonly Operation[], operation: Operation): number {
+  const free = latest.findIndex((before) => isOver(before, operation));
+  if (free !== -1) return free;
+  if (latest.length < LANES_MAX) return latest.length;
+  const ends = latest.map(endOf);
+  return ends.indexOf(Math.min(...ends));
 }
 
 function isOver(before: Operation, { call }: Operation): boolean {
   const end = endOf(before);
   return end < call || (end === call && before.call < call);
-}
-
-function firstToEnd(last: readonly Operation[]): number {
-  const ends = last.map(endOf);
-  return ends.indexOf(Math.min(...ends));
 }
 
 function endOf(operation: Operation): number {

@@ -92,8 +92,11 @@ export class DroppedData {
   }
 
   #record(path: string, emptyAt: InputPosition | null): void {
-    const isKnown = this.#emptySince.has(path);
-    if (isKnown ? emptyAt === null : this.#emptySince.size < PATHS_MAX)
+    if (this.#emptySince.has(path)) {
+      // A path keeps its first empty event until it has content.
+      if (emptyAt === null) this.#emptySince.set(path, null);
+    } else if (this.#emptySince.size < PATHS_MAX) {
       this.#emptySince.set(path, emptyAt);
+    }
   }
 }

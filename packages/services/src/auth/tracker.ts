@@ -41,23 +41,25 @@ export class AuthTracker {
   #isSettled = false;
   /** The last auth change in the log when `hasInheritedChanges` was first called in this term. */
   #inherited = { term: -1, index: 0 };
-  #version: number;
+  /** The state that identifies the current rules. `auth enable` keeps the revision. */
+  #rules: { readonly isEnabled: boolean; readonly revision: number };
+  #version = 0;
 
   constructor(hosted: TrackedKv) {
     const { node } = hosted;
     const { appliedIndex, commitIndex } = node.basicStatus();
     this.#hosted = hosted;
     this.appliedIndex = appliedIndex;
-    this.#version = this.#readVersion();
+    const { isEnabled, revision } = hosted.machine.users();
+    this.#rules = { isEnabled, revision };
     const enableIndex = this.findLastChange(commitIndex, "enable");
     this.#keyChangeIndex = this.findLastChange(enableIndex, "disable");
     this.refresh();
     this.close = node.follow((index) => {
-      const previous = this.#version;
       this.appliedIndex = index;
-      this.#version = this.#readVersion();
-      this.refresh(this.#version !== previous);
-      if (this.#version !== previous) node.persistCommitIndex();
+      const haveRulesChanged = this.#updateRules();
+      this.refresh(haveRulesChanged);
+      if (haveRulesChanged) node.persistCommitIndex();
     });
   }
 
@@ -66,7 +68,7 @@ export class AuthTracker {
     return this.appliedIndex < this.#keyChangeIndex;
   }
 
-  /** A number that differs after each auth change. */
+  /** A number that increases whenever the rules have changed. */
   get version(): number {
     return this.#version;
   }
@@ -110,9 +112,12 @@ export class AuthTracker {
     this.#isSettled = this.isReady && configurationIndex > 0 && configurationIndex <= commitIndex;
   }
 
-  /** The sign matters, because `auth enable` keeps the revision. */
-  #readVersion(): number {
+  /** Returns true if the rules have changed since the last call. */
+  #updateRules(): boolean {
     const { isEnabled, revision } = this.#hosted.machine.users();
-    return isEnabled ? revision : -revision;
+    if (isEnabled === this.#rules.isEnabled && revision === this.#rules.revision) return false;
+    this.#rules = { isEnabled, revision };
+    this.#version += 1;
+    return true;
   }
 }

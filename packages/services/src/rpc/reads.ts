@@ -29,7 +29,7 @@ export class ReadPath {
   }
 
   /** Serves a read from the local state. Only a linearizable read first obtains a read index. */
-  read<O>(read: ReadOperation<O>, call: Call, done: Respond<O>): void {
+  read<O extends object>(read: ReadOperation<O>, call: Call, done: Respond<O>): void {
     const request = new Rpc(this.#requests, read.method, call, done);
     request.start(() => {
       const { serializable } = read;
@@ -49,7 +49,7 @@ export class ReadPath {
    * Executes a read once backpressure allows it. A delay is harmless, because the read then sees
    * newer state.
    */
-  #execute<O>(read: ReadOperation<O>, request: Rpc): void {
+  #execute<O extends object>(read: ReadOperation<O>, request: Rpc): void {
     if (request.over) return;
     request.whenWritable(() => {
       this.#requests.longReads.read(

@@ -13,7 +13,7 @@ import {
 } from "@raftarium/protocol/rpc";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
 import { RESPONSE_BYTES_MAX, type Principal } from "@raftarium/kv";
-import { CooperativeScheduler, isSteps } from "./cooperative-scheduler.ts";
+import { CooperativeScheduler } from "./cooperative-scheduler.ts";
 import { LongReadLimiter } from "./long-reads.ts";
 import { OpenRequest, RequestTracker } from "./open-request.ts";
 import type {
@@ -22,7 +22,7 @@ import type {
   RequestEnd,
   RequestMetadata,
 } from "./open-request.ts";
-import type { NodeId } from "@raftarium/node";
+import type { NodeId, Steps } from "@raftarium/node";
 import type { ClientView, ObservationBody } from "@raftarium/observer";
 import type { Header } from "@raftarium/protocol";
 import { KV } from "@raftarium/protocol/etcd";
@@ -46,7 +46,6 @@ import type { ServiceHost } from "./host.ts";
 import { Backpressure } from "./backpressure.ts";
 import type { Cancel } from "@raftarium/client-core";
 import type { EventLoop } from "../base/event-loop.ts";
-import type { Executor } from "@raftarium/client-core";
 
 /** The interval at which open requests are checked for timeouts. */
 const SWEEP_INTERVAL_MS = 100;
@@ -223,24 +222,23 @@ export class Rpc extends OpenRequest<RpcError> {
     this.fail(failed(Status.RESOURCE_EXHAUSTED, text));
   }
 
-  /**
-   * Completes the request with a response or an error, or with a generator or an executor that produces
-   * one.
-   */
-  respond(result: unknown): void {
+  /** Completes the request with a response or an error. */
+  respond(result: object | RpcError): void {
     if (result instanceof RpcError) this.fail(result);
-    else if (typeof result === "function") {
-      const refuse = (error: unknown): void => this.fail(toRpcError(error));
-      (result as Executor<unknown>)((value) => this.respond(value), refuse);
-    } else if (isSteps(result)) {
-      // The outcome is already known, so the request must not time out while its response is built.
-      this.deadlineMs = Infinity;
-      this.requests.scheduler.run(
-        result,
-        () => this.over,
-        (value) => value !== null && this.respond(value),
-      );
-    } else this.succeed(result);
+    else this.succeed(result);
+  }
+
+  /** Completes the request with a large response, which is encoded over several turns. */
+  respondInSteps(steps: Steps<Chunks>): void {
+    // The outcome is already known, so the request must not time out while its response is built.
+    this.deadlineMs = Infinity;
+    this.requests.scheduler.run(
+      steps,
+      () => this.over,
+      (response) => {
+        if (response !== null) this.succeed(response);
+      },
+    );
   }
 
   succeed(response: unknown): void {
