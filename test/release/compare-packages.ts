@@ -23,7 +23,8 @@ class Installation {
 
   constructor(tarball: string, parent: string, port: number) {
     this.#directory = mkdtempSync(join(parent, "package-"));
-    const address = (this.#endpoint = `127.0.0.1:${port}`);
+    const address = `127.0.0.1:${port}`;
+    this.#endpoint = address;
     execFileSync("tar", ["-xzf", tarball, "-C", this.#directory]);
     const main = join(this.#directory, "package/dist/raftarium.js");
     const shim = `#!/bin/sh\necho $$ >tool; exec "${process.execPath}" "${main}" "$@"`;

@@ -24,7 +24,10 @@ export function createAuthenticator(
     return { user: await withPassword(user, (prompt) => io.readSecret(prompt), alternative) };
   };
   let resolved: Promise<ClientCredentials> | undefined;
-  return () => (resolved ??= resolve());
+  return () => {
+    resolved ??= resolve();
+    return resolved;
+  };
 }
 
 function checkedToken(text: string): string {

@@ -101,7 +101,8 @@ export class SimulationThread {
       isCoreEdited,
     };
     if (this.#error !== null) throw this.#error;
-    const worker = (this.#worker ??= this.#start(workerData));
+    this.#worker ??= this.#start(workerData);
+    const worker = this.#worker;
     let resolve: (result: Result | StopReason | null) => void;
     let reject: (error: Error) => void;
     const promise = new Promise<Result | StopReason | null>(

@@ -12,5 +12,7 @@ let poolOffset = 0;
 export function allocatePooled(length: number): Uint8Array {
   if (length <= ON_HEAP_BYTES_MAX || length > POOL_BYTES / 4) return new Uint8Array(length);
   if (poolOffset + length > pool.length) [pool, poolOffset] = [new Uint8Array(POOL_BYTES), 0];
-  return pool.subarray(poolOffset, (poolOffset += length));
+  const start = poolOffset;
+  poolOffset += length;
+  return pool.subarray(start, poolOffset);
 }

@@ -35,7 +35,8 @@ export function nameOf(bytes: Uint8Array, start = 0, end = bytes.length): string
   let name = "";
   for (let from = start; from < end; from += CODES_MAX) {
     const length = end - from < CODES_MAX ? end - from : CODES_MAX;
-    const codes = (codesOfLength[length] ??= Array.from<number>({ length }).fill(0));
+    codesOfLength[length] ??= Array.from<number>({ length }).fill(0);
+    const codes = codesOfLength[length];
     for (let at = 0; at < length; at += 1) codes[at] = bytes[from + at] as number;
     const part = String.fromCharCode.apply(null, codes);
     name = name === "" ? part : name + part;

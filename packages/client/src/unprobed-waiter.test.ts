@@ -29,7 +29,10 @@ async function startWaiter(cause: "GOAWAY" | "full", endpointCount: number) {
       service(Lease, { leaseGrant: () => lease, leaseRevoke: () => ({}) });
       service(RenewalService, { renew: () => lease });
       service(Lock, {
-        lock: () => ((node.lockCount += 1) === 1 ? answered.promise : new Promise(() => {})),
+        lock: () => {
+          node.lockCount += 1;
+          return node.lockCount === 1 ? answered.promise : new Promise(() => {});
+        },
       });
       service(KV, {
         put: () => new Promise(() => void (node.putCount += 1)),

@@ -280,7 +280,8 @@ export class LeaseTracker {
     for (const { key, rangeEnd } of compared) {
       const registration = this.#registrations.get(key);
       if (rangeEnd !== "" || registration?.isExclusive !== true) continue;
-      const lock = (registration.lock ??= singleKey(key));
+      registration.lock ??= singleKey(key);
+      const lock = registration.lock;
       // A client joins a queued lock with its own key, so comparing another client's key is not an
       // attempt to acquire that lock.
       if (lock.rangeEnd === "") for (const each of [this, rival]) each.#addLock(lock);

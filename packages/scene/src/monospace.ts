@@ -20,7 +20,10 @@ export function countColumns(text: string): number {
 
 function takeColumns(characters: readonly string[], columnsMax: number): readonly string[] {
   let columns = 0;
-  return characters.filter((character) => (columns += measureCharacter(character)) <= columnsMax);
+  return characters.filter((character) => {
+    columns += measureCharacter(character);
+    return columns <= columnsMax;
+  });
 }
 
 /** Truncates text in the middle, because keys such as `user-1` and `user-2` differ at the end. */

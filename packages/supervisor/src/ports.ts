@@ -30,7 +30,8 @@ let nextOffset = randomInt(1, BLOCK_PORTS);
  * through this process's block.
  */
 export async function consecutiveFreePorts(count: number): Promise<number> {
-  const block = await (claimedBlock ??= claimBlock());
+  claimedBlock ??= claimBlock();
+  const block = await claimedBlock;
   const triesMax = count < BLOCK_PORTS ? BLOCK_PORTS : 0;
   for (let tries = 0; tries < triesMax; tries += 1) {
     if (nextOffset + count > BLOCK_PORTS) nextOffset = 1;

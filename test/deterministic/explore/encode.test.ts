@@ -51,7 +51,8 @@ class Counter {
   #count = 0;
 
   next(): number {
-    return (this.#count += 1);
+    this.#count += 1;
+    return this.#count;
   }
 }
 

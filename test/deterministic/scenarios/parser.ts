@@ -31,7 +31,10 @@ export function parseScenario(text: string): readonly ScenarioBlock[] {
   let hasCommand = false;
   for (const [at, line] of text.split("\n").entries()) {
     if (inOutput) {
-      if (line === "") inOutput = hasCommand = false;
+      if (line === "") {
+        inOutput = false;
+        hasCommand = false;
+      }
     } else if (line === SEPARATOR && hasCommand) {
       inOutput = true;
     } else if (line.startsWith("#") || line === "") {

@@ -81,8 +81,10 @@ let nodeBundle: Promise<string> | undefined;
  * Returns the path of the raft-node bundle, which all tests and playgrounds share. Only the first call
  * checks whether it is stale, because that visits every source file.
  */
-export const nodeProgram = (): Promise<string> =>
-  (nodeBundle ??= bundleNode(join(import.meta.dirname, "../../.."), null));
+export const nodeProgram = (): Promise<string> => {
+  nodeBundle ??= bundleNode(join(import.meta.dirname, "../../.."), null);
+  return nodeBundle;
+};
 
 /**
  * Writes the configuration files of `count` nodes and starts all of them, with production timeouts.

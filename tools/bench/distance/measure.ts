@@ -53,7 +53,8 @@ export async function measureDistance(
           goClient,
           connect,
         };
-        for await (const [name, ms] of group.run(context)) (rows[name] ??= {})[system] = ms;
+        for await (const [name, ms] of group.run(context))
+          rows[name] = { ...rows[name], [system]: ms };
       } finally {
         for (const { close } of connections) close();
         await cluster.close();

@@ -40,7 +40,10 @@ export async function connectVerifiedTarget(
   };
   // Concurrent writes that fail together share one probe.
   let adding: Promise<boolean> | null = null;
-  target.addEndpoints = () => (adding ??= addEndpoints().finally(() => (adding = null)));
+  target.addEndpoints = () => {
+    adding ??= addEndpoints().finally(() => (adding = null));
+    return adding;
+  };
   return target;
 }
 

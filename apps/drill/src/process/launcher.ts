@@ -86,7 +86,10 @@ export function createCommandLauncher(): CommandLauncher {
             resolve({ code, cause: signal ?? `exit code ${code}` });
           });
         }),
-        stop: () => (stopped ??= stop()),
+        stop: () => {
+          stopped ??= stop();
+          return stopped;
+        },
       };
       jobs.add(job);
       return job;

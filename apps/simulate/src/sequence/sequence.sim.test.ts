@@ -99,7 +99,11 @@ describe("generateCommandFromState", () => {
       initial: () => ({ uses: new Map<number, { count: number }>() }),
       apply({ uses }, id: number | null, { random }) {
         if (id === null) uses.set(random.integer(1, 1e9), { count: 0 });
-        else if ((uses.get(id)!.count += 1) === 2) BigInt(0.5);
+        else {
+          const use = uses.get(id)!;
+          use.count += 1;
+          if (use.count === 2) BigInt(0.5);
+        }
       },
       generateCommand: () => null,
       generateCommandFromState: ({ uses }, random) =>

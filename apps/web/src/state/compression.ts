@@ -62,10 +62,11 @@ export function createCompressor(): (chunk: Chunk) => Promise<CompressedChunk> {
 
 async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
   if (typeof Worker === "undefined" || hasWorkerFailed) return compressChunk(chunk);
-  const compressor = (worker ??= new Worker(new URL("./compression-worker.ts", import.meta.url), {
+  worker ??= new Worker(new URL("./compression-worker.ts", import.meta.url), {
     type: "module",
     name: "recording compression",
-  }));
+  });
+  const compressor = worker;
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
   const post = (message: CompressionMessage): void => compressor.postMessage(message);
   const { keyframe, observations } = chunk;

@@ -63,7 +63,8 @@ export class LessonPage {
    * @param isReal hides the simulation from the controller, which then treats it as real processes.
    */
   constructor(lesson: Lesson, frameMs: () => number, isReal = false) {
-    const worker = (this.#worker = new LessonWorker(lesson));
+    const worker = new LessonWorker(lesson);
+    this.#worker = worker;
     this.#frameMs = frameMs;
     vi.stubGlobal("Worker", function Worker() {
       return worker;
@@ -73,7 +74,12 @@ export class LessonPage {
     );
     this.simulation = simulation;
     simulation.start(this.#timeline);
-    const loop = { onFrame: (draw: () => boolean) => ((this.#onFrame = draw), () => {}) };
+    const loop = {
+      onFrame: (draw: () => boolean) => {
+        this.#onFrame = draw;
+        return () => {};
+      },
+    };
     const services = {
       timeline: this.#timeline,
       loop,

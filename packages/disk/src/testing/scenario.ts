@@ -86,7 +86,8 @@ export async function checkIoErrors<Ack>(scenario: DiskScenario<Ack>): Promise<F
       if (failedCall !== undefined) return undefined;
       const kind = describeKind(call, acknowledged.length > 0);
       if (failedCalls.has(kind)) return undefined;
-      failedCalls.set(kind, (failedCall = call));
+      failedCall = call;
+      failedCalls.set(kind, failedCall);
       label = `EIO in ${kind}`;
       return "EIO";
     };

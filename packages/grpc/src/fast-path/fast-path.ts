@@ -209,7 +209,8 @@ class FastPathCall
   }
 
   onClose(listener: () => void): () => void {
-    return (this.#closeListeners ??= new CloseListeners()).add(listener);
+    this.#closeListeners ??= new CloseListeners();
+    return this.#closeListeners.add(listener);
   }
 
   onRequest(listener: (request: unknown) => void): void {

@@ -26,7 +26,8 @@ export class FifoSet<Item> {
 
   shift(): Item | undefined {
     if (this.#items.size === 0) return undefined;
-    const item = (this.#iterator ??= this.#items.values()).next().value as Item;
+    this.#iterator ??= this.#items.values();
+    const item = this.#iterator.next().value as Item;
     this.#items.delete(item);
     if (this.#items.size === 0) this.#iterator = null;
     return item;

@@ -77,7 +77,8 @@ export class WalkthroughRun {
   }
 
   ask(operation: "put" | "get", nodeId: number | null, options: Partial<ClientRequest> = {}): this {
-    const id = (this.#requestCount += 1);
+    this.#requestCount += 1;
+    const id = this.#requestCount;
     const defaults = {
       key: "k",
       value: `v${id}`,

@@ -110,7 +110,10 @@ function plan(shape: HistoryShape, rng: Rng): PlannedOperation[] {
     planned.push({ client: client.id, key, kind, call, return: end, at, unknown });
     client.free = end;
     // A client that got no response continues under a new id.
-    if (unknown) client.id = lastClient += 1;
+    if (unknown) {
+      lastClient += 1;
+      client.id = lastClient;
+    }
   }
   return planned.toSorted((left, right) => left.call - right.call);
 }

@@ -160,7 +160,8 @@ export class CloseListeners {
   #listeners: Set<() => void> | null = null;
 
   add(listener: () => void): () => void {
-    (this.#listeners ??= new Set()).add(listener);
+    this.#listeners ??= new Set();
+    this.#listeners.add(listener);
     return () => void this.#listeners?.delete(listener);
   }
 

@@ -239,7 +239,8 @@ test.each([
 
 test("a node stores its commit index after each auth change, and after no other entry", async () => {
   await using node = await start(SETUP, []);
-  const persist = (node.api.persistCommitIndex = vi.fn());
+  const persist = vi.fn();
+  node.api.persistCommitIndex = persist;
   const counts = [put("a"), ENABLE, put("b"), change({ action: "delete-user", user: "ann" })].map(
     (command) => (node.applyNext(command), persist.mock.calls.length),
   );

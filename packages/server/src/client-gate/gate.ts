@@ -250,13 +250,14 @@ export class ClientGate implements ConnectionGate {
   #findProcess(connection: ClientConnection): Promise<ClientProcess | null> {
     const ports = { client: connection.socket.remotePort, server: connection.localPort };
     const isOpen = (): boolean => !connection.isClosed;
-    return (connection.lookup ??= this.#lookup.find({ ...ports, isOpen }).then((found) => {
+    connection.lookup ??= this.#lookup.find({ ...ports, isOpen }).then((found) => {
       if (found !== null) {
         connection.ids = faultTargetIdsOf({ ...found, id: processClientId(found.pid) });
         this.#applyFault(connection);
       }
       return found;
-    }));
+    });
+    return connection.lookup;
   }
 
   /** Returns the connection's client. For its first call, identifies and reports the client. */

@@ -123,7 +123,8 @@ export class LocalCluster implements TestCluster<HostedNode> {
   }
 
   stop(): Promise<void> {
-    return (this.#stopped ??= this.#restarts.then(() => this.#remove()));
+    this.#stopped ??= this.#restarts.then(() => this.#remove());
+    return this.#stopped;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -13,7 +13,8 @@ const older = defineStateMachine({
   initial: () => ({ total: 0 }),
   apply(state, type: string) {
     if (type !== "deposit") throw new Error("unknown command");
-    return (state.total += 1);
+    state.total += 1;
+    return state.total;
   },
 });
 const newer = defineStateMachine({

@@ -21,7 +21,8 @@ const wallet = ({ deposit = 1, bonus = 0 } = {}) =>
     initial: () => ({ balance: 0 }),
     apply(state, type: string) {
       if (type === "bonus" && bonus === 0) throw new Error("unknown command");
-      return (state.balance += type === "bonus" ? bonus : deposit);
+      state.balance += type === "bonus" ? bonus : deposit;
+      return state.balance;
     },
     query: (state) => state.balance,
   });

@@ -86,7 +86,8 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
 test("a write that is forwarded to the leader of another cluster has no effect there", async () => {
   await using follower = await serveScriptedNode(1);
   await using foreign = await serveScriptedNode(2);
-  foreign.leaderId = follower.leaderId = 2;
+  foreign.leaderId = 2;
+  follower.leaderId = 2;
   follower.addresses[2] = foreign.address;
   follower.api.senderTo = () => ({ directoryId: 101, clusterId: 1, targetDirectoryId: 102 });
   foreign.api.senderTo = () => {

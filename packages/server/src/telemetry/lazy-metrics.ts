@@ -11,7 +11,10 @@ export class LazyMetrics {
     this.#sources = sources;
   }
 
-  readonly load = (): Promise<Metrics> => (this.#loading ??= this.#load());
+  readonly load = (): Promise<Metrics> => {
+    this.#loading ??= this.#load();
+    return this.#loading;
+  };
 
   readonly requestEnded: Metrics["requestEnded"] = (method, code, seconds, request) =>
     this.#metrics?.requestEnded(method, code, seconds, request);

@@ -35,7 +35,8 @@ let lastItem = 0;
 
 /** Resolves with the new item once the write is acknowledged. */
 async function append(node: HostedNode, bytes: number): Promise<number> {
-  const item = (lastItem += 1);
+  lastItem += 1;
+  const item = lastItem;
   await node.propose({ item, padding: "x".repeat(bytes) });
   return item;
 }

@@ -38,7 +38,9 @@ export class LinkedList<Value extends object> {
     if (next !== null) next.previous = previous;
     else this.#last = previous;
     // A removed link in the old generation must not keep younger ones alive.
-    link.value = link.previous = link.next = null;
+    link.value = null;
+    link.previous = null;
+    link.next = null;
     this.size -= 1;
   }
 

@@ -161,7 +161,9 @@ export class ApiClient {
       {
         response: (response) => void (hasRestarted() || stream.responses.push(response)),
         discarded: (response) => void stream.discarded.push(response),
-        end: (error) => void (hasRestarted() || (stream.error = error)),
+        end: (error) => {
+          if (!hasRestarted()) stream.error = error;
+        },
         readUs: () => readUs,
       },
     );

@@ -45,12 +45,13 @@ export function* exclusionScript(api: ApiClient): Coroutine {
       delete: api.call(auth.userDelete, { name }, options),
       password: api.call(auth.userChangePassword, { name, password: "new" }, options),
     }[change];
-    return (client = new ExcludedClient(api, {
+    client = new ExcludedClient(api, {
       headers: login === null ? {} : { [TOKEN_HEADER]: login.token },
       header: header!,
       isStillUser: change === "revoke",
       revokesLogin: change === "password" || change === "key",
-    }));
+    });
+    return client;
   }
   try {
     yield* scenarios[situation](api, exclude);

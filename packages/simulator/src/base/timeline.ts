@@ -77,7 +77,10 @@ export class Timeline {
     this.#dueHead += 1;
     // Reset the indexes and reuse the array, because truncating it would cost more than running a
     // task.
-    if (this.#dueHead === this.#dueEnd) this.#dueHead = this.#dueEnd = 0;
+    if (this.#dueHead === this.#dueEnd) {
+      this.#dueHead = 0;
+      this.#dueEnd = 0;
+    }
     return task;
   }
 

@@ -275,7 +275,8 @@ export class VirtualClient {
         if (kind === "write") this.#report("repeats a write without a session");
       }
       // A search selects any endpoint, so each endpoint then keeps the node of the first round.
-      return (nodeId = plan.nodeOf(1 + (this.#searchesForLeader ? at : errors.length)));
+      nodeId = plan.nodeOf(1 + (this.#searchesForLeader ? at : errors.length));
+      return nodeId;
     };
     const endpoints = Array.from({ length: nodeCount }, (_, at): CallEndpoint => {
       const attempts = this.#endpoint(

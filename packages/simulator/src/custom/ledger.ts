@@ -86,7 +86,9 @@ export function createLedger(
       if (id % 8 === 0) state.bookings = new Map(state.bookings);
       state.bookings.set(id, { ...state.last });
     } else {
-      state.bookings.set(id, (state.last = { amount, atMs }));
+      const booking = { amount, atMs };
+      state.last = booking;
+      state.bookings.set(id, booking);
     }
     return amount;
   };

@@ -54,9 +54,8 @@ export class UserScenario implements MachineScenario {
     const upgradeNext = (): void => {
       if (this.#isStopped) return;
       if (this.#checker.commandCount >= commandCount) {
-        const nodeId = (this.#outdatedIds ??= this.#rng.shuffled(
-          fleet.all.map((each) => each.nodeId),
-        )).pop();
+        this.#outdatedIds ??= this.#rng.shuffled(fleet.all.map((each) => each.nodeId));
+        const nodeId = this.#outdatedIds.pop();
         if (nodeId === undefined)
           return this.#isVersionRaised ? undefined : this.#checker.completeUpgrade();
         log?.(`node ${nodeId} gets the new release`);

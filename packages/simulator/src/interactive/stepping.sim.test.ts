@@ -36,7 +36,8 @@ function freezeAfter(nodeCount: number, actions: readonly ClusterAction[]) {
     const listed = pendingEventsOf(driver.view).map(
       (due) => due.kind === "message" && due.flight.key,
     );
-    unsampled.length = driver.received.length = 0;
+    unsampled.length = 0;
+    driver.received.length = 0;
     act({ kind: "step", step: { what: "next" } }).wait(0.1);
     const shown = driver.received.flatMap((each) =>
       each.kind === "observations" ? each.observations : [],

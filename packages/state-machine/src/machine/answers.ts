@@ -49,7 +49,8 @@ export class AnswerWriter {
       if (at === frame.contents.length) text += this.#frames.pop()!.end;
       else text += (at === 0 ? "" : frame.separators[at % 2]!) + this.#begin(frame.contents[at]);
       if (count % STEP_VALUES.value > 0) continue;
-      (written ??= new ByteWriter()).raw(toUtf8(text));
+      written ??= new ByteWriter();
+      written.raw(toUtf8(text));
       text = "";
       yield;
     }
@@ -115,7 +116,8 @@ export function* decodeAnswer(bytes: Uint8Array): Steps<unknown> {
     for (const key of keys ?? (json as unknown[]).keys()) {
       const child = (json as PlainObject)[key];
       if (isObject(child)) setField(json as PlainObject, key as string, yield* convert(child));
-      if ((count += 1) % STEP_VALUES.value === 0) yield;
+      count += 1;
+      if (count % STEP_VALUES.value === 0) yield;
     }
     return json;
   }

@@ -90,7 +90,8 @@ export class ArrayWrites {
   }
 
   #takeSlot(position: number): number {
-    const slot = (this.#lastSlot += 1);
+    this.#lastSlot += 1;
+    const slot = this.#lastSlot;
     if (slot === this.#positions.length) this.#addSlots(slot);
     this.#positions[slot] = position;
     if (position < this.#dense.length) this.#dense[position] = slot;

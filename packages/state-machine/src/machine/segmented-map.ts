@@ -22,8 +22,10 @@ export class SegmentedMap<Key, Value> {
 
   /** Adds a key, which must not be in the map yet. */
   add(key: Key, value: Value): void {
-    if (this.#current.size >= SEGMENT_KEYS_MAX.value)
-      this.#segments.push((this.#current = new Map<Key, Value>()));
+    if (this.#current.size >= SEGMENT_KEYS_MAX.value) {
+      this.#current = new Map<Key, Value>();
+      this.#segments.push(this.#current);
+    }
     this.#current.set(key, value);
   }
 }

@@ -62,8 +62,10 @@ export class StateCopier {
     if (!isObject(value)) return value;
     if (this.#copies === null) return this.#begin(value);
     let copy = this.#copies.get(value);
-    if (copy === undefined) this.#copies.add(value, (copy = this.#begin(value)));
-    else this.isTree = false;
+    if (copy === undefined) {
+      copy = this.#begin(value);
+      this.#copies.add(value, copy);
+    } else this.isTree = false;
     return copy;
   }
 

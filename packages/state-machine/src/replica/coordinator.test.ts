@@ -73,7 +73,8 @@ class Rig {
 
   apply(entry: Uint8Array) {
     this.entries.push(entry);
-    const index = (this.status.appliedIndex += 1);
+    this.status.appliedIndex += 1;
+    const index = this.status.appliedIndex;
     const { result } = this.replica.replicated.apply(entry, index);
     return { kind: "applied", index, term: 1, result } as const;
   }

@@ -394,7 +394,8 @@ export class ReplicaCoordinator implements ReplicaPeer {
         new Refusal(`expected a majority of the voters to agree, found a tie; ${advice}`),
       );
     }
-    const callers = (this.#repairing = [reply]);
+    const callers = [reply];
+    this.#repairing = callers;
     const finish: Reply<LogIndex> = (result) => {
       this.#repairing = null;
       for (const caller of callers.splice(0)) caller(result);

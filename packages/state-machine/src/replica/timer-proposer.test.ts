@@ -89,7 +89,8 @@ class Rig {
     if (this.isRefusing) return done({ kind: "refused", reason: "transferring", leaderId: null });
     counts.inFlightMax = Math.max(counts.inFlightMax, (counts.inFlight += count));
     this.#after(this.#commitMs, () => {
-      const index = (this.#index += 1);
+      this.#index += 1;
+      const index = this.#index;
       counts.inFlight -= count;
       done({ kind: "applied", index, term: 1, ...this.replica.replicated.apply(entry, index) });
     });

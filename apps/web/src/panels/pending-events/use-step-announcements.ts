@@ -19,7 +19,10 @@ export function followSteps(timeline: Timeline): () => void {
     if (live && told?.recording === recording && version === before.version) return;
     // A step in the past starts a branch, which reports that it is frozen only with that step.
     const isBranch = !before.live && recording !== before.recording;
-    if (!live || !(frozen || isBranch)) return void (told = null);
+    if (!live || !(frozen || isBranch)) {
+      told = null;
+      return;
+    }
     // A rewind replaces the recording, whose replayed events are not news.
     if (told?.recording !== recording) told = { recording, version };
     const known = told;
