@@ -1,0 +1,75 @@
+/** Ends a proxied call in each possible way, and checks what the proxy tells its client. */
+import { createServer } from "node:http";
+import { ConnectError, createClient } from "@connectrpc/connect";
+import { connectNodeAdapter, createGrpcWebTransport } from "@connectrpc/connect-node";
+import { outcomeOf } from "@raftarium/client";
+import {
+  ENDINGS_AFTER_PROCESSING,
+  ENDINGS_BEFORE_PROCESSING,
+  serveBrokenCall,
+  type Ending,
+} from "@raftarium/grpc/testing/broken-calls";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
+import { KV } from "@raftarium/protocol/etcd";
+import { NODE_ID_HEADER } from "@raftarium/protocol/headers";
+import { expect, onTestFinished, test } from "vitest";
+import type { ClusterController } from "./cluster/cluster.ts";
+import { openNodeLink } from "./cluster/node-link.ts";
+import { proxyService } from "./node-proxy.ts";
+
+const DOUBT = "may or may not have taken effect";
+
+async function callThroughProxy(ending: Ending, method: "put" | "range", timeoutMs = 60_000) {
+  const node = await serveBrokenCall(ending);
+  const link = openNodeLink(3, node.address, () => undefined, { isObserved: false });
+  onTestFinished(() => link.close());
+  const cluster = { route: () => link, speed: () => 10_000 / timeoutMs, frozen: () => false };
+  const handlers = proxyService(KV, cluster as unknown as ClusterController);
+  const proxy = createServer(
+    connectNodeAdapter({ routes: (router) => router.service(KV, handlers) }),
+  );
+  onTestFinished(() => void proxy.close());
+  const baseUrl = `http://127.0.0.1:${await listenOnLoopback(proxy)}`;
+  // The web UI uses this protocol.
+  const transport = createGrpcWebTransport({ baseUrl, httpVersion: "1.1" });
+  const call = createClient(KV, transport)[method]({});
+  const error = ConnectError.from(await call.catch((reason: unknown) => reason));
+  expect(error.metadata.get(NODE_ID_HEADER)).toBe("3");
+  const { processedCount } = node;
+  return { outcome: outcomeOf(error), message: error.rawMessage, processedCount };
+}
+
+test.each(ENDINGS_BEFORE_PROCESSING)("a proxied write has failed after $name", async (ending) => {
+  const { message, ...result } = await callThroughProxy(ending, "put");
+  expect(result).toEqual({ outcome: "failed", processedCount: 0 });
+  expect(message).not.toContain(DOUBT);
+  if (/stream$/.test(ending.name)) expect(message).toContain("did not accept the request; retry");
+});
+
+test.each(ENDINGS_AFTER_PROCESSING)(
+  "a proxied write has an unknown outcome, and no advice to retry, after $name",
+  async (ending) => {
+    const { message, ...result } = await callThroughProxy(ending, "put");
+    expect(result).toEqual({ outcome: "unknown", processedCount: 1 });
+    expect(message).not.toMatch(/retry|did not accept|NGHTTP2/);
+  },
+);
+
+test.each([
+  ["put", true],
+  ["range", false],
+] as const)(
+  "after a reset or a timeout, the message of a %s doubts its effect: %s",
+  async (method, doubts) => {
+    const reset = ENDINGS_AFTER_PROCESSING.find(({ name }) => name === "RST_STREAM with code 2")!;
+    const silence: Ending = { name: "silence", step: "response", act: () => undefined };
+    const suffix = doubts ? `; the request ${DOUBT}` : "";
+    expect(await callThroughProxy(reset, method)).toMatchObject({
+      message: `node 3 exited before it responded${suffix}`,
+    });
+    expect(await callThroughProxy(silence, method, 1)).toMatchObject({
+      outcome: "unknown",
+      message: `node 3 did not respond in time${suffix}`,
+    });
+  },
+);
