@@ -36,7 +36,7 @@ store.apply(PUT, 1);
 
 function encodeBackup(
   more: Partial<BackupMetadata>,
-  chunks: Iterable<Uint8Array> = store.snapshot(),
+  chunks: IterableIterator<Uint8Array> = store.snapshot(),
 ): Buffer {
   const metadata = { cluster: "old", stateMachine: "kv", revision: 2, takenAt: "today" } as const;
   return Buffer.concat([...backupOf({ ...metadata, ...more }, chunks)].map(({ bytes }) => bytes));
@@ -163,7 +163,11 @@ const BAD_BACKUPS: readonly Fault[] = [
     "one of custom",
     encodeBackup({ stateMachine: "custom" }),
   ),
-  withBackup("a backup with an invalid state", /snapshot/, encodeBackup({}, [bytesOf("no state")])),
+  withBackup(
+    "a backup with an invalid state",
+    /snapshot/,
+    encodeBackup({}, [bytesOf("no state")].values()),
+  ),
   withBackup("another format", "unknown format", bytesOf("some text")),
 ];
 
