@@ -45,6 +45,13 @@ const FOREIGN_CALLERS: Readonly<Record<string, Headers>> = {
   "another origin": { origin: "https://other.example" },
   "an opaque origin": { origin: "null" },
   "another local port": { origin: "http://localhost:1" },
+  "a page at another address": { origin: "http://192.0.2.1" },
+  "another site's form": {
+    origin: "https://other.example",
+    "sec-fetch-site": "cross-site",
+    "sec-fetch-mode": "navigate",
+  },
+  "a name that begins like localhost": { host: "localhost.other.example" },
   "a rebound name": { host: "other.example" },
   "a forged proxy header": { host: "other.example", "x-forwarded-host": "proxy.example" },
   "another site's image": { "sec-fetch-site": "cross-site", "sec-fetch-mode": "no-cors" },
@@ -113,11 +120,16 @@ test.each([
     "its page": { host: local, origin: `${scheme}://${local}` },
     "the proxy's page": { host: "proxy.example", origin: PROXY },
     "the other scheme": { host: local, origin: `${isSecure ? "http" : "https"}://${local}` },
+    "a remapped port": { host: "192.0.2.1:1", origin: `${scheme}://192.0.2.1:1` },
+    "another origin at a remapped port": { host: "192.0.2.1:1", origin: `${scheme}://192.0.2.1:2` },
+    "another origin at the proxy": { host: "proxy.example", origin: "https://other.example" },
+    "another site's image at the proxy": { host: "proxy.example", "sec-fetch-site": "cross-site" },
     ...FOREIGN_CALLERS,
   };
   const allowed = ["a program", "its page"];
   if (origins.length > 0) allowed.push("the proxy's page");
   if (row.codespaces !== undefined) allowed.push("the other scheme");
+  if (needsToken) allowed.push("a remapped port");
   const right = { token: bearer(token), cookie: { cookie } };
   const all = {
     ...wrongCredentialsFor(token),

@@ -27,7 +27,7 @@ function createBudgetUser(bytesMax: number) {
   const open: BudgetReservation[] = [];
   return {
     /** Returns the state of the new reservation. */
-    send(peer: string, bytes: number, receivedBytes = bytes): string {
+    send: (peer: string, bytes: number, receivedBytes = bytes): string => {
       const request = { receivedBytes, resume() {}, reject() {}, abort() {} };
       const reservation = budget.reserve(peer, bytes, request);
       if (reservation instanceof StatusError) return "rejected";
@@ -37,7 +37,7 @@ function createBudgetUser(bytesMax: number) {
     check: (count: number): void => void vi.advanceTimersByTime(count * CHECK_INTERVAL_MS),
     states: (): string[] => open.map(({ state }) => state),
     /** Releases each reservation twice, except for the first `keptCount`. */
-    end(order: "oldest first" | "newest first", keptCount = 0): void {
+    end: (order: "oldest first" | "newest first", keptCount = 0): void => {
       const ended = open.splice(keptCount);
       if (order === "newest first") ended.reverse();
       for (const reservation of [...ended, ...ended]) budget.release(reservation);

@@ -78,7 +78,7 @@ async function createDeployment() {
     configOf,
     file: join(directory, "backup.db"),
     /** Returns the function that stops the member. */
-    startMember(): () => void {
+    startMember: (): (() => void) => {
       running.add("db-1.db");
       return () => running.clear();
     },

@@ -1,0 +1,52 @@
+/** Ends a peer stream at each step of a forwarded request, and checks what its client is told. */
+import { OUTCOME_HEADER } from "@raftarium/grpc";
+import { expect, test } from "vitest";
+import type { ClientCall } from "./call.ts";
+import { RequestForwarder, type RequestToForward } from "./forwarding.ts";
+
+const REQUEST: RequestToForward = {
+  method: "Put",
+  message: new Uint8Array(60_000),
+  patienceMs: 1,
+  headers: [],
+};
+
+test.each([
+  { step: "queued", restNotAccepted: false, outcome: "failed", sentCount: 0 },
+  { step: "queued", restNotAccepted: true, outcome: "failed", sentCount: 0 },
+  { step: "being written", restNotAccepted: false, outcome: "unknown", sentCount: 1 },
+  { step: "being written", restNotAccepted: true, outcome: "failed", sentCount: 1 },
+  { step: "written", restNotAccepted: false, outcome: "unknown", sentCount: 1 },
+  { step: "written", restNotAccepted: true, outcome: "failed", sentCount: 1 },
+  { step: "answered", restNotAccepted: false, outcome: "ok", sentCount: 1 },
+  { step: "answered", restNotAccepted: true, outcome: "ok", sentCount: 1 },
+])(
+  "a request that is $step gets the outcome $outcome once (restNotAccepted: $restNotAccepted)",
+  ({ step, restNotAccepted, outcome, sentCount }) => {
+    const writes: (() => void)[] = [];
+    const call = {
+      allowLargeResponses() {},
+      write: (_frame: unknown, done: () => void) => writes.push(done),
+    };
+    const forwarder = new RequestForwarder(call as unknown as ClientCall);
+    // Together, these requests exceed each limit of the forwarder.
+    for (let id = 1; id <= 30; id++) {
+      const outcomes: unknown[] = [];
+      const isAccepted = forwarder.forward(REQUEST, (response) => {
+        const header = response?.headers.find(({ name }) => name === OUTCOME_HEADER);
+        outcomes.push(response === null ? "unknown" : (header?.value ?? "ok"));
+      });
+      expect(isAccepted).toBe(true);
+      const response = { id, code: 0, details: "", message: new Uint8Array(0), headers: [] };
+      if (step !== "queued") forwarder.flush();
+      if (step === "written" || step === "answered") writes[0]!();
+      if (step === "answered") forwarder.handleResponses([response]);
+      forwarder.failAll(restNotAccepted);
+      if (step === "being written") writes[0]!();
+      forwarder.flush();
+      forwarder.handleResponses([response]);
+      expect(outcomes).toEqual([outcome]);
+      expect(writes.splice(0)).toHaveLength(sentCount);
+    }
+  },
+);
