@@ -43,7 +43,8 @@ test.each(ENDINGS_BEFORE_PROCESSING)("a proxied write has failed after $name", a
   const { message, ...result } = await callThroughProxy(ending, "put");
   expect(result).toEqual({ outcome: "failed", processedCount: 0 });
   expect(message).not.toContain(DOUBT);
-  if (/stream$/.test(ending.name)) expect(message).toContain("did not accept the request; retry");
+  if (ending.name.endsWith("stream"))
+    expect(message).toContain("did not accept the request; retry");
 });
 
 test.each(ENDINGS_AFTER_PROCESSING)(
