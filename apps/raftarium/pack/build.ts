@@ -19,7 +19,7 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
   ]);
   const helpers = join(root, "apps/see/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });
-  const bundled = [programs, ...libraries].flatMap(({ inputs }) =>
+  const bundled = [...programs, ...libraries].flatMap(({ inputs }) =>
     Object.keys(inputs).map((path) => join(root, path)),
   );
   writeFileSync(join(outDir, NOTICES_FILE), formatLicenseNotices([...bundled, ...page]));

@@ -4,6 +4,7 @@
  * subcommand.
  */
 import { readFileSync } from "node:fs";
+import module from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CACHE_DIR } from "./directories.ts";
@@ -13,6 +14,8 @@ import { isVersionAtLeast, rerunOnNewerNode } from "./runtime.ts";
 
 /** Child processes inherit this variable and so share the compile cache. */
 process.env["NODE_COMPILE_CACHE"] ??= join(CACHE_DIR, "compiled");
+// Node.js reads the variable only at its start. A version that is too old lacks this function.
+module.enableCompileCache?.(process.env["NODE_COMPILE_CACHE"]);
 
 const { version, engines } = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),

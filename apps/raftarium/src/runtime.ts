@@ -23,7 +23,10 @@ const SIGNALS = ["SIGTERM", "SIGHUP", "SIGINT"] as const;
 
 /** Returns true if the version `found` is at least `required`. */
 export function isVersionAtLeast(required: string, found: string = process.versions.node): boolean {
-  return required.localeCompare(found, "en", { numeric: true }) <= 0;
+  // A numeric `localeCompare` would load ICU's collation data, which takes 5 ms of every start.
+  const parts = found.split(".").map((part) => Number.parseInt(part));
+  const differences = required.split(".").map((part, at) => (parts[at] ?? 0) - Number(part));
+  return (differences.find((difference) => difference !== 0) ?? 0) >= 0;
 }
 
 /**

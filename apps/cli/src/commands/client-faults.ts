@@ -1,13 +1,8 @@
 /** Defines the playground commands that list and name clients, and inject faults into their connections. */
-import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { ClientFaultAction } from "@raftarium/faults";
-import type { ClientState } from "@raftarium/observer";
-import { clientStateFromWire } from "@raftarium/protocol";
-import { rpcCallOfAction } from "@raftarium/protocol/actions";
-import { PlaygroundService } from "@raftarium/protocol/playground";
 import type { Command } from "commander";
-import type { RunCommand } from "../context.ts";
-import { parseChoice, formatTableLines } from "../text.ts";
+import { parseChoice } from "../text.ts";
+import type { PlaygroundRunner } from "./playground-loader.ts";
 
 const FAULT_HELP: Readonly<Record<ClientFaultAction, string>> = {
   cut: "let no bytes pass on old or new connections, as in a network partition",
@@ -22,21 +17,11 @@ const FAULT_HELP: Readonly<Record<ClientFaultAction, string>> = {
 const FAULTS = Object.keys(FAULT_HELP) as ClientFaultAction[];
 const CLIENT_HELP = "ID or name of the client, as printed by `clients`";
 
-export function addClientFaultCommands(program: Command, run: RunCommand): void {
+export function addClientFaultCommands(program: Command, { run, send }: PlaygroundRunner): void {
   program
     .command("clients")
     .description("Print the clients that the nodes have seen, with their faults")
-    .action(() =>
-      run(({ callPlayground }) =>
-        callPlayground(
-          PlaygroundService.method.listClients,
-          {},
-          ({ clients }) => clientsText(clients.map(clientStateFromWire)),
-          ({ clients }) => ({ clients: clients.map(clientStateFromWire) }),
-          "read",
-        ),
-      ),
-    );
+    .action(() => run(({ printClients }, context) => printClients(context)));
   const faultLines = FAULTS.map((fault) => `  ${fault.padEnd(19)}${FAULT_HELP[fault]}`);
   program
     .command("client-fault")
@@ -45,9 +30,8 @@ export function addClientFaultCommands(program: Command, run: RunCommand): void 
     .argument("<fault>", FAULTS.join(", "), parseChoice(FAULTS))
     .addHelpText("after", `\nFaults:\n${faultLines.join("\n")}`)
     .action((clientId: string, fault: ClientFaultAction) => {
-      const { method, request } = rpcCallOfAction({ kind: "client-fault", clientId, fault });
       const done = `client ${clientId}: ${fault === "restore" ? "restored" : fault}`;
-      return run(({ callPlayground }) => callPlayground(method, request, () => done));
+      return send({ kind: "client-fault", clientId, fault }, done);
     });
   program
     .command("name-client")
@@ -55,29 +39,7 @@ export function addClientFaultCommands(program: Command, run: RunCommand): void 
     .argument("<client>", CLIENT_HELP)
     .argument("[name]", "new name")
     .action((clientId: string, name: string | undefined = "") => {
-      const { method, request } = rpcCallOfAction({ kind: "name-client", clientId, name });
       const done = `client ${clientId} ${name === "" ? "has no name" : `is named ${name}`}`;
-      return run(({ callPlayground }) => callPlayground(method, request, () => done));
+      return send({ kind: "name-client", clientId, name }, done);
     });
-}
-
-function clientsText(clients: readonly ClientState[]): string {
-  if (clients.length === 0) return "no client has connected";
-  const header = "ID NAME PROGRAM NODES WATCHES LEASES CALLS REJECTED FAULT".split(" ");
-  const rows = clients.map((client) => {
-    const nodeIds = [...new Set(client.connections.map(({ nodeId }) => nodeId))];
-    const rejectedCount = client.rejected.reduce((sum, { count }) => sum + count, 0);
-    return [
-      sanitizeForDisplay(client.id),
-      client.name || "-",
-      sanitizeForDisplay(client.command || client.agent || "-"),
-      nodeIds.toSorted((a, b) => a - b).join(",") || "-",
-      client.watches.length,
-      client.leaseIds.join(",") || "-",
-      client.okCount + rejectedCount,
-      rejectedCount,
-      client.fault ?? "-",
-    ];
-  });
-  return formatTableLines(header, rows).join("\n");
 }
