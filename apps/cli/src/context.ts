@@ -53,6 +53,12 @@ export interface ClusterAccess extends Pick<
  */
 const CONNECT_TIMEOUT_MS = 2000;
 
+/** Long output is written in batches of about this many characters, and never held as a whole. */
+const BATCH_LENGTH = 32 * 1024;
+
+/** The text of a response: one string, a sequence of lines, or null for no output. */
+type ResponseText = string | Iterable<string> | null;
+
 /** The context of a single command invocation. */
 export type CommandContext = ReturnType<typeof createCommandContext>;
 
@@ -61,8 +67,18 @@ export type RunCommand = (act: (context: CommandContext) => Promise<number>) => 
 
 export function createCommandContext(io: CliIo, options: GlobalOptions) {
   const json = (value: unknown): void => io.write(`${escapedJson(value)}\n`);
-  const line = (text: string): void =>
-    io.write(`${sanitizeOutput(text, { isTTY: io.terminal })}\n`);
+  const lines = (texts: Iterable<string>): void => {
+    const stream = { isTTY: io.terminal };
+    let batch = "";
+    for (const text of texts) {
+      batch += `${sanitizeOutput(text, stream)}\n`;
+      if (batch.length < BATCH_LENGTH) continue;
+      io.write(batch);
+      batch = "";
+    }
+    if (batch !== "") io.write(batch);
+  };
+  const line = (text: string): void => lines([text]);
   const asJson = options.output === "json";
   const format = asJson ? formatBytes : createBytesFormatter(io);
   const authenticate = createAuthenticator(options, io);
@@ -92,14 +108,14 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
    */
   function report<Value>(
     outcome: Outcome<Value>,
-    toText: (value: Value) => string | null,
+    toText: (value: Value) => ResponseText,
     toJson: (value: Value) => object,
   ): ExitCode {
     if (outcome.outcome !== "ok") return failure(outcome);
     if (asJson) json({ outcome: "ok", ...toJson(outcome.value) });
     else {
       const text = toText(outcome.value);
-      if (text !== null) line(text);
+      if (text !== null) lines(typeof text === "string" ? [text] : text);
     }
     return EXIT_CODE.ok;
   }
@@ -144,7 +160,7 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     /** Sends a request to the cluster and prints the response. */
     callCluster: async <Value>(
       send: (client: RaftClient) => Promise<Outcome<Value>>,
-      toText: (value: Value) => string | null,
+      toText: (value: Value) => ResponseText,
       toJson: (value: Value) => object,
     ): Promise<ExitCode> => report(await withClient(send), toText, toJson),
     /** Sends a request to the playground, without retries, and prints the response. */

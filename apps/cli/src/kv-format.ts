@@ -3,6 +3,7 @@ import type { MessageShape } from "@bufbuild/protobuf";
 import type { KV } from "@raftarium/protocol/etcd";
 import type { DeleteRangeResponse, PutResponse } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
+import { decodePair } from "./encoded-range.ts";
 import { formatLeaseId, jsonField, type BytesFormatter } from "./text.ts";
 
 type Header = MessageShape<typeof KV.method.put.output>["header"];
@@ -28,6 +29,18 @@ export function keyValueJson(kv: KeyValue): object {
 
 export function keyValueText({ key, value }: KeyValue, format: BytesFormatter): string {
   return `${format(key)}=${format(value)}`;
+}
+
+/** Yields one line for each encoded pair, or only its key. */
+export function* keyValueLines(
+  kvs: readonly Uint8Array[],
+  format: BytesFormatter,
+  keysOnly: boolean = false,
+): Generator<string> {
+  for (const encoded of kvs) {
+    const kv = decodePair(encoded);
+    yield keysOnly ? format(kv.key) : keyValueText(kv, format);
+  }
 }
 
 export function putText({ prevKv }: PutResponse, format: BytesFormatter): string {

@@ -5,6 +5,7 @@ import { InvalidArgumentError } from "commander";
 import type { CliIo } from "./io.ts";
 
 const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export function bytesOf(text: string): Uint8Array<ArrayBuffer> {
   return encoder.encode(text);
@@ -12,7 +13,9 @@ export function bytesOf(text: string): Uint8Array<ArrayBuffer> {
 
 /** Decodes the bytes, or returns null if they are not valid UTF-8. */
 export function utf8Of(bytes: Uint8Array): string | null {
-  return isUtf8(bytes) ? Buffer.from(bytes).toString() : null;
+  const text = decoder.decode(bytes);
+  // Invalid bytes are decoded as U+FFFD, so text without it needs no second pass.
+  return !text.includes("\ufffd") || isUtf8(bytes) ? text : null;
 }
 
 /**
@@ -21,9 +24,15 @@ export function utf8Of(bytes: Uint8Array): string | null {
  */
 export function formatBytes(bytes: Uint8Array): string {
   const text = utf8Of(bytes);
-  return text === null || hasControlCharacters(text)
-    ? `0x${Buffer.from(bytes).toString("hex")}`
-    : text;
+  return isPrintable(text) ? text : formatHex(bytes);
+}
+
+function isPrintable(text: string | null): text is string {
+  return text !== null && !hasControlCharacters(text);
+}
+
+function formatHex(bytes: Uint8Array): string {
+  return `0x${Buffer.from(bytes).toString("hex")}`;
 }
 
 export type BytesFormatter = (bytes: Uint8Array) => string;
@@ -38,14 +47,14 @@ export function createBytesFormatter(io: Pick<CliIo, "terminal" | "printError">)
     const text = utf8Of(bytes);
     if (io.terminal && text !== null && !hasControlCharacters(text.replaceAll(/[\n\r\t]/g, "")))
       return escapeControlCharacters(text);
-    const formatted = formatBytes(bytes);
-    if (!io.terminal && formatted !== text && !hasWarned) {
+    if (isPrintable(text)) return text;
+    if (!io.terminal && !hasWarned) {
       hasWarned = true;
       io.printError(
         "warning: a key or value with a line break or binary data is printed in hexadecimal; use --output json to read it",
       );
     }
-    return formatted;
+    return formatHex(bytes);
   };
 }
 
