@@ -91,7 +91,8 @@ function writeModule(amounts: string): string {
       initial: () => ({ total: 0 }),
       apply(state, type) {
         if (!(type in amounts)) throw new Error("unknown command");
-        return (state.total += amounts[type]);
+        state.total += amounts[type];
+        return state.total;
       },
     });`,
   );
