@@ -98,33 +98,35 @@ test.each(CASES)(
     onTestFinished(() => port.close());
     const target = { host: "127.0.0.1", port: port.port };
 
-    /** Returns the caller's rights, or null if it is refused. */
-    async function rightsOf(socket: Socket): Promise<{ isPeer: boolean; user: string } | null> {
+    /** Returns the caller's permissions, or null if it is refused. */
+    async function tryConnection(
+      socket: Socket,
+    ): Promise<{ isPeer: boolean; user: string } | null> {
       socket.on("error", () => undefined).write("PRI ");
       const connection = await new Promise<Socket | null>((resolve) => (decide = resolve));
       const caller = connectionIdentityOf(connection ?? undefined);
       const user = userOfCertificate({ caller } as never);
-      const rights = connection && {
+      const permissions = connection && {
         isPeer: mayBePeer(connection),
         user: user === undefined ? "" : ` as ${user}`,
       };
       await once(socket.destroy(), "close");
-      return rights;
+      return permissions;
     }
     async function listAdmitted(servername: string): Promise<string[]> {
       const admitted: string[] = [];
       for (const { name, secureContext } of CERTIFICATES) {
         const options = { ...target, secureContext, servername, rejectUnauthorized: false };
-        const rights = await rightsOf(connectTls(options));
-        if (rights === null) continue;
-        expect(rights.isPeer).toBe(servername === PEER_TLS_SERVER_NAME);
-        admitted.push(name + rights.user);
+        const permissions = await tryConnection(connectTls(options));
+        if (permissions === null) continue;
+        expect(permissions.isPeer).toBe(servername === PEER_TLS_SERVER_NAME);
+        admitted.push(name + permissions.user);
       }
       return admitted;
     }
     expect(await listAdmitted("localhost")).toEqual(clients);
     expect(await listAdmitted(PEER_TLS_SERVER_NAME)).toEqual(peers);
-    expect(await rightsOf(connectTcp(target))).toEqual(
+    expect(await tryConnection(connectTcp(target))).toEqual(
       allowPlain ? { isPeer: true, user: "" } : null,
     );
   },
