@@ -7,12 +7,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Member, TestCluster } from "../../test/e2e/processes/cluster.ts";
 import type { EtcdCluster } from "./etcd.ts";
 import type { LoadClient } from "./go-client.ts";
-import { runLoad, type LoadOptions, type LoadResult, type Operation } from "./load.ts";
+import type { LoadResult, Operation } from "./load.ts";
 import { cpuTimeUs } from "./node-stats.ts";
 import { formatRate, formatRatio, geometricMean, ratioOf, type Ratio } from "./ratio.ts";
 
 /** A cluster under measurement. */
-export interface BenchCluster extends Pick<LoadOptions, "trust"> {
+export interface BenchCluster {
   readonly name: string;
   /** Returns the members, with the current leader first. */
   readonly members: () => Promise<EtcdCluster["members"]>;
@@ -84,22 +84,6 @@ export function benchClusters(
 
 /** The default warm-up time. A server gets faster once V8 has compiled its hot code. */
 export const WARM_UP_SECONDS = 3;
-
-/**
- * Settings for comparing two Raftarium clusters that differ in one respect, using many short
- * rounds.
- */
-export const AB_COMPARISON = {
-  client: { description: "The load generator is grpc-js.", run: runLoad },
-  shape: {
-    operations: ["put"],
-    targets: ["leader"],
-    clients: [64, 256],
-    seconds: 1,
-    rounds: 15,
-    warmUpSeconds: WARM_UP_SECONDS,
-  },
-} as const;
 
 /**
  * Measures the clusters in alternating rounds. The order is reversed in every other round, so that
@@ -181,8 +165,7 @@ export async function measureRound(
   const targets = target === "all" ? members : members.slice(0, 1);
   const addresses = targets.map(({ address }) => address);
   const before = members.map(({ pid }) => cpuTimeUs(pid));
-  const { trust } = cluster;
-  const result = await client.run({ ...load, ...workload, seconds, addresses, trust });
+  const result = await client.run({ ...load, ...workload, seconds, addresses });
   const used = members.map(({ pid }, at) => cpuTimeUs(pid) - before[at]!);
   return { ...result, processorUs: used.map((us) => us / result.count) };
 }

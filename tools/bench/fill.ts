@@ -1,12 +1,12 @@
 /** Fills a store with keys before a measurement. */
-import type { Client } from "@grpc/grpc-js";
+import type { Client, Metadata } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { retryOn } from "../../test/e2e/processes/spawn.ts";
 
 export const VALUE_BYTES = 256;
 /** Puts are batched in transactions, because single puts would take minutes. */
-export const PUTS_PER_TXN = 128;
+const PUTS_PER_TXN = 128;
 const WRITERS = 16;
 /** The step between consecutive keys. It is coprime with the number of keys, so none repeats. */
 const STRIDE = 7919;
@@ -29,7 +29,8 @@ export async function fill(
   {
     value = new Uint8Array(VALUE_BYTES).fill(120),
     lease = 0n,
-  }: { value?: Uint8Array; lease?: bigint } = {},
+    metadata,
+  }: { value?: Uint8Array; lease?: bigint; metadata?: Metadata } = {},
 ): Promise<void> {
   let next = 0;
   const write = async (): Promise<void> => {
@@ -40,7 +41,9 @@ export async function fill(
         const key = new TextEncoder().encode(keyOf(from + index));
         return { request: { case: "requestPut" as const, value: { key, value, lease } } };
       });
-      await retryWhileBusy(() => callUnary(client, KV.method.txn, { success }));
+      await retryWhileBusy(() =>
+        callUnary(client, KV.method.txn, { success }, metadata && { metadata }),
+      );
     }
   };
   await Promise.all(Array.from({ length: WRITERS }, write));

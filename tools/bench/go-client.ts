@@ -3,9 +3,9 @@
  * are the bottleneck. Falls back to load.ts if the client cannot be built.
  */
 import { execFile } from "node:child_process";
-import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { buildGoProgram } from "./go-build.ts";
 import { runLoad, type LoadOptions, type LoadResult } from "./load.ts";
 
 const execute = promisify(execFile);
@@ -19,16 +19,11 @@ export interface LoadClient {
 /** Builds the Go client in `directory`. Go's build cache makes repeated builds fast. */
 export async function createLoadClient(directory: string): Promise<LoadClient> {
   const program = join(directory, "bench-client");
-  mkdirSync(directory, { recursive: true });
   try {
-    await execute("go", ["build", "-buildvcs=false", "-o", program, "."], {
-      cwd: join(import.meta.dirname, "client"),
-    });
+    await buildGoProgram(join(import.meta.dirname, "client"), program);
   } catch (error) {
-    const { code, stderr = "" } = error as { code?: unknown; stderr?: string };
-    const reason = code === "ENOENT" ? "there is no `go` on PATH" : stderr.trim().split("\n")[0];
     return {
-      description: `The load generator is grpc-js, which may be the bottleneck, because etcd's Go client cannot be built: ${reason}`,
+      description: `The load generator is grpc-js, which may be the bottleneck, because etcd's Go client cannot be built: ${(error as Error).message}`,
       run: runLoad,
     };
   }

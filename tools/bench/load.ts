@@ -2,7 +2,7 @@
  * A closed-loop load generator: each client sends its next request when it receives the previous
  * response.
  */
-import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
+import { Client, credentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 
@@ -17,14 +17,6 @@ export interface LoadOptions {
   readonly seconds: number;
   readonly valueBytes: number;
   readonly keys: number;
-  /** TLS credentials. Defaults to plaintext. */
-  readonly trust?: ChannelCredentials | undefined;
-  /** Stops the load early. */
-  readonly signal?: AbortSignal;
-  /**
-   * Called for each successful response, so that the caller can measure throughput during a run.
-   */
-  readonly onResponse?: () => void;
 }
 
 export interface LoadResult {
@@ -45,11 +37,11 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
       `--operations: expected put or get without etcd's Go client, got ${options.operation}; install Go`,
     );
   }
-  const { addresses, trust = credentials.createInsecure() } = options;
+  const { addresses } = options;
   const connections = Array.from(
     { length: Math.max(addresses.length, Math.ceil(options.clients / CLIENTS_PER_CONNECTION)) },
     (_, index) =>
-      new Client(addresses[index % addresses.length] as string, trust, {
+      new Client(addresses[index % addresses.length] as string, credentials.createInsecure(), {
         // Without this option, grpc-js shares one connection among all clients of an address.
         "grpc.use_local_subchannel_pool": 1,
       }),
@@ -67,7 +59,7 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
   const clientLoop = async (client: Client): Promise<void> => {
     for (;;) {
       const sentAt = performance.now();
-      if (sentAt >= until || options.signal?.aborted === true) return;
+      if (sentAt >= until) return;
       // The stride is coprime with the number of keys, so every key is visited, in scattered order.
       next = (next + 7919) % keys.length;
       const key = keys[next]!;
@@ -76,7 +68,6 @@ export async function runLoad(options: LoadOptions): Promise<LoadResult> {
         if (options.operation === "get") await callUnary(client, KV.method.range, { key }, call);
         else await callUnary(client, KV.method.put, { key, value }, call);
         latencies.push(performance.now() - sentAt);
-        options.onResponse?.();
       } catch {
         errors += 1;
       }

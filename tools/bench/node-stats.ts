@@ -1,4 +1,4 @@
-/** Reads a node's CPU time, memory usage, applied index and term. */
+/** Reads a node's CPU time, memory usage and applied index. */
 import { readFileSync } from "node:fs";
 import type { Client } from "@grpc/grpc-js";
 import { Maintenance } from "@raftarium/protocol/etcd";
@@ -37,10 +37,4 @@ export function residentMb(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): num
 export async function appliedIndex(client: Client): Promise<number> {
   const call = { deadline: Date.now() + 2000 };
   return Number((await callUnary(client, Maintenance.method.status, {}, call)).raftAppliedIndex);
-}
-
-/** Returns a node's current term. Rejects if the node does not respond within 2 s. */
-export async function currentTerm(client: Client): Promise<number> {
-  const call = { deadline: Date.now() + 2000 };
-  return Number((await callUnary(client, Maintenance.method.status, {}, call)).raftTerm);
 }

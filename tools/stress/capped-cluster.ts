@@ -13,7 +13,7 @@ import {
 } from "../../test/e2e/processes/cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { residentMb } from "../bench/node-stats.ts";
-import { scrapeWithNewStalls } from "../bench/scrape.ts";
+import { scrapeWithNewStalls } from "./scrape.ts";
 
 export async function startCappedCluster(
   count: number,

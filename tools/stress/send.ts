@@ -35,7 +35,7 @@ const SILENCE_MS_MAX = 120_000;
 /** The number of calls for each outcome: `OK`, a gRPC or HTTP error, `open`, `timeout` or `broken`. */
 export type CallOutcomeCounts = Record<string, number>;
 
-export function requestBodyOf({ method, encoding, message, messageCount }: StressCase): Buffer {
+function requestBodyOf({ method, encoding, message, messageCount }: StressCase): Buffer {
   if (encoding === "json") return Buffer.from(toJson(method.input, message).repeat(messageCount));
   const plain = toProtobuf(method.input, message);
   const bytes = encoding === "gzip" ? gzipSync(plain, { level: 1 }) : plain;
@@ -47,11 +47,8 @@ export function requestBodyOf({ method, encoding, message, messageCount }: Stres
   );
 }
 
-export async function sendCase(
-  address: string,
-  each: StressCase,
-  body = requestBodyOf(each),
-): Promise<CallOutcomeCounts> {
+export async function sendCase(address: string, each: StressCase): Promise<CallOutcomeCounts> {
+  const body = requestBodyOf(each);
   const sessions = Array.from({ length: Math.min(CONNECTIONS_MAX, each.callCount) }, () =>
     connect(`http://${address}`, { maxSessionMemory: 4096, peerMaxConcurrentStreams: 10_000 }).on(
       "error",

@@ -13,6 +13,7 @@ import { promisify } from "node:util";
 import { freePorts } from "@raftarium/supervisor";
 import { eventually } from "../../../test/e2e/processes/spawn.ts";
 import type { Baseline } from "../baseline.ts";
+import { buildGoProgram } from "../go-build.ts";
 import { cpuTimeUs } from "../node-stats.ts";
 import { formatRate, formatRatio, geometricMean, ratioOf, type Ratio } from "../ratio.ts";
 
@@ -48,6 +49,8 @@ export interface EmbeddedOptions {
   /** Compares with nodes that use Connect, instead of with hashicorp/raft. */
   readonly connect: boolean;
   readonly baselines: readonly Baseline[];
+  /** The names of the clusters to measure. Defaults to all. */
+  readonly only?: readonly string[];
   readonly clients: readonly number[];
   readonly seconds: number;
   readonly rounds: number;
@@ -101,6 +104,7 @@ export async function measureEmbedded(directory: string, options: EmbeddedOption
     command: readonly string[],
     role: Subject["role"] = "leader",
   ): Promise<void> => {
+    if (options.only?.includes(name) === false) return;
     const cluster = await startWorkers(command, join(directory, `cluster-${subjects.length}`));
     subjects.push({ name, cluster: clusters.use(cluster), role });
   };
@@ -146,7 +150,7 @@ function reportRow(
   log(`${inFlight} in flight`);
   const means = [...rounds].map(([name, each]) => [name, meanOf(each)] as const);
   for (const [name, mean] of means) log(`  ${labelOf(name).padEnd(24)}${describe(mean)}`);
-  const measured = pairs.filter(([, theirs]) => rounds.has(theirs));
+  const measured = pairs.filter((pair) => pair.every((name) => rounds.has(name)));
   const comparisons = measured.map(([ours, theirs]) => {
     const compare = (figure: keyof Round): Ratio =>
       ratioOf(valuesOf(rounds.get(ours)!, figure), valuesOf(rounds.get(theirs)!, figure));
@@ -196,13 +200,13 @@ export async function buildLibrary(
   return [process.execPath, join(import.meta.dirname, "worker.mjs"), library];
 }
 
+export function buildHashicorp(directory: string): Promise<string> {
+  return buildGoProgram(join(import.meta.dirname, "hashicorp"), join(directory, "hashicorp"));
+}
+
 async function buildGo(directory: string, log: Log): Promise<string[] | null> {
-  const program = join(directory, "hashicorp");
   try {
-    await execute("go", ["build", "-buildvcs=false", "-o", program, "."], {
-      cwd: join(import.meta.dirname, "hashicorp"),
-    });
-    return [program];
+    return [await buildHashicorp(directory)];
   } catch (error) {
     log(`hashicorp/raft is not measured, because it cannot be built: ${(error as Error).message}`);
     return null;

@@ -1,0 +1,68 @@
+/** `pnpm bench --interfaces`: measures the work around the server, and prints a Markdown table. */
+import { copyFileSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { WORKING_TREE } from "../../release/checkout.ts";
+import { buildLibrary } from "../embedded/measure.ts";
+import { measureCheckHistory, measureClientStart, measurePrefixGet } from "./commands.ts";
+import { measureProposals, measureQuery } from "./embedded.ts";
+import { measureGrading } from "./grading.ts";
+import { measureLeasePuts } from "./lease.ts";
+import { MissingProgramError, type RowContext } from "./row.ts";
+
+interface Row {
+  readonly work: string;
+  readonly goal: string;
+  readonly measure: (context: RowContext) => Promise<string>;
+}
+
+const ROWS: Readonly<Record<string, Row>> = {
+  lease: {
+    work: "20,000 puts on one lease, by a user who is not root",
+    goal: "1.0",
+    measure: measureLeasePuts,
+  },
+  query: { work: "A query that returns 100,000 records", goal: "100 ms", measure: measureQuery },
+  start: { work: "The start of `raftarium client get`", goal: "4", measure: measureClientStart },
+  prefix: {
+    work: "`get --prefix` of 100,000 keys",
+    goal: "1.5, with 155 MB",
+    measure: measurePrefixGet,
+  },
+  history: {
+    work: "`check-history`, 100,000 operations on 100 keys",
+    goal: "2; on one register, 0.5",
+    measure: measureCheckHistory,
+  },
+  grading: { work: "Grading 300 links with five exercises", goal: "10 s", measure: measureGrading },
+  proposals: {
+    work: "Embedded proposals, 1,000 in flight",
+    goal: "1.0",
+    measure: measureProposals,
+  },
+};
+
+export async function measureInterfaces(
+  directory: string,
+  only: string,
+  log: (line: string) => void,
+): Promise<object> {
+  const selected = Object.entries(ROWS).filter(([name]) => name.includes(only));
+  if (selected.length === 0)
+    throw new Error(`--only: expected one of ${Object.keys(ROWS).join(", ")}, got ${only}`);
+  await buildLibrary(directory);
+  // The command reads its version from the manifest.
+  copyFileSync(WORKING_TREE.path("package.json"), join(directory, "package.json"));
+  log("\n| Work | Result | Goal |\n| --- | --- | --- |");
+  const rows = [];
+  for (const [name, { work, goal, measure }] of selected) {
+    const context = { directory: join(directory, name), dist: join(directory, "dist") };
+    mkdirSync(context.directory);
+    const result = await measure(context).catch((error: unknown) => {
+      if (error instanceof MissingProgramError) return `not measured, because ${error.message}`;
+      throw error;
+    });
+    log(`| ${work} | ${result} | ${goal} |`);
+    rows.push({ name, work, result, goal });
+  }
+  return { rows };
+}
