@@ -261,7 +261,10 @@ export function contenderName(view: ClusterView, { lease, key }: LockContender):
   if (value !== "" && value.length <= NAME_LENGTH_MAX)
     return { name: value, language: "", isNamed: true };
   const holder = leaseHolderOf(view, lease);
-  const named = holder ? clientName(holder) : lease.client && programName(lease.client);
+  // One process can connect under several program names, so the lease's own agent comes first.
+  const named = holder
+    ? clientName({ ...holder, agent: lease.client?.agent ?? holder.agent })
+    : lease.client && programName(lease.client);
   if (named?.isNamed === true) return named;
   return { name: named?.name ?? "A client", language: shortLeaseId(lease), isNamed: false };
 }
