@@ -7,7 +7,7 @@
  *     ----
  *     1 leader of term 1, with the votes of 1, 2
  *
- * `README.md` lists the commands. The runner generates the output below each `----` line.
+ * `run.ts` defines the commands. The runner generates the output below each `----` line.
  */
 
 export interface ScenarioBlock {

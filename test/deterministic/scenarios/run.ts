@@ -112,7 +112,7 @@ function command(cluster: ScenarioCluster, name: string, args: readonly string[]
       return cluster.describe();
     default:
       throw new Error(
-        `cannot run ${name}: expected a command of test/deterministic/scenarios/README.md`,
+        `cannot run ${name}: expected a command of test/deterministic/scenarios/run.ts`,
       );
   }
 }
