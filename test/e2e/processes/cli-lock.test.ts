@@ -1,4 +1,4 @@
-/** Tests the rules of `client lock` in the table "Locks and signals" of docs/reference/commands.md. */
+/** Tests the rules of `client lock` in the section "Locks and signals" of docs/reference/commands.md. */
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
