@@ -23,8 +23,7 @@ function programsWarning({ clients = [] }: ClusterView): string {
   if (programs.length > names.length) names.push(`and ${programs.length - names.length} more`);
   return (
     `\n\nStop these connected programs first, and restart them afterward: ${names.join(", ")}. ` +
-    "Otherwise their watches miss changes, and writes in their sessions can be acknowledged " +
-    "without being stored. Fencing tokens start over too."
+    "Otherwise their watches miss changes, and their sessions fail. Fencing tokens start over too."
   );
 }
 
