@@ -46,9 +46,9 @@ export async function checkNode(args: NodeOptions): Promise<void> {
   checkJwtKeys(args.config, loaded.config);
   if (args.restore !== undefined) {
     const { checkRestore } = await import("@raftarium/server/commands/restore");
-    const { operator } = await import("./operator.ts");
+    const { createOperator } = await import("./operator.ts");
     const founder = { ...loaded.config, ...(pod && { join: false }) };
-    printLine(process.stdout, await checkRestore(founder, args.restore, operator));
+    printLine(process.stdout, await checkRestore(founder, args.restore, createOperator()));
   }
   printLine(process.stdout, describeConfig(args.config, loaded));
 }
@@ -82,7 +82,8 @@ async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): 
     return bootstrap(config, log);
   }
   const { restore } = await import("@raftarium/server/commands/restore");
-  const { operator } = await import("./operator.ts");
+  const { createOperator } = await import("./operator.ts");
+  const operator = createOperator(args.acceptDataLoss);
   const options = { bump: args.revisionBump, keepsRevisions: args.unsafeKeepRevisions, operator };
   return restore(config, args.config, args.restore, log, options).catch(async (error: unknown) => {
     if (!(error instanceof MissingBumpError)) throw error;

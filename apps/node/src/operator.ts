@@ -3,10 +3,13 @@ import { createInterface } from "node:readline";
 import type { Operator } from "@raftarium/server/commands/restore";
 import { printLine } from "@raftarium/system";
 
-export const operator: Operator = {
-  confirm: process.stdin.isTTY && process.stderr.isTTY ? confirm : null,
-  warn: (message) => printLine(process.stderr, `warning: ${message}`),
-};
+export function createOperator(acceptsDataLoss = false): Operator {
+  const ask = process.stdin.isTTY && process.stderr.isTTY ? confirm : null;
+  return {
+    confirm: acceptsDataLoss ? () => Promise.resolve(true) : ask,
+    warn: (message) => printLine(process.stderr, `warning: ${message}`),
+  };
+}
 
 function confirm(question: string): Promise<boolean> {
   const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false });

@@ -66,9 +66,10 @@ async function openFolder(source?: string) {
     address,
     run,
     restoreArguments,
-    start: async (name: string) => {
+    start: async (name: string, restoreFrom?: string) => {
       const node = await startNode({
         ...optionsOf(name),
+        restoreFrom,
         stateMachine,
       });
       onTestFinished(() => node.stop());
@@ -88,10 +89,13 @@ async function openFolder(source?: string) {
     /** Restores in this process, because the command takes a second to start. */
     restore: async (name: string, backup = "backup.db") => {
       const { config } = validateConfig(configOf(name), file);
-      await restoreNode(config, file, resolve(folder, backup), createLog("silent", 1));
+      const operator = { confirm: () => Promise.resolve(true), warn() {} };
+      await restoreNode(config, file, resolve(folder, backup), createLog("silent", 1), {
+        operator,
+      });
     },
     runRestore: async (name: string, env = {}) => {
-      const { code, output } = await run(restoreArguments(name), env);
+      const { code, output } = await run([...restoreArguments(name), "--accept-data-loss"], env);
       expect(code, output).toBe(0);
       return output;
     },
@@ -250,7 +254,19 @@ describe("a restore of a state machine on disk", () => {
 
   const copyIn = (output: string): string => /^warning: .* its copy: (.+)$/m.exec(output)![1]!;
 
-  test("saves the existing state without a terminal, in a backup that outlives the trial's directory", async () => {
+  test("changes nothing without a terminal and a flag, also under restoreFrom", async () => {
+    const { folder, run, restoreArguments, start, keysIn } = await openUsedDatabase();
+    const refusal = "expected a state machine without data";
+    expect(await run(restoreArguments("trial"))).toEqual({
+      code: 1,
+      output: expect.stringContaining(refusal),
+    });
+    await expect(start("trial", join(folder, "backup.db"))).rejects.toThrow(refusal);
+    expect(existsSync(join(folder, "trial"))).toBe(false);
+    expect(await keysIn("live")).toEqual(["before", "after"]);
+  });
+
+  test("saves the existing state in a backup that outlives the trial's directory", async () => {
     const { folder, restore, runRestore, keysIn } = await openUsedDatabase();
     const copy = copyIn(await runRestore("trial"));
     expect(await keysIn("trial")).toEqual(["before"]);
@@ -296,7 +312,7 @@ describe("a restore of a state machine on disk", () => {
     // A directory in place of the file makes the write fail, even for root.
     for (const path of [`new.${name}`, `new/${name}`])
       mkdirSync(join(folder, `${path}.part`), { recursive: true });
-    expect(await run(restoreArguments("new"))).toEqual({
+    expect(await run([...restoreArguments("new"), "--accept-data-loss"])).toEqual({
       code: 1,
       output: expect.stringContaining("expected to save a copy"),
     });

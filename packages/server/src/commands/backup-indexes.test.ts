@@ -46,7 +46,7 @@ test.each(INDEXES)(
       { cluster: "demo", dataDir } as never,
       hosted as never,
       { index, term: 1, timeMs: 0 },
-      { confirm: null, warn: () => undefined },
+      { confirm: () => Promise.resolve(true), warn: () => undefined },
     );
     expect((await metadataOf(`${dataDir}.replaced-100.backup`)).index).toBe(expected);
   },

@@ -10,12 +10,12 @@ import type { RestoreStart } from "./restore-start.ts";
 
 /** The person or the script that runs the restore. */
 export interface Operator {
-  /** Asks a yes-or-no question. It is null without a terminal. */
+  /** Asks a yes-or-no question. It is null if nobody can answer, which counts as no. */
   readonly confirm: ((question: string) => Promise<boolean>) | null;
   readonly warn: (message: string) => void;
 }
 
-/** Resolves once the state may be replaced. Rejects if the operator declines, or no copy can be written. */
+/** Resolves once the state may be replaced. Rejects unless the operator agrees, or if no copy can be written. */
 export async function protectStoredState(
   config: NodeConfig,
   { machine, replica, name }: Omit<HostedCustom, "node">,
@@ -28,7 +28,14 @@ export async function protectStoredState(
   const question = `This restore replaces ${state}.
 A node that uses the same files loses its writes since the backup, even if its dataDir differs.
 Replace that state?`;
-  if (confirm !== null && !(await confirm(question))) {
+  if (confirm === null) {
+    throw new Error(
+      `cannot restore: expected a state machine without data, found ${state}; give it separate ` +
+        "files, or stop the node that uses them and move them aside. 'raftarium restore' " +
+        "replaces them with --accept-data-loss (docs/guides/state-on-disk.md)",
+    );
+  }
+  if (!(await confirm(question))) {
     throw new Error(
       "the restore was canceled, and nothing was changed; to try a backup, give its state " +
         "machine separate files (docs/guides/state-on-disk.md)",

@@ -139,7 +139,10 @@ const SCENARIOS: [string, DiskScenario<never>][] = [
     "the backup of a state that a restore replaces",
     createBackup("data.replaced-7", async (root) => {
       let warning = "";
-      const operator = { confirm: null, warn: (text: string) => (warning = text) };
+      const operator = {
+        confirm: () => Promise.resolve(true),
+        warn: (text: string) => (warning = text),
+      };
       const config = { cluster: "demo", dataDir: join(root, "data") };
       const start = { index: 1, term: 1, timeMs: 0 };
       await protectStoredState(config as never, HOSTED as never, start, operator);
