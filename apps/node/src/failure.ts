@@ -10,7 +10,8 @@ export async function reportFailure(error: unknown, configFile: string): Promise
   if (error instanceof CommanderError) return error.exitCode;
   if (error instanceof NotFoundedError) {
     const { describeFounding } = await import("./founding.ts");
-    printLine(process.stderr, `${error.refusal}\n${describeFounding(configFile)}`);
+    // An agent reports only the last line, which must not advise a bootstrap without its condition.
+    printLine(process.stderr, `${error.refusal} ${describeFounding(configFile)}`);
     return 1;
   }
   // The playground shows the stack to a user whose edit prevents the start.

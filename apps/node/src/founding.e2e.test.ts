@@ -1,4 +1,5 @@
 /** Tests the command that founds several local nodes, and the refusal that prints it. */
+import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -29,6 +30,14 @@ test("an empty directory of several voters starts only after the bootstrap", asy
   await bootstrapFiles(files);
   await using node = await startNode(settings[1]!);
   expect(node.status().members).toHaveLength(3);
+});
+
+test("the refusal's last line, which an agent reports, warns about lost data before it advises a bootstrap", () => {
+  const args = [join(import.meta.dirname, "main.ts"), "--config", createFiles().files[0]!];
+  const { stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  expect(stderr.trimEnd().split("\n").at(-1)).toMatch(
+    /replace the member.* Only if the cluster is new, .* --bootstrap /,
+  );
 });
 
 test("no directory is bootstrapped if one of them has a member's data", async () => {

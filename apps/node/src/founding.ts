@@ -25,7 +25,7 @@ export function describeFounding(file: string): string {
   const files = findLocalFounders(file);
   const where = files === null ? "once for each of its nodes" : "once";
   const args = files === null ? ["--config", file, "--bootstrap"] : ["--bootstrap", ...files];
-  return `Only if the cluster is new, found it ${where}.\n${suggestCommand(nodeCommandName(), args)}`;
+  return `Only if the cluster is new, found it ${where}. ${suggestCommand(nodeCommandName(), args)}`;
 }
 
 /** Returns the command that restores each node of the cluster in `file`. */
