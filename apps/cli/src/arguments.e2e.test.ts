@@ -83,7 +83,10 @@ test.each([
   ["wipe 1", "--playground URL wipe 1"],
   ["lock nightly ./job.sh --version 1.2", "lock nightly -- ./job.sh --version 1.2"],
   ["lock --ttl 5 n job --output json", "lock --ttl 5 n -- job --output json"],
+  ["lock n job now --ttl 5", "lock n --ttl 5 job now"],
+  ["lock n job --ttl=5 now", "lock n --ttl=5 job now"],
   ["lock n git log -- path", "lock n -- git log -- path"],
+  ["lock n sh -- -c true", "lock n -- sh -c true"],
 ])("%s is refused with the suggestion %s", async (line, meant) => {
   const { exitCode, stderr, requests } = await run(line);
   expect([exitCode, requests]).toEqual([64, []]);
