@@ -19,7 +19,7 @@ const probe = (spec: HasInitial): object[] =>
 
 /** @throws TypeError if the nodes could begin with different states, or with another one than `initial()` returns */
 export function checkInitialState(spec: HasInitial): void {
-  const [left, right] = probe(spec).map(copyExactly);
+  const [left, right] = probe(spec).map(copyInitialState);
   const difference = findDifference({ path: "state", left, right });
   if (difference === null) return;
   throw new TypeError(
@@ -27,6 +27,14 @@ export function checkInitialState(spec: HasInitial): void {
       "depends on the clock, random numbers or an outer variable; start with a constant such as " +
       "null, and set the value in a command",
   );
+}
+
+function copyInitialState(state: object): object {
+  try {
+    return copyExactly(state);
+  } catch (cause) {
+    throw new TypeError(`initial(): ${(cause as Error).message}`, { cause });
+  }
 }
 
 /** Returns the sorted paths of the fields, such as `stats.orders`, except for those that vary by themselves. */

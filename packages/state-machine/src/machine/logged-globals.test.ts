@@ -133,6 +133,11 @@ test.each<[string, () => unknown]>([
   expect(() => checkInitialState({ initial })).toThrow("state.meta.value depends on the clock");
 });
 
+test("the refusal of an initial state that cannot be stored names initial()", () => {
+  const initial = () => ({ bytes: Object.assign([], { extra: 1 }) });
+  expect(() => checkInitialState({ initial })).toThrow("initial(): cannot store state.bytes");
+});
+
 test("the fields of an initial state include nested ones, but none that vary by themselves", () => {
   const initial = () => ({ stats: { orders: 0 }, days: { [Date.now()]: 0 }, list: [{ a: 1 }] });
   expect(listInitialFields({ initial })).toEqual(["days", "list", "stats", "stats.orders"]);

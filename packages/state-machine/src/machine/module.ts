@@ -106,7 +106,8 @@ export function requireStateHash(machine: Pick<StateMachine, "stateHash">): void
   throw new TypeError(
     "expected a byte-level state machine to have stateHash, found none, so its replicas could differ " +
       "unnoticed; add a method that returns a hash of the whole state, or for a small state its text, " +
-      "as in stateHash: () => JSON.stringify(state). The stored data needs no change",
+      "as in stateHash: () => JSON.stringify([...map]). JSON omits the items of a Map or a Set that " +
+      "is not spread. The stored data needs no change",
   );
 }
 
