@@ -11,5 +11,5 @@ test("an unpacked recording that is cut at the end of a line is rejected", () =>
   const start = [{ raftarium: "recording", version: 1 }, { view: {} }, observation];
   expect(parse(...start, { chunks: [] })).toEqual([observation]);
   expect(parse(observation)).toEqual([observation]);
-  expect(() => parse(...start)).toThrow("it is cut off");
+  expect(() => parse(...start)).toThrow(/it is cut off.* jq -c/);
 });

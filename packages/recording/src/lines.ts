@@ -95,7 +95,10 @@ export function parseObservationLines(bytes: Uint8Array): readonly Observation[]
       );
     }
   }
-  if (awaitsIndex) throw new RecordingError(MISSING_INDEX);
+  if (awaitsIndex) {
+    const salvage = "or keep the observations that it has with jq -c 'select(.body)'";
+    throw new RecordingError(`${MISSING_INDEX}, ${salvage}`);
+  }
   if (observations.length === 0)
     throw new RecordingError(`${EXPECTED} ${describeUnknownFile(text)}`);
   return observations;
