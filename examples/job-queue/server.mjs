@@ -21,7 +21,6 @@ const node = await startNode({
   // Only the first start may found the cluster. Otherwise lost data could lead to a second one.
   bootstrap: values.bootstrap,
   stateMachine: queue,
-  // If the replicas ever differ without a majority, fail requests instead of giving different answers.
 });
 node.on("leadership", ({ leaderId }) => console.log(`the leader is ${leaderId ?? "unknown"}`));
 node.on("error", (error) => {
