@@ -19,7 +19,7 @@
  */
 import { agree, JsonError, linesOf, parseJson } from "@raftarium/bytes";
 import type { Action, FaultBand, KeyValue, Operation, Outcome, Value } from "./history.ts";
-import { createTimeMapping } from "./history-times.ts";
+import { createTimeMapping, type Timestamp } from "./history-times.ts";
 
 /** An error in a line of a history file. */
 export class HistoryError extends Error {
@@ -55,16 +55,15 @@ export interface ParsedHistory {
 
 interface ParsedFault {
   readonly label: string;
-  readonly from: bigint;
-  readonly to: bigint | null;
+  readonly from: Timestamp;
+  readonly to: Timestamp | null;
 }
 
-interface ParsedLine {
-  readonly line: number;
+interface ParsedOperation {
   readonly client: number;
   readonly action: Action;
-  readonly call: bigint;
-  readonly return: bigint | null;
+  readonly call: Timestamp;
+  readonly return: Timestamp | null;
   readonly outcome: Outcome;
 }
 
@@ -75,7 +74,8 @@ interface ParsedLine {
  * @throws HistoryError for the first invalid line.
  */
 export function parseHistory(text: string): ParsedHistory {
-  const parsed: ParsedLine[] = [];
+  const parsed: ParsedOperation[] = [];
+  const lines: number[] = [];
   const bands: ParsedFault[] = [];
   const notes: string[] = [];
   const doubts: string[] = [];
@@ -89,14 +89,14 @@ export function parseHistory(text: string): ParsedHistory {
     if (isAnnotation && fields.has("fault")) bands.push(faultOf(fields));
     else if (isAnnotation && fields.has("note")) notes.push(fields.text("note"));
     else if (isAnnotation && fields.has("doubt")) doubts.push(fields.text("doubt"));
-    else parsed.push(operationOf(fields, line));
+    else {
+      parsed.push(operationOf(fields));
+      lines.push(line);
+    }
   }
-  const times = createTimeMapping([
-    ...parsed.flatMap(({ call, return: returned }) =>
-      returned === null ? [call] : [call, returned],
-    ),
-    ...bands.flatMap(({ from, to }) => (to === null ? [from] : [from, to])),
-  ]);
+  const timestamps = bands.flatMap(({ from, to }) => [from, to ?? from]);
+  for (const { call, return: returned } of parsed) timestamps.push(call, returned ?? call);
+  const times = createTimeMapping(timestamps);
   const history = parsed.map(({ client, action, call, return: returned, outcome }): Operation => ({
     client,
     action,
@@ -107,7 +107,6 @@ export function parseHistory(text: string): ParsedHistory {
   const faults = bands.map(({ label, from, to }): FaultBand => {
     return { label, from: times.of(from), to: to === null ? null : times.of(to) };
   });
-  const lines = parsed.map(({ line: lineNumber }) => lineNumber);
   return { history, lines, faults, notes, doubts, timesNote: times.note };
 }
 
@@ -149,7 +148,7 @@ function formatNodes(nodes: readonly number[]): string {
   return `(${agree(nodes.length, "node")} ${nodes.join(", ")})`;
 }
 
-function operationOf(fields: LineFields, line: number): ParsedLine {
+function operationOf(fields: LineFields): ParsedOperation {
   const client = fields.integer("client");
   const call = fields.time("call");
   const returned = fields.has("return") ? fields.time("return") : null;
@@ -164,7 +163,7 @@ function operationOf(fields: LineFields, line: number): ParsedLine {
     );
   }
   const action = actionOf(fields, outcome === "ok");
-  return { line, client, action, call, return: returned, outcome };
+  return { client, action, call, return: returned, outcome };
 }
 
 /** Parses an action. Result fields are required only if `isKnown`, that is, the outcome is ok. */
@@ -206,48 +205,65 @@ function txnOf(fields: LineFields, isKnown: boolean): Action {
   };
 }
 
-/** The source text of a JSON number. Times can be too large for a double to represent exactly. */
-class NumberText {
-  readonly text: string;
-
-  constructor(text: string) {
-    this.text = text;
-  }
-}
-
 /**
- * JSON reviver that keeps the source text of numbers. Engines have passed `context` since 2023;
- * older ones yield the parsed number instead.
+ * JSON reviver that replaces each number with its source text. Engines have passed `context` since
+ * 2023; older ones yield the parsed number instead.
  */
-function keepNumbers(
+function toNumberSource(
   _name: string,
   value: unknown,
   context?: { readonly source?: string },
 ): unknown {
-  return typeof value === "number" ? new NumberText(context?.source ?? String(value)) : value;
+  return typeof value === "number" ? (context?.source ?? String(value)) : value;
 }
 
+/** Matches the number after a field's name. */
+const NUMBER_AFTER_NAME = /\s*:\s*([-+.\deE]+)/y;
 const EXCERPT_LENGTH_MAX = 40;
 
 /** Typed access to the fields of one line. Each accessor throws a `HistoryError` on a mismatch. */
 class LineFields {
   readonly #fields: Readonly<Record<string, unknown>>;
+  readonly #content: string;
   readonly #line: number;
 
   constructor(content: string, line: number) {
+    this.#content = content;
     this.#line = line;
-    let found: unknown;
+    const found = this.#parse();
+    if (!isObject(found)) {
+      const description = typeof found === "number" ? content : describeJson(found);
+      this.reject(`expected one JSON object, got ${description}`);
+    }
+    this.#fields = found;
+  }
+
+  #parse(reviver?: typeof toNumberSource): unknown {
+    const content = this.#content;
     try {
-      found = parseJson(content, keepNumbers);
+      return parseJson(content, reviver);
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
       const excerpt =
         content.length > EXCERPT_LENGTH_MAX ? `${content.slice(0, EXCERPT_LENGTH_MAX)}…` : content;
       const detail = error.culprit === null ? "" : `: ${error.reason}`;
-      this.reject(`expected one JSON object, got ${JSON.stringify(excerpt.trim())}${detail}`);
+      return this.reject(
+        `expected one JSON object, got ${JSON.stringify(excerpt.trim())}${detail}`,
+      );
     }
-    if (!isObject(found)) this.reject(`expected one JSON object, got ${describeJson(found)}`);
-    this.#fields = found;
+  }
+
+  /** Returns the source text of the number in a field, or at `index` of the field's list. */
+  #numberSource(name: string, index?: number): string {
+    const content = this.#content;
+    const quoted = `"${name}"`;
+    const start = content.indexOf(quoted);
+    NUMBER_AFTER_NAME.lastIndex = start + quoted.length;
+    // Fast path: a reviver is slow, and a name that occurs once in a line without escapes is the field.
+    if (index === undefined && !content.includes("\\") && !content.includes(quoted, start + 1))
+      return NUMBER_AFTER_NAME.exec(content)![1]!;
+    const source = (this.#parse(toNumberSource) as Record<string, string | string[]>)[name]!;
+    return index === undefined ? (source as string) : source[index]!;
   }
 
   reject(reason: string): never {
@@ -261,60 +277,61 @@ class LineFields {
 
   text(name: string): string {
     const found = this.#get(name);
-    return typeof found === "string" ? found : this.#mustBe(name, "a string", found);
+    return typeof found === "string" ? found : this.#mustBe(name, "a string");
   }
 
   value(name: string): Value {
     const found = this.#get(name);
     if (typeof found === "string" || found === null) return found;
-    return this.#mustBe(name, "a string, or null when absent", found);
+    return this.#mustBe(name, "a string, or null when absent");
   }
 
   flag(name: string): boolean {
     const found = this.#get(name);
-    return typeof found === "boolean" ? found : this.#mustBe(name, "true or false", found);
+    return typeof found === "boolean" ? found : this.#mustBe(name, "true or false");
   }
 
   integer(name: string): number {
     const found = this.#get(name);
-    const integer = found instanceof NumberText ? Number(found.text) : Number.NaN;
-    return Number.isSafeInteger(integer) ? integer : this.#mustBe(name, "a whole number", found);
+    return isSafeInteger(found) ? found : this.#mustBe(name, "a whole number");
   }
 
   integers(name: string): readonly number[] {
     const found = this.#get(name);
     const wanted = "a list of whole numbers";
-    if (!Array.isArray(found)) return this.#mustBe(name, wanted, found);
-    return found.map((one: unknown): number => {
-      const integer = one instanceof NumberText ? Number(one.text) : Number.NaN;
-      return Number.isSafeInteger(integer) ? integer : this.#mustBe(name, wanted, one);
-    });
+    if (!Array.isArray(found)) return this.#mustBe(name, wanted);
+    return found.map((one: unknown, index) =>
+      isSafeInteger(one) ? one : this.#mustBe(name, wanted, index),
+    );
   }
 
-  time(name: string): bigint {
+  time(name: string): Timestamp {
     const found = this.#get(name);
-    if (found instanceof NumberText) {
-      if (/^-?\d+$/.test(found.text)) return BigInt(found.text);
-      if (Number.isSafeInteger(Number(found.text))) return BigInt(Number(found.text));
-    }
-    return this.#mustBe(name, "a whole number of nanoseconds", found);
+    // The addition turns -0 into 0.
+    if (isSafeInteger(found)) return found + 0;
+    // A double has rounded a larger time, such as a Unix time in nanoseconds.
+    const source = typeof found === "number" ? this.#numberSource(name) : "";
+    if (/^-?\d+$/.test(source)) return BigInt(source);
+    return this.#mustBe(name, "a whole number of nanoseconds");
   }
 
   outcome(): Outcome {
     const found = this.#get("outcome");
     if (found === "ok" || found === "fail" || found === "unknown") return found;
-    return this.#mustBe("outcome", "ok, fail or unknown", found);
+    return this.#mustBe("outcome", "ok, fail or unknown");
   }
 
   cells(name: string): readonly KeyValue[] {
     const found = this.#get(name);
     const wanted = 'a list of {"key","value"}';
-    if (!Array.isArray(found)) return this.#mustBe(name, wanted, found);
-    return found.map((cell: unknown): KeyValue => {
-      if (!isObject(cell)) return this.#mustBe(name, wanted, cell);
+    if (!Array.isArray(found)) return this.#mustBe(name, wanted);
+    return found.map((cell: unknown, index): KeyValue => {
+      if (!isObject(cell)) return this.#mustBe(name, wanted, index);
       const { key, value } = cell;
       const isValue = typeof value === "string" || value === null;
-      return typeof key === "string" && isValue ? { key, value } : this.#mustBe(name, wanted, cell);
+      return typeof key === "string" && isValue
+        ? { key, value }
+        : this.#mustBe(name, wanted, index);
     });
   }
 
@@ -323,18 +340,25 @@ class LineFields {
     return this.reject(`expected a field "${name}", got none`);
   }
 
-  #mustBe(name: string, expected: string, found: unknown): never {
-    return this.reject(`expected "${name}" to be ${expected}, got ${describeJson(found)}`);
+  /** Rejects a field, or the item at `index` of the field's list. */
+  #mustBe(name: string, expected: string, index?: number): never {
+    const field = this.#fields[name];
+    const found = index === undefined ? field : (field as readonly unknown[])[index];
+    const description =
+      typeof found === "number" ? this.#numberSource(name, index) : describeJson(found);
+    return this.reject(`expected "${name}" to be ${expected}, got ${description}`);
   }
 }
 
+function isSafeInteger(found: unknown): found is number {
+  return Number.isSafeInteger(found);
+}
+
 function isObject(found: unknown): found is Readonly<Record<string, unknown>> {
-  const isPlain = typeof found === "object" && found !== null && !Array.isArray(found);
-  return isPlain && !(found instanceof NumberText);
+  return typeof found === "object" && found !== null && !Array.isArray(found);
 }
 
 function describeJson(found: unknown): string {
-  if (found instanceof NumberText) return found.text;
   if (Array.isArray(found)) return "a list";
   return typeof found === "object" && found !== null ? "an object" : JSON.stringify(found);
 }
