@@ -46,19 +46,22 @@ export function findDirectContradiction(group: KeyGroup): Contradiction | null {
 function checkSlot({ keys, steps }: KeyGroup, slot: number): Contradiction | null {
   const key = keys[slot]!;
   const writers = writersOf(steps, slot);
-  const readers = steps.flatMap((step) =>
-    step.requires
-      .filter((cell) => cell.slot === slot && cell.value !== ABSENT_VALUE)
-      .map((cell) => ({ step, cell })),
-  );
+  const readers: Reader[] = [];
+  for (const step of steps) {
+    for (const cell of step.requires)
+      if (cell.slot === slot && cell.value !== ABSENT_VALUE) readers.push({ step, cell });
+  }
   for (const { step, cell } of readers) {
     const written = writers.get(cell);
-    const seen = `${key} = ${formatValue(cell.text)}`;
     if (written === undefined)
-      return contradiction(`${seen} was read, but no client wrote it`, step);
+      return contradiction(`${formatCell(key, cell)} was read, but no client wrote it`, step);
     if (written === "many") continue;
     if (written.step.call > step.return) {
-      return contradiction(`${seen} was read before its write was called`, step, written.step);
+      return contradiction(
+        `${formatCell(key, cell)} was read before its write was called`,
+        step,
+        written.step,
+      );
     }
     if (step.return < written.effectiveBy) {
       written.effectiveBy = step.return;
@@ -132,12 +135,16 @@ function findStaleRead(
     const written = writers.get(cell);
     if (written === undefined || written === "many" || newer === undefined) continue;
     if (newer === written || newer.step.call <= written.effectiveBy) continue;
-    const sentence = `${key} = ${formatValue(cell.text)} was read after it had been overwritten`;
+    const sentence = `${formatCell(key, cell)} was read after it had been overwritten`;
     // Include the operations that observed the old and the new value, because the proof depends on
     // them.
     return contradiction(sentence, step, written.step, written.witness, newer.step, newer.witness);
   }
   return null;
+}
+
+function formatCell(key: string, { text }: KeyValueCell): string {
+  return `${key} = ${formatValue(text)}`;
 }
 
 function contradiction(

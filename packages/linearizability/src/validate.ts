@@ -1,5 +1,5 @@
 /** Refuses the operations that the search would misread, because JavaScript callers have no types. */
-import type { Action, Operation, Outcome } from "./history.ts";
+import type { Action, KeyValue, Operation, Outcome } from "./history.ts";
 import { effectsOf } from "./steps.ts";
 
 /** An operation whose outcome may also be `failed`, the client library's name for `fail`. */
@@ -8,8 +8,6 @@ export type ReportedOperation = Omit<Operation, "outcome"> & {
 };
 
 const KINDS = new Set<unknown>(["put", "get", "delete", "cas", "txn"]);
-/** Keys and values are compared by identity, which is correct only for primitives. */
-const COMPARABLE_TYPES = new Set(["string", "number", "bigint", "boolean"]);
 
 /**
  * Returns the operations that have not failed.
@@ -48,21 +46,35 @@ function findActionProblem(action: Action, isUnknown: boolean): string | null {
     );
     if (name !== undefined) return expected(`"${name}" to be an array`, action[name]);
   }
-  const { succeeds, ...lists } = effectsOf(action, isUnknown);
+  const { succeeds, compare, writes, reads } = effectsOf(action, isUnknown);
   if (succeeds !== null && typeof succeeds !== "boolean") {
     const name = action.kind === "cas" ? "swapped" : "succeeded";
     return expected(`"${name}" to be true, false or null`, succeeds);
   }
-  for (const [name, cells] of Object.entries(lists)) {
-    const field = action.kind === "cas" && name === "compare" ? "expected" : "value";
-    for (const cell of cells) {
-      if (!COMPARABLE_TYPES.has(typeof cell?.key))
-        return expected('"key" to be a string', cell?.key);
-      if (cell.value !== null && !COMPARABLE_TYPES.has(typeof cell.value))
-        return expected(`"${field}" to be a string, or null when absent`, cell.value);
-    }
+  return (
+    findCellProblem(compare, action.kind === "cas" ? "expected" : "value") ??
+    findCellProblem(writes, "value") ??
+    findCellProblem(reads, "value")
+  );
+}
+
+function findCellProblem(cells: readonly KeyValue[], field: string): string | null {
+  for (const cell of cells) {
+    if (!isComparable(cell?.key)) return expected('"key" to be a string', cell?.key);
+    if (cell.value !== null && !isComparable(cell.value))
+      return expected(`"${field}" to be a string, or null when absent`, cell.value);
   }
   return null;
+}
+
+/** Keys and values are compared by identity, which is correct only for primitives. */
+function isComparable(value: unknown): boolean {
+  return (
+    typeof value === "string" ||
+    typeof value === "number" ||
+    typeof value === "bigint" ||
+    typeof value === "boolean"
+  );
 }
 
 /** A date is ordered like its number. */

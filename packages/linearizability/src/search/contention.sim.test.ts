@@ -17,7 +17,7 @@ import { compileMoves } from "./moves.ts";
 import { searchPlanOf } from "./pending.ts";
 import { searchLinearization } from "./search.ts";
 import { boundUnknownWrites } from "./unknown-writes.ts";
-import { keyGroupsOf } from "../steps.ts";
+import { keyGroupsOf } from "../testing/key-groups.ts";
 
 const generous = { budget: 1_000_000, isOutOfTime: () => false };
 const unchanged: GenericCorruption = (history) => [...history];

@@ -2,7 +2,7 @@
  * Compiles a group's operations into moves, the form that the search uses. A move lists the cells
  * (numbered key-value pairs) that it requires, excludes and writes.
  */
-import { ABSENT_VALUE } from "../steps.ts";
+import { ABSENT_VALUE, NONE } from "../steps.ts";
 import type { KeyValueCell, KeyGroup, NormalizedOperation } from "../steps.ts";
 
 export interface Move {
@@ -60,8 +60,8 @@ export function compileMoves({ keys, steps }: KeyGroup): CompiledMoves | null {
   };
   for (const slot of keys.keys()) internCell(slot, ABSENT_VALUE);
   const moves: Move[] = [];
-  for (const [at, step] of steps.entries()) {
-    const move = moveOf(step, at, internCell);
+  for (let at = 0; at < steps.length; at += 1) {
+    const move = moveOf(steps[at]!, at, internCell);
     if (move === IMPOSSIBLE) return null;
     if (move !== null) moves.push(move);
   }
@@ -80,6 +80,18 @@ function moveOf(
   internCell: InternCell,
 ): Move | null | typeof IMPOSSIBLE {
   const { succeeds, optional } = step;
+  // Fast path: a single read or write cannot contradict itself.
+  if (
+    succeeds === true &&
+    step.compare.length === 0 &&
+    step.reads.length + step.writes.length === 1
+  ) {
+    const { slot, value } = step.reads[0] ?? step.writes[0]!;
+    const cells = [internCell(slot, value)];
+    return step.reads.length === 1
+      ? createMove(step, at, cells, NONE, NONE)
+      : createMove(step, at, NONE, NONE, cells);
+  }
   const found = new Map<number, number>();
   const excludes: number[] = [];
   const writes: number[] = [];
@@ -105,15 +117,17 @@ function moveOf(
   const requires = [...found].map(([slot, value]) => internCell(slot, value));
   const isUnconstrained = optional || (requires.length === 0 && excludes.length === 0);
   if (writes.length === 0 && isUnconstrained) return null;
-  return {
-    stepIndex: at,
-    requires,
-    excludes,
-    writes,
-    call: step.call,
-    return: step.return,
-    optional,
-  };
+  return createMove(step, at, requires, excludes, writes);
+}
+
+function createMove(
+  { call, return: end, optional }: NormalizedOperation,
+  stepIndex: number,
+  requires: readonly number[],
+  excludes: readonly number[],
+  writes: readonly number[],
+): Move {
+  return { stepIndex, requires, excludes, writes, call, return: end, optional };
 }
 
 /**

@@ -3,6 +3,7 @@
  * one bit position in the bitsets that record which operations require or write each key-value pair
  * (cell).
  */
+import { insertAt, removeFrom } from "./lists.ts";
 import type { Move, CompiledMoves } from "./moves.ts";
 
 /** A write of unknown outcome is overdue after this many events per client since its call. */
@@ -27,24 +28,15 @@ export interface SearchPlan extends CompiledMoves {
 }
 
 export function searchPlanOf(prepared: CompiledMoves): SearchPlan {
-  const { moves } = prepared;
-  const times = (event: number): number =>
-    (event & 1) === 0 ? moves[event >> 1]!.call : moves[event >> 1]!.return;
-  // Intervals are closed, so calls sort before returns at equal times. Operations of unknown
-  // outcome return last, so that other operations that return at the same time can still observe
-  // their writes.
-  const rank = (event: number): number =>
-    (event & 1) === 0 ? 0 : moves[event >> 1]!.optional ? 2 : 1;
-  const events = Int32Array.from({ length: moves.length * 2 }, (_, event) => event);
-  events.sort(
-    (left, right) => times(left) - times(right) || rank(left) - rank(right) || left - right,
-  );
+  const { moves, slotCount, slotOf } = prepared;
+  const events = sortEvents(moves);
   const bitIndexes = new Int32Array(moves.length);
   const free: number[] = [];
   let [bitIndexCount, busyCount, clientCount] = [0, 0, 0];
   const callEvents = new Int32Array(moves.length);
   const returnEvents = new Int32Array(moves.length);
-  for (const [position, event] of events.entries()) {
+  for (let position = 0; position < events.length; position += 1) {
+    const event = events[position]!;
     const at = event >> 1;
     ((event & 1) === 0 ? callEvents : returnEvents)[at] = position;
     if ((event & 1) === 1) free.push(bitIndexes[at]!);
@@ -53,7 +45,31 @@ export function searchPlanOf(prepared: CompiledMoves): SearchPlan {
     clientCount = Math.max(clientCount, busyCount);
   }
   const words = Math.max(1, Math.ceil(bitIndexCount / 32));
-  return { ...prepared, events, callEvents, returnEvents, clientCount, bitIndexes, words };
+  return {
+    moves,
+    slotCount,
+    slotOf,
+    events,
+    callEvents,
+    returnEvents,
+    clientCount,
+    bitIndexes,
+    words,
+  };
+}
+
+function sortEvents(moves: readonly Move[]): Int32Array {
+  const times: number[] = [];
+  for (const move of moves) times.push(move.call, move.return);
+  // Intervals are closed, so calls sort before returns at equal times. Operations of unknown
+  // outcome return last, so that other operations that return at the same time can still observe
+  // their writes.
+  const rank = (event: number): number =>
+    (event & 1) === 0 ? 0 : moves[event >> 1]!.optional ? 2 : 1;
+  // The events are nearly sorted, which only the sort of a plain array exploits. It is also stable.
+  const events = times.map((_, event) => event);
+  events.sort((left, right) => times[left]! - times[right]! || rank(left) - rank(right));
+  return new Int32Array(events);
 }
 
 /** Returns true for a blind write: an unconditional write of one key, which can go unobserved. */
@@ -113,14 +129,15 @@ export class PendingMoves {
    */
   readonly observersLeft: Int32Array;
   readonly #plan: SearchPlan;
-  readonly #isMultiKey: Uint8Array;
+  readonly #isMultiKey: readonly boolean[];
 
   constructor(plan: SearchPlan) {
     const { words, slotOf, slotCount, moves } = plan;
     this.#plan = plan;
-    this.#isMultiKey = Uint8Array.from(moves, ({ requires, excludes, writes }) => {
+    this.#isMultiKey = moves.map(({ requires, excludes, writes }) => {
+      if (slotCount === 1) return false;
       const slots = [...requires, ...excludes, ...writes].map((cell) => slotOf[cell]);
-      return slots.some((slot) => slot !== slots[0]) ? 1 : 0;
+      return slots.some((slot) => slot !== slots[0]);
     });
     const perCell = (): Int32Array => new Int32Array(slotOf.length * words);
     this.needs = perCell();
@@ -134,12 +151,12 @@ export class PendingMoves {
     this.swapsFrom = slotOf.map(() => []);
     this.moveByBit = new Int32Array(words * 32).fill(-1);
     this.observersLeft = new Int32Array(slotOf.length);
-    for (const at of moves.keys()) this.#countObservers(at, 1);
+    for (let at = 0; at < moves.length; at += 1) this.#countObservers(at, 1);
   }
 
   /** Returns true if operation `at` touches more than one key. */
   isMultiKey(at: number): boolean {
-    return this.#isMultiKey[at] === 1;
+    return this.#isMultiKey[at]!;
   }
 
   /** Returns true for a write of unknown outcome so old that it is unlikely to take effect now. */
@@ -155,7 +172,7 @@ export class PendingMoves {
     for (const list of this.#listsOf(at)) {
       let position = list.length;
       while (position > 0 && this.#isBefore(moves[at]!, moves[list[position - 1]!]!)) position -= 1;
-      list.splice(position, 0, at);
+      insertAt(list, position, at);
     }
   }
 
@@ -175,7 +192,7 @@ export class PendingMoves {
   #remove(at: number): void {
     this.moveByBit[this.#plan.bitIndexes[at]!] = -1;
     this.#toggleBits(at);
-    for (const list of this.#listsOf(at)) list.splice(list.indexOf(at), 1);
+    for (const list of this.#listsOf(at)) removeFrom(list, at);
   }
 
   #countObservers(at: number, change: number): void {

@@ -36,6 +36,7 @@ export class RecordSet {
   }
 
   clear(): void {
+    if (this.records.count === 0) return;
     // Replace a large hash table instead of clearing it, because the next set of records is usually
     // small.
     if (this.#table.length > TABLE_MIN * 16) this.#table = new Int32Array(TABLE_MIN);

@@ -8,7 +8,7 @@ import type { Rng, HistoryShape } from "../testing/histories.ts";
 import { get, okOperation, unansweredOperation, put } from "../testing/operations.ts";
 import { flipSwapped, moveReturn, swapReads } from "../testing/corruptions.ts";
 import { searchLinearization } from "./search.ts";
-import { keyGroupsOf } from "../steps.ts";
+import { keyGroupsOf } from "../testing/key-groups.ts";
 import type { KeyGroup, NormalizedOperation } from "../steps.ts";
 
 const generous = { budget: 1_000_000, isOutOfTime: () => false };

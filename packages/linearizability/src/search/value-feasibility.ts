@@ -9,6 +9,7 @@
  * otherwise be lost; and replace the value as late as an operation that needs another one allows.
  * If an operation misses the value even then, the configuration is a dead end.
  */
+import { insertAt, removeFrom } from "./lists.ts";
 import type { PendingMoves, SearchPlan } from "./pending.ts";
 import { RecordSet, bitCount } from "./records.ts";
 
@@ -79,21 +80,26 @@ export class ValueFeasibility {
       next: 0,
     }));
     const bySlot: number[][] = Array.from({ length: slotCount }, () => []);
-    for (const [event, entry] of events.entries()) {
-      const at = entry >> 1;
+    const add = (cell: number, event: number, role: number): void => {
+      timelines[cell]!.events.push(event);
+      timelines[cell]!.roles.push(role);
+    };
+    const addToSlot = (cell: number, at: number): void => {
+      const list = bySlot[slotOf[cell]!]!;
+      if (list.at(-1) !== at) list.push(at);
+    };
+    for (let event = 0; event < events.length; event += 1) {
+      const at = events[event]! >> 1;
       const { requires, writes, optional } = moves[at]!;
-      const add = (cell: number, role: number): void => {
-        timelines[cell]!.events.push(event);
-        timelines[cell]!.roles.push(role);
-      };
-      for (const cell of writes) add(cell, PRODUCES);
+      for (const cell of writes) add(cell, event, PRODUCES);
       if (optional) continue;
       for (const cell of requires) {
-        add(cell, writes.some((written) => slotOf[written] === slotOf[cell]) ? CONSUMES : READS);
+        const consumes = writes.some((written) => slotOf[written] === slotOf[cell]);
+        add(cell, event, consumes ? CONSUMES : READS);
       }
-      if ((entry & 1) === 1) continue;
-      const slots = new Set([...requires, ...writes].map((cell) => slotOf[cell]!));
-      for (const slot of slots) bySlot[slot]!.push(at);
+      if ((events[event]! & 1) === 1) continue;
+      for (const cell of requires) addToSlot(cell, at);
+      for (const cell of writes) addToSlot(cell, at);
     }
     this.#timelines = timelines;
     this.#bySlot = bySlot;
@@ -300,13 +306,6 @@ export class ValueFeasibility {
     const end = this.#plan.returnEvents[at]!;
     let position = list.length;
     while (position > 0 && this.#plan.returnEvents[list[position - 1]!]! > end) position -= 1;
-    list.splice(position, 0, at);
+    insertAt(list, position, at);
   }
-}
-
-/** Removes a move from a list. Returns false if the list did not contain it. */
-function removeFrom(list: number[], at: number): boolean {
-  const position = list.indexOf(at);
-  if (position !== -1) list.splice(position, 1);
-  return position !== -1;
 }
