@@ -43,6 +43,7 @@ test.each(ENDINGS_BEFORE_PROCESSING)("a proxied write has failed after $name", a
   const { message, ...result } = await callThroughProxy(ending, "put");
   expect(result).toEqual({ outcome: "failed", processedCount: 0 });
   expect(message).not.toContain(DOUBT);
+  expect(message).not.toContain("ECONN");
   if (ending.name.endsWith("stream"))
     expect(message).toContain("did not accept the request; retry");
 });
@@ -52,7 +53,7 @@ test.each(ENDINGS_AFTER_PROCESSING)(
   async (ending) => {
     const { message, ...result } = await callThroughProxy(ending, "put");
     expect(result).toEqual({ outcome: "unknown", processedCount: 1 });
-    expect(message).not.toMatch(/retry|did not accept|NGHTTP2/);
+    expect(message).not.toMatch(/retry|did not accept|NGHTTP2|ECONN/);
   },
 );
 
