@@ -255,6 +255,21 @@ describe("node labels", () => {
     expect(nodeLabel(dead)).toBe("Node 1, follower, term 3, crashed");
   });
 
+  test("the accessible name of a member that has reported nothing claims no role but its configuration's", () => {
+    const configuration = { voters: [1, 3], votersOutgoing: [], learners: [2], addresses: {} };
+    const view = clusterOf(
+      [{ role: "leader", configuration }],
+      [
+        [2, health("silent")],
+        [3, health("silent")],
+      ],
+    );
+    expect(view.nodes.slice(1).map((member) => nodeLabel(member, view))).toEqual([
+      "Node 2, learner, silent",
+      "Node 3, role unknown, silent",
+    ]);
+  });
+
   test("a list is formatted with commas and a final 'and'", () => {
     expect([[], [1], [1, 2], [1, 2, 3]].map(formatList)).toEqual([
       "",

@@ -10,6 +10,7 @@ import {
   nodesStoringEntry,
   isDiskErrorExit,
   isExcluded,
+  mostUpToDateNode,
   formatList,
   displayedRoleOf,
   isMajority,
@@ -97,12 +98,20 @@ function injectedFaultLabels(node: ClusterNode): readonly string[] {
   return activeHostFaults(node).map((fault) => fault.label(fault.fromFields(node)));
 }
 
+/** A node that has reported nothing has only a default role, so the configuration decides. */
+function formatRole(node: ClusterNode, view: ClusterView | undefined): string {
+  if (node.known || node.term > 0) return displayedRoleOf(node);
+  const learners = (view && mostUpToDateNode(view)?.configuration.learners) ?? [];
+  if (learners.includes(node.nodeId)) return "learner";
+  return node.health === "silent" ? "role unknown" : displayedRoleOf(node);
+}
+
 /**
  * Returns a node's accessible name for screen readers, such as "Node 1, leader, term 3, running".
  */
 export function nodeLabel(node: ClusterNode, view?: ClusterView): string {
   const { nodeId, term, health } = node;
-  const status = formatExclusion(node) ?? displayedRoleOf(node);
+  const status = formatExclusion(node) ?? formatRole(node, view);
   const buggy = hasOwnBug(node, view) ? ["started with a bug"] : [];
   const faults = [...buggy, ...injectedFaultLabels(node)];
   const terms = hasObservedTerm(node) ? [`term ${term}`] : [];
