@@ -2,7 +2,10 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { create } from "@bufbuild/protobuf";
 import { EMPTY_VIEW } from "@raftarium/observer";
+import { copiedClusterFrom } from "@raftarium/protocol/cluster-copy";
+import { CopyClusterResponseSchema } from "@raftarium/protocol/playground";
 import { beforeEach, describe, expect, test } from "vitest";
 import { copyCluster, type ClusterCopyOptions } from "./copy.ts";
 
@@ -26,7 +29,6 @@ function options(dumps: readonly string[], frozen = true): ClusterCopyOptions {
     processes: () => [{ nodeId: 1, incarnation: 2, health: "running" }],
     route: () => ({ nodeId: 1, control: { copy } }),
     links: () => [],
-    sitesField: () => undefined,
     timing: () => null,
   };
   return {
@@ -46,6 +48,18 @@ describe("copyCluster", () => {
     expect(nodes[0]?.files).toEqual([
       { path: "log-0000000001", size: 4n, data: new Uint8Array([1, 2]) },
     ]);
+  });
+
+  test("a cluster copy has the delay per hop, the load and the steady writes", async () => {
+    const load = { requestsPerSecond: 10, answeredPerSecond: 0, failedPerSecond: 0, latencyMs: 0 };
+    const view = { ...EMPTY_VIEW, extraDelayMs: 20, load, hasSteadyWrites: true } as const;
+    const given = options([""]);
+    const wire = await copyCluster({ ...given, stream: { ...given.stream, view: () => view } });
+    expect(copiedClusterFrom(create(CopyClusterResponseSchema, wire))).toMatchObject({
+      extraDelayMs: 20,
+      requestsPerSecond: 10,
+      hasSteadyWrites: true,
+    });
   });
 
   test("a cluster copy is rejected unless the cluster is frozen", async () => {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
-import { linkToWire } from "@raftarium/protocol";
+import { copiedSettingsToWire, type CopiedSettings } from "@raftarium/protocol/cluster-copy";
 import type { CopyClusterResponseSchema, NodeCopySchema } from "@raftarium/protocol/playground";
 import { EDITED, pickHostFaults } from "@raftarium/observer";
 import type { ClusterController } from "./cluster.ts";
@@ -20,10 +20,7 @@ type ClusterCopy = MessageInitShape<typeof CopyClusterResponseSchema>;
 type NodeCopy = MessageInitShape<typeof NodeCopySchema>;
 
 export interface ClusterCopyOptions {
-  readonly cluster: Pick<
-    ClusterController,
-    "frozen" | "processes" | "route" | "links" | "sitesField" | "timing"
-  >;
+  readonly cluster: Pick<ClusterController, "frozen" | "processes" | "route" | "links" | "timing">;
   readonly stream: Pick<ObservationStream, "view" | "caughtUp">;
   /** The cluster name in the nodes' configuration files. */
   readonly name: string;
@@ -64,15 +61,7 @@ export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterC
     const after = await dumpStates(options);
     // Equal state dumps before and after reading the disks mean that the copy is consistent.
     if (nodes !== null && isDeepStrictEqual(before, after)) {
-      const timing = cluster.timing();
-      const links = cluster.links().map(linkToWire);
-      return {
-        cluster: name,
-        nodes,
-        links,
-        ...cluster.sitesField(),
-        ...(timing !== null && { timing }),
-      };
+      return { cluster: name, nodes, ...copiedSettingsToWire(readSettings(options)) };
     }
     if (performance.now() > untilMs) {
       const reason = "expected it to be idle, but clients are writing";
@@ -80,6 +69,18 @@ export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterC
     }
     await sleep(RETRY_MS);
   }
+}
+
+function readSettings({ cluster, stream }: ClusterCopyOptions): CopiedSettings {
+  const { sites, extraDelayMs = 0, load, hasSteadyWrites = false } = stream.view();
+  return {
+    links: cluster.links(),
+    sites,
+    timing: cluster.timing(),
+    extraDelayMs,
+    requestsPerSecond: load?.requestsPerSecond ?? 0,
+    hasSteadyWrites,
+  };
 }
 
 const copyError = (reason: string) => failedPrecondition(`cannot copy the cluster: ${reason}`);

@@ -1,12 +1,44 @@
 /**
- * Decodes a copy of a live cluster, from which a simulation can continue. Each node's in-memory
+ * Encodes and decodes a copy of a live cluster, from which a simulation can continue. Each node's in-memory
  * state is serialized as text that only the same version can read.
  */
 import type { LinkView, RaftTiming } from "@raftarium/faults";
 import { parse, stringify } from "devalue";
 import { pickHostFaults, type HostFaults, type SitePlacement } from "@raftarium/observer";
 import type { CopyClusterResponse } from "../gen/raftarium/playground/v1/playground_pb.ts";
-import { linkFromWire, sitesFromWire, timingFromWire } from "./observation.ts";
+import {
+  linkFromWire,
+  linkToWire,
+  sitesFromWire,
+  sitesToWire,
+  timingFromWire,
+} from "./observation.ts";
+
+/**
+ * The cluster-wide settings that a copy takes from its original. The nodes' own options and faults
+ * are copied with each node.
+ */
+export interface CopiedSettings {
+  readonly links: readonly LinkView[];
+  /** The sites of the nodes, or undefined if all nodes are in one site. */
+  readonly sites: SitePlacement | undefined;
+  /** The Raft timing override, or null if the nodes use their configured timing. */
+  readonly timing: RaftTiming | null;
+  /** The cluster time that is added to every hop. */
+  readonly extraDelayMs: number;
+  /** The rate of the load, or 0 without load. */
+  readonly requestsPerSecond: number;
+  readonly hasSteadyWrites: boolean;
+}
+
+export function copiedSettingsToWire({ links, sites, timing, ...scalars }: CopiedSettings) {
+  return {
+    ...scalars,
+    links: links.map(linkToWire),
+    ...(sites && { sites: sitesToWire(sites) }),
+    ...(timing && { timing }),
+  };
+}
 
 /**
  * The in-memory state of a node's process, and the incoming messages that its fault-injection gate
@@ -21,7 +53,7 @@ export interface CopiedMemory<Process, Message> {
  * A decoded copy of a cluster. The type parameters are the process and message types that the
  * producer and the consumer share.
  */
-export interface CopiedCluster<Process, Message> {
+export interface CopiedCluster<Process, Message> extends CopiedSettings {
   readonly cluster: string;
   readonly nodes: readonly (HostFaults & {
     readonly nodeId: number;
@@ -36,9 +68,6 @@ export interface CopiedCluster<Process, Message> {
   })[];
   /** The messages in flight, ordered by the time at which they are due. */
   readonly messages: readonly Message[];
-  readonly links: readonly LinkView[];
-  readonly sites?: SitePlacement;
-  readonly timing: RaftTiming | null;
 }
 
 /** Serializes a node's in-memory state. The text stays the same for as long as the state does. */
@@ -49,7 +78,8 @@ export function memoryToText(memory: CopiedMemory<unknown, unknown>): string {
 export function copiedClusterFrom<Process, Message extends { readonly leftUs: number | null }>(
   response: CopyClusterResponse,
 ): CopiedCluster<Process, Message> {
-  const { cluster, links, sites, timing } = response;
+  const { cluster, links, sites, timing, extraDelayMs, requestsPerSecond, hasSteadyWrites } =
+    response;
   const messages: Message[] = [];
   const nodes = response.nodes.map(({ memory, files, ...node }) => {
     const copied = memory === "" ? null : (parse(memory) as CopiedMemory<Process, Message>);
@@ -68,8 +98,11 @@ export function copiedClusterFrom<Process, Message extends { readonly leftUs: nu
     nodes,
     messages: messages.toSorted((a, b) => dueOf(a) - dueOf(b)),
     links: links.map(linkFromWire),
-    ...(sites && { sites: sitesFromWire(sites) }),
+    sites: sites && sitesFromWire(sites),
     timing: timing === undefined ? null : timingFromWire(timing),
+    extraDelayMs,
+    requestsPerSecond,
+    hasSteadyWrites,
   };
 }
 

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { createRng } from "../base/rng.ts";
 import { SessionDriver } from "../testing/session-driver.ts";
 import { SimulatedCluster } from "./index.ts";
+import { clusterOptionsOf } from "./branch.ts";
 import { COPY_RESTORED_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
 
@@ -63,6 +64,25 @@ describe("a copied cluster", () => {
       if (kind === "crash") cluster.act({ kind: "restart", nodeId });
     }
     expect(violations).toEqual([]);
+  });
+
+  test("a copy continues with its original's delay, load and steady writes, under today's rules", () => {
+    const { cluster } = createCluster();
+    cluster.run(2_000_000);
+    const settings = { extraDelayMs: 20, requestsPerSecond: 100, hasSteadyWrites: true };
+    const run = { seed: 1, nodeCount: 5, actions: [], copy: { ...copyOf(cluster), ...settings } };
+    const { view } = new SessionDriver().begin(run, 0, { speed: 1, frozen: false }).wait(1);
+    expect(view).toMatchObject({
+      extraDelayMs: 20,
+      load: { requestsPerSecond: 100 },
+      hasSteadyWrites: true,
+    });
+    // A write needs two hops.
+    expect(view.load?.latencyMs).toBeGreaterThan(2 * (12 + 20));
+    expect(clusterOptionsOf(run, null)).toMatchObject({
+      endsStaleCalls: true,
+      finishesLateChanges: true,
+    });
   });
 
   test("a session can start from a copied cluster, but cannot branch before the time of the copy", () => {

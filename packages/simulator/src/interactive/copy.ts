@@ -3,10 +3,10 @@
  * storage code opens the copied files as after a restart, and each node's in-memory state is
  * restored to the exact tick.
  */
-import type { LinkView, RaftTiming } from "@raftarium/faults";
 import type { Envelope, NodeImage } from "@raftarium/node";
-import type { NodeView, SitePlacement } from "@raftarium/observer";
+import type { NodeView } from "@raftarium/observer";
 import { NO_HOST_FAULTS, SLOW_MOTION_DELAY_MS, type HostFaults } from "@raftarium/observer";
+import type { CopiedSettings } from "@raftarium/protocol/cluster-copy";
 import type { ConfigurationAt } from "../checks/configuration-chain.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { ProcessOptions } from "../environment/process-ports.ts";
@@ -45,24 +45,26 @@ export interface CopiedMessage {
   readonly leftUs: number | null;
 }
 
-export interface ClusterCopy {
+export interface ClusterCopy extends CopiedSettings {
   /** The cluster name stored in the nodes' files. */
   readonly cluster: string;
   readonly nodes: readonly CopiedNode[];
   /** In-flight messages in order of arrival time. */
   readonly messages: readonly CopiedMessage[];
-  readonly links: readonly LinkView[];
-  readonly sites?: SitePlacement;
-  /** The Raft timing override, or null if the nodes use their configured timing. */
-  readonly timing: RaftTiming | null;
 }
 
 /** Virtual time by which all copied nodes are restored and their clocks start. */
 export const COPY_RESTORED_US = 100_000;
 /** Virtual time at which the processes are started. */
 export const PROCESS_START_US = 1000;
-/** Assumed total latency of an in-flight message copied from another cluster. */
-const FLIGHT_US = SLOW_MOTION_DELAY_MS * 1000;
+
+const NO_SETTINGS: Omit<CopiedSettings, "extraDelayMs"> = {
+  links: [],
+  sites: undefined,
+  timing: null,
+  requestsPerSecond: 0,
+  hasSteadyWrites: false,
+};
 
 function anyRunning({ nodes }: ClusterCopy): CopiedProcess {
   const found = nodes.find(({ running }) => running !== null)?.running;
@@ -114,7 +116,10 @@ interface CopyPorts {
 }
 
 /** Copies a simulated cluster. Returns null if a running node has a write in flight. */
-export function copySimulatedCluster({ fleet, timeline, network }: CopyPorts): ClusterCopy | null {
+export function copySimulatedCluster(
+  { fleet, timeline, network }: CopyPorts,
+  extraDelayMs = 0,
+): ClusterCopy | null {
   const nodes: CopiedNode[] = [];
   for (const { nodeId, incarnation, disk, health, running, nextTickUs, retired } of fleet.all) {
     if (retired) continue;
@@ -135,7 +140,7 @@ export function copySimulatedCluster({ fleet, timeline, network }: CopyPorts): C
     });
   }
   const cluster = fleet.all[0]!.disk.cluster;
-  return { cluster, nodes, messages: network.inFlightMessages(), links: [], timing: null };
+  return { cluster, nodes, messages: network.inFlightMessages(), ...NO_SETTINGS, extraDelayMs };
 }
 
 /**
@@ -143,7 +148,7 @@ export function copySimulatedCluster({ fleet, timeline, network }: CopyPorts): C
  * `onStarted` and starts the nodes' clocks.
  */
 export function restoreCopy(
-  { cluster, nodes, messages }: ClusterCopy,
+  { cluster, nodes, messages, extraDelayMs }: ClusterCopy,
   { fleet, timeline, network }: CopyPorts,
   onStarted: () => void,
 ): void {
@@ -161,8 +166,10 @@ export function restoreCopy(
     for (const { nodeId, running: process } of running) {
       fleet.find(nodeId)!.startClock(process!.tickLeftUs);
     }
+    // A copied message has only its remaining time, so assume that it has the usual latency.
+    const flightUs = (SLOW_MOTION_DELAY_MS + extraDelayMs) * 1000;
     for (const { envelope, leftUs } of messages) {
-      const elapsedUs = Math.max(0, FLIGHT_US - (leftUs ?? 0));
+      const elapsedUs = Math.max(0, flightUs - (leftUs ?? 0));
       network.inject({ ...envelope, sentAtUs: COPY_RESTORED_US - elapsedUs }, leftUs ?? Infinity);
     }
   });

@@ -24,6 +24,10 @@ export const LINK_SWITCHES = [
 
 export type LinkSwitches = Partial<Record<(typeof LINK_SWITCHES)[number]["option"], boolean>>;
 
+export const ALL_SWITCHES_ON: LinkSwitches = Object.fromEntries(
+  LINK_SWITCHES.map(({ option }) => [option, true]),
+);
+
 /** The URL parameters with a new run's values. A link without `delay` has no extra delay per hop. */
 export const NEW_RUN_PARAMETERS: Readonly<Record<string, string>> = {
   delay: String(EXTRA_DELAY_MS),
