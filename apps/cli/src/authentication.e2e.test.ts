@@ -85,6 +85,7 @@ test.each([
   ["--password secret put a 1", EXIT_CODE.usage, "expected a user together with the password"],
   ["--auth-jwt-token secret\u20AC put a 1", EXIT_CODE.usage, "another character at position 7"],
   ["put a 1", EXIT_CODE.failed, "Name a user with --user"],
+  ["--user system: put a 1", EXIT_CODE.failed, "The password is empty"],
   ["elect leader", EXIT_CODE.failed, "unimplemented"],
 ])("'%s' exits with %i and names the cause", async (commandLine, exitCode, cause) => {
   const { tokens, endpoints } = await serve();

@@ -9,7 +9,7 @@ import { formatCallFailure } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground, type Connection } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
-import { MISSING_TOKEN_ERROR } from "@raftarium/client/login";
+import { AUTH_FAILED_ERROR, MISSING_TOKEN_ERROR } from "@raftarium/client/login";
 import { sanitizeOutput } from "@raftarium/system";
 import { EXIT_CODE, type ExitCode } from "./exit-code.ts";
 import type { CliIo } from "./io.ts";
@@ -179,7 +179,7 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
 }
 
 /** Returns advice on what to do after a failed request. */
-function hintsFor({ outcome, code, message }: Failure, { cert }: GlobalOptions): string[] {
+function hintsFor({ outcome, code, message }: Failure, { cert, user }: GlobalOptions): string[] {
   return [
     message.startsWith("this cluster runs a custom state machine") &&
       "On the command line, use propose and query.",
@@ -187,7 +187,10 @@ function hintsFor({ outcome, code, message }: Failure, { cert }: GlobalOptions):
       "The connection was refused. Check that the cluster is running, and check --endpoints or --playground.",
     code === "permission denied" &&
       !message.startsWith("etcdserver") &&
-      "A playground started with --listen requires a token. Pass the full URL that it printed to --playground.",
+      "This web UI requires its token. Pass the full URL that it printed to --playground.",
+    message === AUTH_FAILED_ERROR &&
+      user?.password === "" &&
+      "The password is empty, which Raftarium never accepts. Pass the user's password, or set one with 'etcdctl user passwd'.",
     message === MISSING_TOKEN_ERROR && "Auth is enabled. Name a user with --user.",
     message === MISSING_TOKEN_ERROR &&
       cert !== undefined &&
