@@ -97,7 +97,10 @@ export interface StepView extends StageLayout {
 export interface LessonStep {
   /** A short heading for the step. */
   readonly title: string;
-  /** The explanation. Texts may contain `code`, **terms** and {name} placeholders. */
+  /**
+   * The explanation. It stays on the screen whatever the user does, so it leaves it to the headline
+   * to say whether time is frozen. Texts may contain `code`, **terms** and {name} placeholders.
+   */
   readonly text: string;
   readonly view: StepView;
   /**

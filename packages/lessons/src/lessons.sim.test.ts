@@ -8,10 +8,22 @@ import type { Lesson } from "./lesson.ts";
 import { consensusLesson } from "./lessons/consensus.ts";
 import { locksLesson } from "./lessons/expired-lock.ts";
 import { LESSONS } from "./lessons/index.ts";
+import { logRepairLesson } from "./lessons/log-repair.ts";
 import { logReplicationLesson } from "./lessons/log-replication.ts";
-import { hasRunOn, needsFastForward, nextStep, previousStep, stepsOf } from "./progress.ts";
+import { bindingOf } from "./names.ts";
+import {
+  checklistOf,
+  hasRunOn,
+  isPastResult,
+  needsFastForward,
+  nextStep,
+  previousStep,
+  stepsOf,
+  updateProgress,
+} from "./progress.ts";
 import { crash } from "./tasks/faults.ts";
 import { put } from "./tasks/requests.ts";
+import { plainText } from "./template.ts";
 import { playLesson, Student } from "./testing/index.ts";
 
 /**
@@ -61,10 +73,12 @@ describe("lessons", () => {
         const expected = follow((student) => {
           student.wait(1);
           expect(hasRunOn(nextStep(student.progress), student.view)).toBe(false);
+          expect(isPastResult(student.progress, student.view)).toBe(false);
         });
         const afterUnfreeze = follow((student) => {
           student.perform({ kind: "thaw" });
           student.wait(10);
+          expect(isPastResult(student.progress, student.view)).toBe(true);
         });
         expect(afterUnfreeze).toEqual(expected);
         const afterSteps = follow((student) => {
@@ -89,6 +103,34 @@ describe("lessons", () => {
     expect(answers).toEqual([false, true, false, false]);
   });
 
+  test("no introduction states that time is frozen, because the user can unfreeze it", () => {
+    const texts = LESSONS.flatMap(stepsOf).map(({ text }) => text);
+    expect(texts.filter((text) => /(?<!while )time is (?:still )?frozen/iu.test(text))).toEqual([]);
+  });
+
+  test("log repair dates its waiting client, and does not tick the campaign of a node that has caught up", () => {
+    const student = new Student(logRepairLesson);
+    student.doItForMe();
+    student.perform({ kind: "thaw" });
+    student.wait(1);
+    expect(student.result).toContain("The client waits");
+    expect(isPastResult(student.progress, student.view)).toBe(true);
+    while (student.progress.at < logRepairLesson.steps.length) {
+      student.doItForMe();
+      student.next();
+    }
+    const nodeIdOf = (name: string) => bindingOf(name, "node", student.progress.names).nodeId;
+    student.act({ kind: "restart", nodeId: nodeIdOf("d") });
+    student.wait(5);
+    student.act({ kind: "crash", nodeId: nodeIdOf("heir") });
+    student.act({ kind: "campaign", nodeId: nodeIdOf("d") });
+    student.wait(10);
+    const item = checklistOf(student.progress).find(({ text }) =>
+      plainText(text).includes("Time out"),
+    );
+    expect(item?.isDone).toBe(false);
+  });
+
   test("a lock's client is recognized by the user agent that it has on real processes", () => {
     const { view } = new Student(locksLesson);
     const json = JSON.stringify(view.leases);
@@ -98,6 +140,42 @@ describe("lessons", () => {
     expect(leases).not.toEqual(view.leases);
     const context = { view: { ...view, leases }, start: view, names: {} };
     expect(hasLock("Alice", "job")(context)).not.toBeNull();
+  });
+
+  test("a read by a lock's real client is not the user's mistake, but one by a program is", () => {
+    const student = new Student(locksLesson);
+    student.doItForMe();
+    student.next();
+    const { progress, view } = student;
+    const obstacleAfterReadBy = (agent: string) => {
+      const { intent: _intent, ...other } = [...view.requests.values()][0]!;
+      const client = { address: "127.0.0.1:1", agent };
+      const read = {
+        ...other,
+        requestId: "read",
+        write: false,
+        key: "job/1",
+        client,
+      };
+      const requests = new Map([...view.requests, [read.requestId, read]]);
+      return updateProgress(progress, { ...view, requests }).attempt.obstacle;
+    };
+    expect(obstacleAfterReadBy("Bob raftarium-playground")).toBeNull();
+    expect(obstacleAfterReadBy("etcdctl")?.text).toContain("You sent a get");
+  });
+
+  test("a message that real processes receive just after the freeze does not date a result", () => {
+    const student = new Student(logReplicationLesson);
+    student.doItForMe();
+    const { progress, view } = student;
+    const [result] = progress.results;
+    const later = { ...view, timeUs: view.timeUs + 1, receivedCount: view.receivedCount + 1 };
+    expect(isPastResult(progress, later)).toBe(true);
+    const messages = new Map(
+      [...view.messages].map(([key, flight]) => [key, { ...flight, held: false }]),
+    );
+    const results = [{ ...result!, view: { ...view, messages } }];
+    expect(isPastResult({ ...progress, results }, later)).toBe(false);
   });
 
   test("the names in released links still open their lessons", () => {

@@ -31,11 +31,8 @@ export interface StepResult {
   readonly deliveries?: readonly SketchDelivery[];
   /** The indexes of the tasks that the user left out. */
   readonly skippedTasks?: readonly number[];
-  /**
-   * Set if the user continued past an obstacle, which `pieces` then explains. A step that was skipped
-   * before its event has not bound the names that later steps use.
-   */
-  readonly skipped?: "before-its-event" | "at-its-event";
+  /** True if the user continued past an obstacle, which `pieces` then explains. */
+  readonly skipped?: true;
 }
 
 export interface LessonProgress {
@@ -155,8 +152,7 @@ export function skipStep(progress: LessonProgress, view: ClusterView): LessonPro
   const { attempt } = progress;
   const skippedTasks = attempt.tasks.flatMap((done, index) => (done === null ? [index] : []));
   const names = attempt.obstacle?.names ?? progress.names;
-  const skipped = attempt.obstacle?.names === undefined ? "before-its-event" : "at-its-event";
-  return endStep(progress, { pieces: obstacle.text, view, names, skippedTasks, skipped });
+  return endStep(progress, { pieces: obstacle.text, view, names, skippedTasks, skipped: true });
 }
 
 /** Delivers a write in the current step's sketch. Does nothing if the replica already has it. */
@@ -183,19 +179,35 @@ export function previousStep(progress: LessonProgress): LessonProgress {
 
 /**
  * Returns true if the current step cannot begin in the present state: it is a question that branches
- * off earlier, or the previous step never reached its event.
+ * off earlier, or the previous step was skipped, and so did not leave the state that this one describes.
  */
 export function needsRewind(progress: LessonProgress): boolean {
   const { at, lesson, results } = progress;
   if (isStepComplete(progress)) return false;
-  if (results[at - 1]?.skipped === "before-its-event") return true;
+  if (results[at - 1]?.skipped !== undefined) return true;
   return at === lesson.steps.length && lesson.question.from !== undefined;
 }
 
-/** Returns true if the current step is about to begin at a frozen moment, which time has left since. */
-export function hasRunOn(progress: LessonProgress, view: ClusterView): boolean {
+/** Returns true if the current step froze time at its result, and `view` shows a later moment. */
+export function isPastResult(progress: LessonProgress, view: ClusterView): boolean {
+  const result = progress.results[progress.at];
+  if (result === undefined || currentStepOf(progress).freezes !== true) return false;
+  if (result.skipped !== undefined || view.timeUs <= result.view.timeUs) return false;
+  // Real processes still receive the messages that had passed their gates when time froze.
+  const unheld = [...result.view.messages.values()].filter(
+    ({ end, held }) => end === null && !held,
+  );
+  return !view.frozen || view.receivedCount > result.view.receivedCount + unheld.length;
+}
+
+/**
+ * Returns true if the current step is about to begin at a frozen moment, which time has left since.
+ * @param isReal true for real processes, which still send an event's messages after time has frozen.
+ */
+export function hasRunOn(progress: LessonProgress, view: ClusterView, isReal = false): boolean {
   const { frozenTraffic } = progress.attempt;
   if (frozenTraffic === undefined || isStepComplete(progress)) return false;
+  if (isReal) return isPastResult(previousStep(progress), view);
   return !view.frozen || trafficOf(view) !== frozenTraffic;
 }
 

@@ -103,6 +103,28 @@ test("a later visit continues a step that began with a crash in frozen time", as
   await completeStep(3);
 });
 
+test("a reload right after a result shows the result's run, and Unfreeze dates the result", async () => {
+  await open("?lesson=a-write");
+  // The reload must come before the next periodic save.
+  await page.addInitScript(`{
+    const repeat = setInterval;
+    window.setInterval = (run, ms) => repeat(() => window.skipsIntervals || run(), ms);
+  }`);
+  await page.goto(page.url());
+  await waitForStep(1);
+  await page.evaluate("sessionStorage.removeItem('raftarium.simulated')");
+  await page.waitForFunction("window.skipsIntervals = 'raftarium.simulated' in sessionStorage");
+  await button("Put").click();
+  await page.waitForFunction("JSON.parse(sessionStorage['raftarium.lesson']).seen.length === 1");
+  await page.reload();
+  await lesson().getByText("✓ Done").waitFor();
+  await page.getByText("pear on 1 of 5 disks").first().waitFor();
+  const note = lesson().getByText("Time has run on");
+  expect(await note.count()).toBe(0);
+  await button("Unfreeze").click();
+  await note.waitFor();
+});
+
 test("a reload keeps the score of Practice", async () => {
   await openQuestions("?practice=7");
   await page.locator("[aria-label=Question] input").first().press("Space");

@@ -161,6 +161,22 @@ test("seven tabs of one browser all show the new leader after a failover", async
   await nodeButton(oldLeader, "follower, term \\d+, running").waitFor();
 });
 
+test("Continue skips a lesson's false result, and the next step starts as its text says", async () => {
+  await visit(`${playground.url}/?lesson=a-stale-read&real`);
+  const lesson = page.getByRole("region", { name: "Lesson" });
+  const click = (name: string) => lesson.getByRole("button", { name, exact: true }).click();
+  await lesson.getByText("Let a follower fall behind").waitFor();
+  await clientForm().getByLabel("Value", { exact: true }).fill("plum");
+  await clientForm().getByRole("button", { name: "Put" }).click();
+  await lesson.getByText("received a write before you isolated it").waitFor();
+  await click("Continue");
+  await lesson.getByText("Read its local copy").waitFor();
+  await click("Do it for me");
+  await lesson.getByText("returned pear, although plum was committed").waitFor();
+  await click("Back");
+  await lesson.getByText("Skipped.").waitFor();
+});
+
 test("a lesson runs to completion on real processes", async () => {
   await visit(`${playground.url}/?lesson=a-write&real`);
   const lesson = page.getByRole("region", { name: "Lesson" });

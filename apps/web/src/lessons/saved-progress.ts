@@ -13,8 +13,9 @@ import {
 import type { ClusterView } from "@raftarium/observer";
 import type { SavedSession } from "@raftarium/simulator/cluster";
 import { IS_IN_IFRAME } from "../state/framed.ts";
-import { isCurrentAddress, isReload } from "../sources/saved-run.ts";
+import { isCurrentAddress, isReload, saveRun } from "../sources/saved-run.ts";
 import { whenReady } from "../sources/simulation.ts";
+import type { AppServices } from "../state/hooks.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { readDatabase, removeFromDatabase, writeDatabase } from "../base/browser-database.ts";
 import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
@@ -93,31 +94,29 @@ export async function resumeLesson(name: string, restarts: boolean): Promise<Sav
   return session;
 }
 
-async function saveForLaterVisit(
+function saveForLaterVisit(
   current: LessonProgress,
   progress: SavedProgress,
-  simulation: Simulation,
-): Promise<void> {
+  session: SavedSession,
+): void {
   const { lesson, at, results } = current;
   const key = unfinishedKeyOf(lesson.name);
   const isFinished = results.length > lesson.steps.length;
   // While an earlier step is shown, the record of the furthest step stays.
   const isEarlierStep = at < results.length && progress.branchIds!.length > results.length + 1;
   if (results.length === 0 || (isEarlierStep && !isFinished)) return;
-  const session = await simulation.saveSession();
   if (isFinished) return void removeFromDatabase(key);
-  // A rewind fails the request, and the progress is then saved again.
-  if (!("futures" in session)) return;
   const views = viewsOf(current);
   const saved: UnfinishedLesson = { build: import.meta.url, views, progress, session };
   void writeDatabase(key, saved);
 }
 
-export function saveProgress(
+/** Saves the progress together with its run, so that no reload shows a result without its event. */
+export async function saveProgress(
   progress: LessonProgress,
   branchIds: readonly number[],
-  simulation: Simulation | null,
-): void {
+  { simulation, timeline }: Pick<AppServices, "simulation" | "timeline">,
+): Promise<void> {
   const { at, names, begun, start, results, attempt, choices } = progress;
   const saved: SavedProgress = {
     address: location.href,
@@ -130,8 +129,13 @@ export function saveProgress(
     choices,
     branchIds: [...branchIds],
   };
+  if (simulation !== null) {
+    const session = await saveRun(simulation, timeline);
+    // A rewind fails the request, and the progress is then saved again.
+    if (session === null) return;
+    if (!IS_IN_IFRAME) saveForLaterVisit(progress, saved, session);
+  }
   writeSessionStorage(KEY, JSON.stringify(saved));
-  if (simulation !== null && !IS_IN_IFRAME) void saveForLaterVisit(progress, saved, simulation);
   const views = viewsOf(progress);
   if (views.length === savedViews().length) return;
   history.replaceState({ build: import.meta.url, views } satisfies SavedViews, "");

@@ -210,6 +210,14 @@ describe("a write at real time, with a frame every 400 ms", () => {
     return page;
   }
 
+  /** Checks that the second step begins as its text says, and thus reaches its own result. */
+  async function expectUncommittedStart(page: LessonPage): Promise<void> {
+    expect(obstacleOf(page.progress)).toBeNull();
+    page.controller.performStep();
+    await page.idle();
+    expect(spansToText(page.progress.results[1]!.pieces)).toContain("have the entry on disk");
+  }
+
   test("a simulation stops at the append, and a change of speed leaves it there", async () => {
     const page = await putAfterUnfreeze(false);
     await page.simulation.commands.setSpeed(0.5);
@@ -224,7 +232,24 @@ describe("a write at real time, with a frame every 400 ms", () => {
     expect(spansToText(obstacleOf(page.progress)!.text)).toContain("Time ran on");
     page.controller.next();
     await page.idle();
-    expect(page.progress).toMatchObject({ at: 1, results: [{ skipped: "at-its-event" }] });
+    expect(page.progress).toMatchObject({ at: 1, results: [{ skipped: true }] });
+    await expectUncommittedStart(page);
+  });
+
+  test("real processes return to a frozen result that time has left before Next", async () => {
+    const page = new LessonPage(
+      LESSONS.find(({ name }) => name === "a-write")!,
+      () => 50,
+      true,
+    );
+    await page.idle();
+    page.controller.performStep();
+    await page.idle();
+    await perform(page, { kind: "thaw" });
+    await page.wait(A_WHILE_S);
+    page.controller.next();
+    await page.idle();
+    await expectUncommittedStart(page);
   });
 
   test("real processes replay a step that the student continues from before its event", async () => {
@@ -239,9 +264,6 @@ describe("a write at real time, with a frame every 400 ms", () => {
     await page.idle();
     page.controller.performStep();
     await page.idle();
-    expect(page.progress.results.map(({ skipped }) => skipped)).toEqual([
-      "before-its-event",
-      undefined,
-    ]);
+    expect(page.progress.results.map(({ skipped }) => skipped)).toEqual([true, undefined]);
   });
 });

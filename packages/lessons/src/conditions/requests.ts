@@ -1,10 +1,13 @@
 /** Conditions on client requests. A task binds the request that it asks for to a name. */
 import { hasProcess, nodeById, type RequestOutcome, type RequestView } from "@raftarium/observer";
+import { isProgram } from "@raftarium/protocol/headers";
 import { bindName, holds, type Condition, type ConditionContext } from "../condition.ts";
 import { bindingOf, resolveNode, type LessonContext, type NodeRef } from "../names.ts";
 
 /** Returns false for the requests with which long-lived clients maintain leases and locks. */
-function isFromClientForm({ write, key, intent }: RequestView): boolean {
+function isFromClientForm({ write, key, intent, client }: RequestView): boolean {
+  // On real processes, the holder of a lock also reads its own key after each renewal.
+  if (client !== undefined && !isProgram(client)) return false;
   if (!write) return key !== undefined;
   const { leaseId = "0", conditional = false } = intent ?? {};
   return leaseId === "0" && !conditional;

@@ -39,7 +39,7 @@ export const staleLeaderLesson: Lesson = {
     {
       title: "Pause the leader",
       text:
-        "Time is frozen. A process can stop for seconds without crashing, for example while " +
+        "A process can stop for seconds without crashing, for example while " +
         "its virtual machine is migrated. Click a node to open its menu.",
       view: {
         shows: "ring",

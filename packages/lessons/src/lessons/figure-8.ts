@@ -63,7 +63,7 @@ export const figure8Lesson: Lesson = {
   steps: [
     {
       title: "Put a pear on two disks",
-      text: "Time is frozen. In this lesson, each AppendEntries carries one entry.",
+      text: "In this lesson, each AppendEntries carries one entry.",
       view: { shows: "both", marks: [copiesOf("pear")] },
       tasks: [
         partition,

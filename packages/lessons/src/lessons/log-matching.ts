@@ -69,7 +69,7 @@ export const logMatchingLesson: Lesson = {
       title: "Elect a leader",
       text:
         "Crashes in seven terms have left the logs of the paper's Figure 7. An entry's color " +
-        "and its number show its term. Time is frozen.",
+        "and its number show its term.",
       view: {
         shows: "logs",
         cells: "terms",

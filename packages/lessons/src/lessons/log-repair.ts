@@ -12,7 +12,11 @@ import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
 import { copiesOf, note, overwrites, writesOf } from "../view/marks.ts";
 
-const timeOutD = timeOut("d", "node {d}", all(termAhead("d", "heir", 1), votedForItself("d")));
+const timeOutD = timeOut(
+  "d",
+  "node {d}",
+  all(termAhead("d", "heir", 1), votedForItself("d"), not(hasEntryOnDisk("d", "tea"))),
+);
 /**
  * Makes node `d` campaign in a term above the current leader's. Node `d` missed the leader's term,
  * and in that term the other nodes would reject it regardless of its log.
@@ -45,7 +49,7 @@ export const logRepairLesson: Lesson = {
   steps: [
     {
       title: "Create an extra entry",
-      text: "Time is frozen, so the leader will not notice that it is cut off.",
+      text: "While time is frozen, the leader does not notice that it is cut off.",
       view: {
         shows: "both",
         marks: [copiesOf("fig")],
@@ -55,7 +59,7 @@ export const logRepairLesson: Lesson = {
         isolate("leader"),
         put("fruit", "fig", { to: "leader", as: "order", response: "none" }),
       ],
-      until: putAppended("leader", "fruit", "fig", "fig"),
+      until: all(putAppended("leader", "fruit", "fig", "fig"), hasEntryOnDisk("leader", "fig")),
       requires: [
         stillLeads("leader"),
         stepRequirement(
@@ -64,6 +68,7 @@ export const logRepairLesson: Lesson = {
         ),
       ],
       facts: [fact(not(requestSettled("order")), "Time ran on, and the client no longer waits.")],
+      freezes: true,
       result: "Node {leader} has the fig at index {fig} and cannot replicate it. The client waits.",
     },
     {

@@ -34,7 +34,7 @@ export const logReplicationLesson: Lesson = {
   steps: [
     {
       title: "Send a write",
-      text: "Time is frozen. Node {leader} is the leader, and only the leader appends writes.",
+      text: "Node {leader} is the leader, and only the leader appends writes.",
       view: {
         shows: "both",
         cells: "writes",
@@ -71,7 +71,7 @@ export const logReplicationLesson: Lesson = {
     },
     {
       title: "Commit it",
-      text: "The entry's border is still dashed, and the client is still waiting.",
+      text: "The copies alone left the entry's border dashed and the client waiting.",
       prediction: predict(
         "When will the client get its response?",
         wrongOption(

@@ -131,7 +131,7 @@ export const membershipLesson: Lesson = {
     },
     {
       title: "Write on both sides",
-      text: "Time is frozen. If both sides could commit, they would put different entries at one index.",
+      text: "If both sides could commit, they would put different entries at one index.",
       view: {
         shows: "ring",
         evidence: [

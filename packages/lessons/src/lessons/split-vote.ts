@@ -47,7 +47,7 @@ export const splitVoteLesson: Lesson = {
   steps: [
     {
       title: "Crash the leader",
-      text: "Time is frozen. Compare the arcs: each follower has its own election timeout.",
+      text: "Compare the arcs: each follower has its own election timeout.",
       view: { shows: "ring", marks: [timeouts], evidence: [note("first", "timed out first")] },
       tasks: [crash("leader"), stepUntil("a timer expires")],
       until: nodeHasRole("pre-candidate", { as: "first" }),

@@ -151,7 +151,7 @@ export const staleReadsLesson: Lesson = {
   ],
   question: {
     title: "Can the old leader return a stale value?",
-    text: "Time is frozen. Node {leader} is about to wake up, still isolated.",
+    text: "Node {leader} is about to wake up, still isolated.",
     prediction: predict(
       "What will it do with a linearizable read?",
       wrongOption(

@@ -43,7 +43,7 @@ export const unknownOutcomeLesson: Lesson = {
   steps: [
     {
       title: "Replicate a write",
-      text: "Time is frozen.",
+      text: "A client waits for its response while the leader replicates its write.",
       view: { shows: "both", cells: "writes", marks: [copiesOf("pear")] },
       tasks: [
         put("fruit", "pear", { to: "leader", as: "pear" }),
