@@ -17,6 +17,8 @@ class FakeStore {
   renewalCount = 0;
   /** A test hook that runs before each page is read, except for the first page. */
   beforeLaterPage = async (): Promise<void> => {};
+  /** A test hook that runs before a lease is granted. */
+  beforeGrant = async (): Promise<void> => {};
   listLeases = (): bigint[] => [...this.leases];
 
   expire(): void {
@@ -56,7 +58,11 @@ class FakeStore {
         return { ID, TTL: this.leases.has(ID) ? 2n : 0n };
       };
       service(Lease, {
-        leaseGrant: ({ ID }) => (this.leases.add(ID), {}),
+        leaseGrant: async ({ ID }) => {
+          await this.beforeGrant();
+          this.leases.add(ID);
+          return {};
+        },
         leaseRevoke: () => (this.expire(), {}),
         leaseLeases: () => ({ leases: this.listLeases().map((ID) => ({ ID })) }),
         leaseTimeToLive: ({ ID }) => ({ TTL: this.leases.has(ID) ? 2n : -1n, grantedTTL: 2n }),
@@ -123,6 +129,38 @@ test("a lease is not revoked because a lagging member of the source does not lis
   await run(stop.signal);
   expect(target.keys).toEqual(source.keys);
   expect(onResync).not.toHaveBeenCalled();
+});
+
+test("a lease is granted without waiting for the grant of another", async () => {
+  const { source, target, run } = setUp();
+  for (let id = 100n; id < 110n; id += 1n) source.leases.add(id);
+  const release = new AbortController();
+  let grantCount = 0;
+  target.beforeGrant = async () => {
+    grantCount += 1;
+    if (!release.signal.aborted) await once(release.signal, "abort");
+  };
+  const imported = run();
+  await expect.poll(() => grantCount).toBe(source.leases.size);
+  release.abort();
+  await imported;
+  expect(target.leases).toEqual(source.leases);
+});
+
+test("an outage that fails several requests is reported once", async () => {
+  const { client } = new FakeStore().connect();
+  const failure = {
+    outcome: "failed",
+    code: "unavailable",
+    message: "down",
+    endpoint: "fake",
+    attempts: 1,
+  } as const;
+  vi.spyOn(client, "call").mockResolvedValueOnce(failure).mockResolvedValueOnce(failure);
+  const log: string[] = [];
+  const store = new RemoteStore(["fake"], client, (text) => log.push(text));
+  await Promise.all([store.grant(1n, 2n), store.grant(2n, 2n)]);
+  expect(log).toEqual(["waiting for fake: down", "fake is available again"]);
 });
 
 test("the result counts the target's keys that were deleted, but not those that were overwritten", async () => {

@@ -6,6 +6,7 @@
 import { CompactedError, watch, type Change } from "@raftarium/client";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { setTimeout } from "node:timers/promises";
+import { forEachConcurrently } from "./concurrency.ts";
 import { ImportError } from "./retry.ts";
 import { LeaseMirror } from "./leases.ts";
 import { ALL_KEYS, type TxnOperation, type RangePage, type RemoteStore } from "./remote-store.ts";
@@ -168,6 +169,7 @@ export class Importer {
   /** Converts changes to operations, keeping only the last change of each key. */
   async #operationsOf(changes: readonly Change[]): Promise<TxnOperation[]> {
     const last = new Map(changes.map((change) => [mapKeyOf(change.key), change]));
+    await this.#leases.copyAll(Array.from(last.values(), ({ kv }) => kv?.lease ?? 0n));
     const operations: TxnOperation[] = [];
     for (const { key, kv } of last.values()) {
       operations.push(kv === null ? deletionOf(key) : await this.#putOf(kv));
@@ -186,18 +188,8 @@ export class Importer {
    * Writes the operations to the target. The write is atomic only if they fit in one transaction.
    */
   async #write(operations: readonly TxnOperation[]): Promise<void> {
-    const batches = batchesOf(operations);
-    const writeNext = async (): Promise<void> => {
-      for (let batch = batches.pop(); batch !== undefined; batch = batches.pop()) {
-        await this.#target.write(batch);
-      }
-    };
     // The batches can be written in any order, because each key occurs in only one of them.
-    const writers = Array.from({ length: WRITERS }, writeNext);
-    // Wait for all writers even if one fails, so that no write is still in flight when the next
-    // comparison begins.
-    await Promise.allSettled(writers);
-    await Promise.all(writers);
+    await forEachConcurrently(batchesOf(operations), WRITERS, (batch) => this.#target.write(batch));
   }
 }
 

@@ -3,6 +3,7 @@
  * them after the cutover.
  */
 import { setTimeout } from "node:timers/promises";
+import { forEachConcurrently } from "./concurrency.ts";
 import type { RemoteStore } from "./remote-store.ts";
 
 interface CopiedLease {
@@ -14,6 +15,8 @@ interface CopiedLease {
 const SYNC_INTERVAL_MS = 1000;
 /** The delay between rounds of renewals. It is well below the shortest TTL. */
 const RENEW_INTERVAL_MS = 250;
+/** The number of leases that are copied or revoked at a time. Each needs two round trips. */
+const LEASES_IN_FLIGHT = 64;
 
 export class LeaseMirror {
   /**
@@ -48,6 +51,12 @@ export class LeaseMirror {
     return true;
   }
 
+  /** Copies the leases that the target lacks. The id 0, which means no lease, is skipped. */
+  async copyAll(ids: Iterable<bigint>): Promise<void> {
+    const missing = [...new Set(ids)].filter((id) => id !== 0n && !this.#copied.has(id));
+    await forEachConcurrently(missing, LEASES_IN_FLIGHT, (id) => this.copy(id));
+  }
+
   /**
    * Grants the source's leases on the target, and revokes those that the source no longer has. Runs
    * at most once every `SYNC_INTERVAL_MS`.
@@ -56,14 +65,15 @@ export class LeaseMirror {
     if (performance.now() - this.#lastSyncMs < SYNC_INTERVAL_MS) return;
     this.#lastSyncMs = performance.now();
     const sourceIds = new Set(await this.#source.leases());
-    for (const id of sourceIds) await this.copy(id);
-    for (const id of this.#copied.keys()) {
+    await this.copyAll(sourceIds);
+    const unlisted = [...this.#copied.keys()].filter((id) => !sourceIds.has(id));
+    await forEachConcurrently(unlisted, LEASES_IN_FLIGHT, async (id) => {
       // The list of leases may come from a member that lags after a restart, so confirm with the
       // TTL, which comes from the leader.
-      if (sourceIds.has(id) || (await this.#source.ttlOf(id)) !== null) continue;
+      if ((await this.#source.ttlOf(id)) !== null) return;
       this.#copied.delete(id);
       await this.#target.revoke(id);
-    }
+    });
   }
 
   /**

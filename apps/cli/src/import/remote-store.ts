@@ -75,7 +75,12 @@ export class RemoteStore {
     this.name = endpoints.join(",");
     this.endpoints = [...new Set(endpoints)];
     this.client = client;
-    this.#log = log;
+    // Concurrent requests each report the same outage, and its end.
+    let lastText = "";
+    this.#log = (text) => {
+      if (text !== lastText) log(text);
+      lastText = text;
+    };
     this.onWatchRetry = createRetryReporter(log);
     this.#waitMsMax = waitMsMax;
     this.#advise = advise;
