@@ -84,6 +84,18 @@ test("the host gets its globals back, even its fake ones and after a command tha
   expect(saved()).toBeGreaterThan(TIME_MS);
 });
 
+test("a global that the host has made read-only stays as it is, and the others are replaced", () => {
+  const { random } = Math;
+  Object.defineProperty(Math, "random", { writable: false });
+  try {
+    const read = () => [Math.random === random, Date.now(), new Date().constructor === Date];
+    expect(evaluate(read)).toEqual([true, TIME_MS, true]);
+    expect(Date.now()).toBeGreaterThan(TIME_MS);
+  } finally {
+    Object.defineProperty(Math, "random", { writable: true });
+  }
+});
+
 test("migrate and its trial get the entry's time and random numbers", () => {
   const previous = defineStateMachine({ name: "a", initial: () => ({}), apply() {} });
   const migrate = () => ({ at: Date.now(), id: Math.random() });

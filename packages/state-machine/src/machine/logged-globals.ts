@@ -151,7 +151,9 @@ export function createTemporalClock(nowMs: (method: string) => number): object |
 const LOGGED_NOW =
   TEMPORAL && (Object.setPrototypeOf(createTemporalClock(loggedNow), TEMPORAL.Now) as object);
 
-/** `Reflect.set` leaves a frozen global as it is, whereas an assignment would reject every command. */
+/** True once an assignment has failed, because the host has frozen one of the globals. */
+let isAnyFrozen = false;
+
 function install(
   globals: LoggedGlobals | null,
   date: DateConstructor,
@@ -160,9 +162,21 @@ function install(
   now: object | undefined,
 ): void {
   current = globals;
+  if (TEMPORAL !== undefined) Reflect.set(TEMPORAL, "Now", now);
+  if (!isAnyFrozen) {
+    try {
+      // Fast path: an assignment takes an eighth of the time of `Reflect.set`.
+      globalThis.Date = date;
+      Math.random = random;
+      // This keeps `value.constructor === Date` true.
+      DATE_PROTOTYPE.constructor = constructor;
+      return;
+    } catch {
+      isAnyFrozen = true;
+    }
+  }
+  // `Reflect.set` leaves a frozen global as it is, whereas an assignment would reject every command.
   Reflect.set(globalThis, "Date", date);
   Reflect.set(Math, "random", random);
-  // This keeps `value.constructor === Date` true.
   Reflect.set(DATE_PROTOTYPE, "constructor", constructor);
-  if (TEMPORAL !== undefined) Reflect.set(TEMPORAL, "Now", now);
 }

@@ -57,12 +57,27 @@ export function wrapSecureRandom(crypto: { readonly webcrypto: object }): boolea
 export function runRepeatably<Value>(run: () => Value, effectsOf: () => unknown): Value {
   const hook = (globalThis as { [HOOK]?: Hook })[HOOK];
   if (hook === undefined) return run();
-  const results: unknown[] = [];
-  const first = attempt(hook, run, (result) => {
-    results.push(ArrayBuffer.isView(result) ? bytesOf(result).slice() : result);
-    return result;
-  });
-  if (results.length === 0) return settle(first);
+  const start = recorded.length;
+  const first = attempt(hook, run, record);
+  if (recorded.length === start) return settle(first);
+  return runAgain(hook, run, effectsOf, first, recorded.splice(start));
+}
+
+/** The results that the first runs in progress have received, the outermost run's first. */
+const recorded: unknown[] = [];
+
+function record(result: unknown): unknown {
+  recorded.push(ArrayBuffer.isView(result) ? bytesOf(result).slice() : result);
+  return result;
+}
+
+function runAgain<Value>(
+  hook: Hook,
+  run: () => Value,
+  effectsOf: () => unknown,
+  first: Outcome<Value>,
+  results: unknown[],
+): Value {
   const summarize = (outcome: Outcome<Value>): unknown =>
     "value" in outcome ? [outcome.value, effectsOf()] : messageOf(outcome.error);
   const left = summarize(first);

@@ -69,6 +69,28 @@ test.each<[string, Command]>([
   expect(state).toEqual(initial());
 });
 
+const longArray = (): number[] => Array.from({ length: 1000 }, (_, at) => at);
+
+test.each<[string, (array: number[]) => unknown]>([
+  ["an array with the property total", (array) => Object.assign(array, { total: 1 })],
+  ["an array with the property id", (array) => Object.defineProperty(array, "id", { value: 1 })],
+  ["an array with the property Symbol(tag)", (array) => Reflect.set(array, Symbol("tag"), 1)],
+  ["an array with the property 4294967295", (array) => (array[2 ** 32 - 1] = 1)],
+  ["an array with holes", (array) => Reflect.deleteProperty(array, 999)],
+  [
+    "an instance of Stack",
+    (array) => Reflect.setPrototypeOf(array, class Stack extends Array {}.prototype),
+  ],
+])("a long array is accepted, unless it is %s", (message, change) => {
+  const array = longArray();
+  expect(run(store(array)).state).toHaveProperty("value", longArray());
+  change(array);
+  for (const value of [array, new Proxy(array, {})]) {
+    const { outcome } = run(store(value));
+    expect(outcome).toHaveProperty("rejection.message", expect.stringContaining(message));
+  }
+});
+
 test("the rejection of an unsupported value names its field from cluster version 4", () => {
   const command = store({ run() {} });
   expect(run(command).outcome).toHaveProperty(
@@ -91,6 +113,11 @@ test.each<[string, Command]>([
   ["stores a global match", store("a a".match(/a/g))],
   ["resumes the iterator of a Set", (state) => resume(state.set.values())],
   ["resumes the keys of a Map", (state) => resume(state.users.set("bob", null!).keys())],
+  ["overwrites one field", (state) => [(state.value = 1), state.value, Object.keys(state)]],
+  [
+    "overwrites a field and then removes another",
+    (state) => [(state.value = 1), Reflect.deleteProperty(state, "set"), Object.keys(state)],
+  ],
   ["fills its holes", ({ list }) => ((list.length = 25), list.fill(0, 20).length)],
   [
     "moves items",

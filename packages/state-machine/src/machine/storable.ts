@@ -1,12 +1,16 @@
 /** Finds the values that the state could hold only in a changed form. They are rejected from cluster version 4. */
 import { formatValue } from "./display.ts";
+import { isLongPlainArray } from "./long-arrays.ts";
 import { deepCopy, isLeaf, isObject, objectKindOrNull, unsupportedValueError } from "./values.ts";
 import type { ObjectKind } from "./values.ts";
 
 /** Describes what a copy of the object itself would lack, with the remedy. Returns null if it lacks nothing. */
 export function findLoss(value: object, kind: ObjectKind): string | null {
   if (kind === "bytes") return findLossOfBytes(value as Uint8Array);
-  const keys = Reflect.ownKeys(value);
+  if (kind === "array" && isLongPlainArray(value as unknown[])) return null;
+  // Without symbols, both functions list the same keys, but `Reflect.ownKeys` is ten times slower.
+  const hasSymbols = Object.getOwnPropertySymbols(value).length > 0;
+  const keys = hasSymbols ? Reflect.ownKeys(value) : Object.getOwnPropertyNames(value);
   if (kind === "array") {
     // An array lists its indexes first, then its length, and then any other keys.
     const indexCount = keys.lastIndexOf("length");
