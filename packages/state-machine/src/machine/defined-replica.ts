@@ -59,6 +59,11 @@ interface Change {
   readonly isExact: boolean;
 }
 
+interface RunResult<Value> {
+  readonly value: Value;
+  readonly hasWritten: boolean;
+}
+
 /**
  * The key under which a definition's `migrate` names its version. It tells a migration that a later
  * version has inherited through a spread from one that the version has chosen.
@@ -176,12 +181,12 @@ class VersionedState implements StateMachineVersions {
 
   *answer(bytes: Uint8Array): Steps<Uint8Array> {
     const { query } = this.spec;
-    const [[writer, answer]] = this.run((view): [AnswerWriter, unknown] => {
+    const [writer, answer] = this.run((view): [AnswerWriter, unknown] => {
       const value = query === undefined ? view : query(view, decodeValue(bytes));
       const created = new AnswerWriter();
       this.#transactions.forEachChanged((base, changed) => created.preserve(base, changed));
       return [created, refusePromise(value)];
-    }, null);
+    }, null).value;
     return yield* this.#read(writer, writer.write(answer));
   }
 
@@ -214,16 +219,23 @@ class VersionedState implements StateMachineVersions {
 
   /**
    * Runs `work` on a draft of the state. If `work` fails because `structuredClone` refuses proxies,
-   * it is run again. Returns its value, and whether it wrote to the state.
+   * it is run again.
    *
    * @param change null to discard the changes
    */
-  run<Value>(work: (view: object) => Value, change: Change | null): [Value, boolean] {
+  run<Value>(work: (view: object) => Value, change: Change | null): RunResult<Value> {
     try {
       return this.#runOnDrafts(work, change);
     } catch (error) {
       if (!isCloneError(error)) throw error;
+      return this.#runAfterCloneError(work, change);
     }
+  }
+
+  #runAfterCloneError<Value>(
+    work: (view: object) => Value,
+    change: Change | null,
+  ): RunResult<Value> {
     try {
       return withCloneOfDrafts(() => this.#runOnDrafts(work, change));
     } catch (error) {
@@ -234,13 +246,13 @@ class VersionedState implements StateMachineVersions {
     let copy = this.state;
     const runOnCopy = (): Value => work((copy = deepCopy(this.state)));
     const value = change?.isExact ? runRepeatably(runOnCopy, () => copyExactly(copy)) : runOnCopy();
-    if (change === null) return [value, false];
+    if (change === null) return { value, hasWritten: false };
     const check = change.isStrict ? assertLosslessCopy : undefined;
     this.state = change.isExact ? copyExactly(copy) : deepCopy(copy, undefined, check);
-    return [value, true];
+    return { value, hasWritten: true };
   }
 
-  #runOnDrafts<Value>(work: (view: object) => Value, change: Change | null): [Value, boolean] {
+  #runOnDrafts<Value>(work: (view: object) => Value, change: Change | null): RunResult<Value> {
     const transactions = this.#transactions;
     // Before cluster version 3, a query can run inside a command.
     const wasExact = transactions.isExact;
@@ -250,8 +262,9 @@ class VersionedState implements StateMachineVersions {
       let numbers: Map<object, number> | undefined;
       const listChanges = (): unknown => transactions.listChanges((numbers ??= new Map()));
       const value = change?.isExact ? runRepeatably(run, listChanges) : run();
-      if (change === null) return [value, false];
-      return [value, transactions.commit(this.state, this.#preserve, change.isStrict)];
+      const hasWritten =
+        change !== null && transactions.commit(this.state, this.#preserve, change.isStrict);
+      return { value, hasWritten };
     } finally {
       transactions.end();
       transactions.isExact = wasExact;
@@ -311,10 +324,11 @@ export function createReplica(latest: Spec): DefinedReplica {
       try {
         const isStrict =
           entry.clusterVersion === CLUSTER_VERSION.timestamps && context.timeMs !== 0;
-        const [{ result, timerChanges }, hasWritten] = current.run(work, {
+        const { value, hasWritten } = current.run(work, {
           isStrict,
           isExact: hasVersion4Rules(context),
         });
+        const { result, timerChanges } = value;
         const hasChanged = current.timers.commit(timerChanges) || isTimer || hasWritten;
         const checksum = hasChanged ? CHANGED_CHECKSUM : UNCHANGED_CHECKSUM;
         return { result, changes: NO_CHANGES, isPartial: hasWritten, checksum };
@@ -329,7 +343,7 @@ export function createReplica(latest: Spec): DefinedReplica {
       return current.run(
         (view) => encodeValue(refusePromise(query(view, decodeValue(bytes)))),
         null,
-      )[0];
+      ).value;
     },
     queryInSteps: (bytes) => (current.isInEarlierCommand ? null : current.answer(bytes)),
     snapshot: () => current.snapshot(),
@@ -362,7 +376,7 @@ export function createReplica(latest: Spec): DefinedReplica {
       }
     },
     rows: (rowsMax) => stateRowsOf(current.state, rowsMax),
-    readState: (read) => current.run(read, null)[0],
+    readState: (read) => current.run(read, null).value,
     copyState: () => current.copy(),
     applyToCopy(bytes, context) {
       const state = current.copy();

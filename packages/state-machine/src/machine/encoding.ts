@@ -62,8 +62,8 @@ function asciiOf(text: string): Uint8Array | null {
 
 export function fromUtf8(bytes: Uint8Array): string {
   // The decoder would first move a small array off the heap, which takes longer than this loop.
-  if (bytes.length > ON_HEAP_BYTES_MAX || bytes.some((byte) => byte > 0x7f))
-    return decoder.decode(bytes);
+  if (bytes.length > ON_HEAP_BYTES_MAX) return decoder.decode(bytes);
+  for (let at = 0; at < bytes.length; at += 1) if (bytes[at]! > 0x7f) return decoder.decode(bytes);
   return nameOf(bytes);
 }
 
@@ -85,7 +85,10 @@ export function encodeValue(value: unknown): Uint8Array {
 
 /** Encodes the result of `apply`, which accepts the same values in every release. */
 export function encodeResult(value: unknown): Uint8Array {
-  return value === undefined ? EMPTY : toUtf8(JSON.stringify(toJson(value, 0)));
+  if (value === undefined) return EMPTY;
+  const json = toJson(value, 0);
+  // `String` gives a finite number the same text, without a call into the engine's runtime.
+  return toUtf8(typeof json === "number" ? String(json) : JSON.stringify(json));
 }
 
 /** @throws SyntaxError or TypeError if the bytes are not an encoded value. */
@@ -111,9 +114,9 @@ export function encodeRejection(rejection: CommandRejection): Uint8Array {
 const REJECTION_START = Array.from('{"$error":{', (character) => character.charCodeAt(0));
 
 export function isRejection(result: Uint8Array): boolean {
-  return (
-    REJECTION_START.every((byte, at) => result[at] === byte) && "rejection" in decodeOutcome(result)
-  );
+  for (let at = 0; at < REJECTION_START.length; at += 1)
+    if (result[at] !== REJECTION_START[at]) return false;
+  return "rejection" in decodeOutcome(result);
 }
 
 /** Decodes the result of a command, which is either a value or a rejection. */
@@ -202,9 +205,12 @@ export function fromJson(json: unknown, outerDepth: number): unknown {
   const tag = tagOf(keys);
   // As in `toJson`, a tagged primitive does not count toward the nesting depth.
   if (tag !== "$bigint" && tag !== "$number" && tag !== "$undefined") checkDepth(depth);
-  if (Array.isArray(json)) return json.map((item) => fromJson(item, depth));
+  if (Array.isArray(json)) return itemsFromJson(json, depth);
   if (tag === null) return fieldsFromJson(json as PlainObject, keys, depth);
-  const body = (json as PlainObject)[tag];
+  return taggedFromJson(tag, (json as PlainObject)[tag], depth);
+}
+
+function taggedFromJson(tag: string, body: unknown, depth: number): unknown {
   const convert = (item: unknown): unknown => fromJson(item, depth);
   if (tag === "$undefined") return undefined;
   if (tag === "$date" && body === null) return dateAt(Number.NaN);
@@ -231,6 +237,14 @@ export function fromJson(json: unknown, outerDepth: number): unknown {
 
 const isPair = (entry: unknown): entry is [unknown, unknown] =>
   Array.isArray(entry) && entry.length === 2;
+
+function itemsFromJson(items: unknown[], depth: number): unknown[] {
+  for (let at = 0; at < items.length; at += 1) {
+    const item = items[at];
+    if (isObject(item)) items[at] = fromJson(item, depth);
+  }
+  return items;
+}
 
 function fieldsFromJson(fields: PlainObject, keys: readonly string[], depth: number): PlainObject {
   for (const key of keys) {

@@ -69,6 +69,7 @@ export class TimerTable implements TimerQueue {
 
   /** Returns true if the table has changed. */
   commit(changes: TimerChanges): boolean {
+    if (changes.size === 0) return false;
     let hasChanged = false;
     for (const [key, timer] of changes) {
       if (this.delete(key)) hasChanged = true;

@@ -43,6 +43,13 @@ abstract class Draft<Base extends object = object> {
 
   /** Returns a function that writes the changes to `base` and cannot fail, or null if there are none. */
   abstract prepare(adopt: Adopt): (() => void) | null;
+  /**
+   * Commits the changes if they only replace one string or number, which needs no copy and cannot fail.
+   * Returns whether `base` has changed, or null if the draft needs `prepare`.
+   */
+  commitOverwrite(_beforeWrite: (base: object) => void): boolean | null {
+    return null;
+  }
   /** Returns the changes in a form that can be compared with those of another run. */
   abstract listChanges(): unknown;
   /** Returns true if the commit would lose a change to this object itself. */
@@ -131,6 +138,11 @@ export class TransactionRunner {
    * @throws TypeError if a new value is not supported, in which case nothing is written
    */
   commit(state: object, beforeWrite: (base: object) => void, isStrict: boolean): boolean {
+    const only = this.#touched.length === 1 ? this.#touched[0] : undefined;
+    return only?.commitOverwrite(beforeWrite) ?? this.#commitAll(state, beforeWrite, isStrict);
+  }
+
+  #commitAll(state: object, beforeWrite: (base: object) => void, isStrict: boolean): boolean {
     let copies: Map<object, object> | null = null;
     let isLossy = this.isExact && this.#touched.some((draft) => draft.isLossy());
     const noteLoss = (value: object, kind: ObjectKind): void => {
@@ -296,8 +308,14 @@ const dataProperty = (value: unknown): PropertyDescriptor => ({
 
 /** The changes to an object, a Map or a Set. They preserve the insertion order of the keys. */
 abstract class KeyedDraft<Base extends object> extends DraftHandler<Base> {
-  /** The values that were set, or null until the first change. */
+  /** The values that were set, or null if there is no change besides the overwrite. */
   #written: Map<unknown, unknown> | null = null;
+  /**
+   * The key of the only change, if that gives an existing key a string or a number, and otherwise null.
+   * Such a command is common, and a Map would take much of its time. `#changes` moves it to `#written`.
+   */
+  #overwrittenKey: string | null = null;
+  #overwrittenValue: string | number = 0;
   /** The keys of `base` that were deleted. A key that is also in `#written` was added again. */
   #deleted: Set<unknown> | null = null;
   protected sizeChange = 0;
@@ -313,12 +331,16 @@ abstract class KeyedDraft<Base extends object> extends DraftHandler<Base> {
   }
 
   #changes(): Map<unknown, unknown> {
-    if (this.#written === null) this.transactions.touch(this);
-    return (this.#written ??= new Map());
+    if (this.#written !== null) return this.#written;
+    this.#written = new Map();
+    if (this.#overwrittenKey === null) this.transactions.touch(this);
+    else this.#written.set(this.#overwrittenKey, this.#overwrittenValue);
+    this.#overwrittenKey = null;
+    return this.#written;
   }
 
   get isChanged(): boolean {
-    return this.#written !== null;
+    return this.#written !== null || this.#overwrittenKey !== null;
   }
 
   protected contains(key: unknown): boolean {
@@ -326,13 +348,22 @@ abstract class KeyedDraft<Base extends object> extends DraftHandler<Base> {
   }
 
   protected read(key: unknown): unknown {
+    if (this.#overwrittenKey !== null && key === this.#overwrittenKey)
+      return this.#overwrittenValue;
     if (this.#written?.has(key) === true) return this.#written.get(key);
     if (!this.#keepsBaseKey(key)) return undefined;
     return this.transactions.view(this.baseGet(this.transactions.baseOf(key)));
   }
 
   protected write(key: unknown, value: unknown): void {
+    const isScalar = typeof value === "string" || typeof value === "number";
     if (!this.contains(key)) this.sizeChange += 1;
+    else if (isScalar && typeof key === "string" && !this.isChanged) {
+      this.transactions.touch(this);
+      this.#overwrittenKey = key;
+      this.#overwrittenValue = value;
+      return;
+    }
     this.#changes().set(key, value);
   }
 
@@ -357,17 +388,29 @@ abstract class KeyedDraft<Base extends object> extends DraftHandler<Base> {
   }
 
   protected *addedKeys(): Generator<unknown, undefined> {
-    for (const key of this.#written?.keys() ?? []) if (!this.#keepsBaseKey(key)) yield key;
+    if (!this.isChanged) return;
+    for (const key of this.#changes().keys()) if (!this.#keepsBaseKey(key)) yield key;
   }
 
   listChanges(): unknown {
-    return [this.#written, this.#deleted];
+    return [this.#changes(), this.#deleted];
   }
 
   reset(): void {
     this.#written = null;
+    this.#overwrittenKey = null;
+    this.#overwrittenValue = 0;
     this.#deleted = null;
     this.sizeChange = 0;
+  }
+
+  override commitOverwrite(beforeWrite: (base: object) => void): boolean | null {
+    const key = this.#overwrittenKey;
+    if (key === null) return null;
+    if (Object.is(this.baseGet(key), this.#overwrittenValue)) return false;
+    beforeWrite(this.base);
+    this.baseSet(key, this.#overwrittenValue);
+    return true;
   }
 
   prepare(adopt: Adopt): (() => void) | null {

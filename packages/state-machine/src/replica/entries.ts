@@ -130,10 +130,14 @@ export function isCheckpoint(bytes: Uint8Array): boolean {
 
 /** Decodes a log entry. Clients cannot forge these types, because their commands are escaped. */
 export function readReplicaEntry(bytes: Uint8Array): ReplicaEntry {
+  if (bytes[0] !== 0 || bytes[1] !== STAMPED) return readRareEntry(bytes);
+  const timeMs = getU64(bytes, offsetOf(0));
+  return { kind: "command", timeMs, bytes: bytes.subarray(offsetOf(1)) };
+}
+
+function readRareEntry(bytes: Uint8Array): ReplicaEntry {
   const number = (at: number): number => getU64(bytes, offsetOf(at));
   switch (bytes[0] === 0 ? bytes[1] : null) {
-    case STAMPED:
-      return { kind: "command", timeMs: number(0), bytes: bytes.subarray(offsetOf(1)) };
     case TIMER:
       return { kind: "timer", timeMs: number(0), command: bytes.subarray(offsetOf(1)) };
     case SWITCH: {

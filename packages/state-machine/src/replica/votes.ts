@@ -25,11 +25,17 @@ export function tally(
     );
   let remaining = votes.filter(([, list]) => list.length === count);
   const hasQuorum = isMajority(remaining);
+  // Fast path: usually all voters agree at every position.
+  const firstList = remaining[0]?.[1] ?? [];
+  if (
+    hasQuorum &&
+    remaining.every(([, list]) => list.every((value, at) => value === firstList[at]))
+  )
+    return { values: [...firstList], isFinal: true, tiedAt: -1 };
   const values: number[] = [];
   let [isFinal, tiedAt] = [true, -1];
   for (let at = 0; at < count; at += 1) {
     const first = remaining[0]?.[1][at];
-    // Fast path: usually all voters agree.
     if (hasQuorum && remaining.every(([, list]) => list[at] === first)) {
       values.push(first!);
       continue;
