@@ -23,6 +23,7 @@ export { findDifference } from "./machine/difference.ts";
 export { checkInitialState, listInitialFields } from "./machine/initial-state.ts";
 export { createTemporalClock } from "./machine/logged-globals.ts";
 export { wrapSecureRandom } from "./machine/secure-random.ts";
+export { createEmptyCommandInstances } from "./empty-instances.ts";
 export { formatValue } from "./machine/display.ts";
 export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./machine/encoding.ts";
 export type { CommandOutcome, CommandRejection } from "./machine/encoding.ts";

@@ -10,6 +10,7 @@ import { DEFAULT_REQUEST_LIMITS, ProtobufScanner, RequestCostCounter } from "@ra
 import { createEmptyInstances } from "@raftarium/kv";
 import { ChunkWriter } from "@raftarium/protocol/chunks";
 import { WireReader, WireWriter } from "@raftarium/protocol/wire";
+import { createEmptyCommandInstances } from "@raftarium/state-machine";
 
 const retained: object[] = [];
 
@@ -24,5 +25,6 @@ export function retainHiddenClasses(): void {
     new WireWriter(0),
     new ChunkWriter(),
     ...createEmptyInstances(),
+    ...createEmptyCommandInstances(),
   );
 }
