@@ -28,3 +28,28 @@ test.each<[ClusterAction, number[]]>([
   expect(listNodeIds(sim)).toEqual(nodeIds);
   expect(listNodeIds(interrupt(action, false))).toEqual([1, 2, 3]);
 });
+
+test.each<[string, (leaderId: number, others: number[]) => ClusterAction]>([
+  ["is cut off", (leaderId, others) => ({ kind: "partition", groups: [[leaderId], others] })],
+  ["is paused", (nodeId) => ({ kind: "pause", nodeId })],
+  ["crashes", (nodeId) => ({ kind: "crash", nodeId })],
+])("a node is added by the next leader if the first one %s", (_, fault) => {
+  const sim = new ObservedCluster(1, 3, {}, { finishesLateChanges: true }).run(2);
+  const leaderId = sim.cluster.leaderId!;
+  const results: boolean[] = [];
+  sim.cluster.act({ kind: "add-node" }, ({ ok }) => void results.push(ok));
+  const others = listNodeIds(sim).filter((nodeId) => nodeId !== leaderId);
+  sim.act(fault(leaderId, others));
+  sim.run(5);
+  expect(results).toEqual([true]);
+  expect(votersOf(sim.view)).toEqual([1, 2, 3, 4]);
+});
+
+test("a change has an unknown outcome at its timeout, even while its leader holds the entry", () => {
+  const sim = new ObservedCluster(1, 3, {}, { finishesLateChanges: true }).run(2);
+  const messages: string[] = [];
+  sim.act({ kind: "partition", groups: [[1], [2], [3]] });
+  sim.cluster.act({ kind: "add-node" }, ({ message }) => void messages.push(message));
+  sim.run(21);
+  expect(messages).toEqual([expect.stringContaining("unknown outcome")]);
+});

@@ -173,7 +173,18 @@ export class MembershipChanger {
           finishesLateChanges && (leading.running?.node.status().commitIndex ?? 0) < index;
         return mustWait ? timeline.after(RETRY_US, attempt) : done(ACTION_SUCCEEDED);
       }
+      let isOpen = true;
+      // A leader that is cut off, paused or killed never responds, so the change must move on.
+      const retryIfStuck = (): void => {
+        if (!isOpen) return;
+        isOpen = leaderOf(fleet) === leading && timeline.nowUs() <= untilUs;
+        if (isOpen) timeline.after(RETRY_US, retryIfStuck);
+        else attempt();
+      };
+      if (finishesLateChanges) timeline.after(RETRY_US, retryIfStuck);
       leading.changeMembers(change, (result) => {
+        if (!isOpen) return;
+        isOpen = false;
         if (result === "done") done(ACTION_SUCCEEDED);
         else if (result === "not now") timeline.after(RETRY_US, attempt);
         else rejectAction(operation, "expected a change that fits the members as they are", done);
