@@ -2,6 +2,7 @@
 import { spansToText, type StoryDigest } from "@raftarium/narration";
 import { createChunker, type ObservationBody, type Chunk } from "@raftarium/observer";
 import {
+  configured,
   message,
   createObservationStamper,
   health,
@@ -84,8 +85,9 @@ test.each([
         1,
         { kind: "timer-changed", timer: null },
       ]);
+    const { configuration } = configured([1, 2, 3]);
     const specs: ObservationSpec[] = [
-      ...runningClusterObservations([{ role: "leader" }, {}, {}]),
+      ...runningClusterObservations([{ role: "leader" }, { configuration }, {}]),
       [1, health("running", { pid: 2 })],
       [1, killed],
       ...idle(200),
@@ -98,6 +100,11 @@ test.each([
       ...idle(50),
       [1, health("running")],
       ...idle(200),
+      // The removal is proposed in one chunk, and committed in another.
+      [2, configured([1, 2], {}, 20)],
+      ...idle(10),
+      [2, configured([1, 2], {}, 20, true)],
+      ...idle(100),
     ];
     const [original, chunks] = [createUiRecording(), [] as Chunk[]];
     const chunker = createChunker({ chunkSize: 10, onChunk: (chunk) => chunks.push(chunk) });
@@ -119,6 +126,7 @@ test.each([
     const lines = reopened.story.linesAt(reopened.view());
     expect(lines).toEqual(original.story.linesAt(original.view()));
     expect(lines.map(({ title, replay }) => [spansToText(title), replay?.kind])).toEqual([
+      ["Node 3 was removed", "membership"],
       ["Node 1 restarted", undefined],
       ["Node 2 won term 2", "election"],
       ["Node 1 crashed as the leader", undefined],

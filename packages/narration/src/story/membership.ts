@@ -20,6 +20,11 @@ export class MembershipLines {
   readonly #unreplaced: StoryLine[] = [];
   readonly #indexes = new Set<LogIndex>();
 
+  /** True once a node has reported a new configuration, even one that has not led to a line. */
+  get hasSeenChange(): boolean {
+    return this.#committed !== null;
+  }
+
   /** Returns true if a configuration is committed at the index. */
   hasEntry(index: LogIndex | null): boolean {
     return index !== null && this.#indexes.has(index);

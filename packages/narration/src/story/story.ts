@@ -40,7 +40,7 @@ const OMISSION: Omit<StoryLine, "atUs"> = {
 export interface StoryDigest {
   readonly lines: readonly StoryLine[];
   readonly requests: readonly RequestCount[];
-  /** True if the period has no line other than those of load. Omitted by versions up to 0.16.0. */
+  /** True if no line, except those of load, needs the period. Omitted by versions up to 0.16.0. */
   readonly isQuiet?: boolean;
 }
 
@@ -93,7 +93,8 @@ export class Story {
         .filter(({ topic }) => ["fault", "membership", "violation"].includes(topic))
         .map(({ replay: _replay, restart: _restart, ...text }) => text),
       requests: this.#load.bursts,
-      isQuiet: lines.every(({ topic }) => topic === "load"),
+      // A membership change has no line in either period if it commits in the next one.
+      isQuiet: lines.every(({ topic }) => topic === "load") && !this.#membership.hasSeenChange,
     };
   }
 
