@@ -18,7 +18,14 @@ import {
 import type { NodeId } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { formatDiagnosis } from "./format-diagnosis.ts";
-import { headlineOf, nodeLabel, formatNodeStatus, clusterSummaryOf, speedText } from "./index.ts";
+import {
+  headlineOf,
+  nodeLabel,
+  formatNodeStatus,
+  clusterSummaryOf,
+  speedText,
+  stripEtcdPrefix,
+} from "./index.ts";
 
 type Given = Partial<NodeView & Pick<ClusterNode, "health" | "cause">>;
 
@@ -268,6 +275,11 @@ describe("node labels", () => {
       "Node 2, learner, silent",
       "Node 3, role unknown, silent",
     ]);
+  });
+
+  test("a refused membership change is explained by the node's advice, without etcd's words", () => {
+    const refusal = "etcdserver: re-configuration failed due to not enough started members";
+    expect(stripEtcdPrefix(`${refusal}: heal the network`)).toBe("heal the network");
   });
 
   test("a list is formatted with commas and a final 'and'", () => {

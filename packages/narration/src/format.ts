@@ -123,7 +123,7 @@ export function stripEtcdPrefix(text: string): string {
   return text
     .replace(/^etcdserver: (?:mvcc: )?/, "")
     .replace(/^database space exceeded$/, "the disks are full, or the store has reached its quota")
-    .replace(/^database space exceeded: /, "");
+    .replace(/^(?:database space exceeded|re-configuration failed due to .*? members): /, "");
 }
 
 /** Formats the label of a value, so that an empty one is visible. */

@@ -2,6 +2,7 @@
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
+import { ADVICE_HEADER } from "@raftarium/protocol/refusal";
 import { beforeEach, expect, test, vi } from "vitest";
 import { KV_PROTOCOL, createRequestSender, endSessions } from "./client.ts";
 import { REQUEST_DEFAULTS } from "./types.ts";
@@ -73,4 +74,11 @@ test("the next write opens a new session after the server rejects the old one", 
   expect(await put(true)).toMatchObject({ outcome: "failed", message: "gone" });
   expect(await put(true)).toMatchObject({ outcome: "ok", once: { session: 42 } });
   expect(sent).toEqual(["41:1", "42:1"]);
+});
+
+test("a put on full disks names its cause once, with the node's advice", async () => {
+  const advice = "the disks are full; free some space";
+  const text = "etcdserver: mvcc: database space exceeded";
+  const error = new ConnectError(text, Code.ResourceExhausted, { [ADVICE_HEADER]: advice });
+  expect(await fakePlayground([error]).put(false)).toMatchObject({ message: advice });
 });

@@ -3,7 +3,6 @@ import { ConnectError, type Transport } from "@connectrpc/connect";
 import {
   createRaftClient,
   openSession,
-  formatCallFailure,
   type CallOptions,
   type Endpoint,
   type Outcome,
@@ -162,7 +161,7 @@ export function createRequestSender<Reply>(
       return {
         ...NO_RESPONSE,
         outcome: result.outcome,
-        message: formatCallFailure(result),
+        message: result.message,
         tookMs,
         nodeId,
       };

@@ -1,10 +1,11 @@
 /** Formats the error of a failed playground RPC for display. */
 import { Code, ConnectError } from "@connectrpc/connect";
+import { formatCallFailure } from "@raftarium/client";
 import { stripEtcdPrefix } from "@raftarium/narration";
-import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
+import { ADVICE_HEADER, OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 
 /**
- * Returns a readable message for a failed RPC.
+ * Returns a readable message for a failed RPC, with the node's advice.
  * @param description describes the operation, for example "crash node 3". It is not added to the
  *   playground's own errors, which already name the operation.
  */
@@ -17,8 +18,9 @@ export function formatRpcError(error: unknown, description?: string): string {
   // its own message. Use the generic message only for other `Unimplemented` errors.
   if (code === Code.Unimplemented && !metadata.has(OUTCOME_HEADER))
     return `${prefix}the server does not support this request`;
-  const message = rawMessage.trim();
-  if (message === "") return `${prefix}${Code[code] ?? "it failed"}`;
+  if (rawMessage.trim() === "") return `${prefix}${Code[code] ?? "it failed"}`;
+  const advice = metadata.get(ADVICE_HEADER);
+  const message = formatCallFailure({ message: rawMessage.trim(), advice });
   // Add the name of the operation to the errors that lack it: those from the client library, which
   // have no `grpc-message` header, and those with etcd's prefix.
   const reason = stripEtcdPrefix(message);
