@@ -68,3 +68,15 @@ test("a one-node cluster grows to four nodes, loses its leader, replaces a wiped
   await expect.poll(() => item.getAttribute("aria-disabled")).toBe("true");
   expect(await item.getAttribute("aria-description")).toBe("no other node votes");
 });
+
+test("the notice of Add node lasts as long as no leader reaches a majority", async () => {
+  await open(frozenUrl(5));
+  await unfreezeAtLowestSpeed(page);
+  await button("Partition").click();
+  await button("Add node").click();
+  const notice = page.getByText("The new node must wait for a leader that reaches a majority.");
+  await notice.waitFor();
+  await advanceUntil(nodeButton("\\d", "leader, term 2"), { stepMs: 50 });
+  expect(await notice.count()).toBe(0);
+  await advanceToFollower("6");
+});

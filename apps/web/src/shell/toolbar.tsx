@@ -4,12 +4,13 @@
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, reachesMajority, type ClusterView } from "@raftarium/observer";
+import { useEffect, useState } from "react";
 import { StepButton } from "../panels/pending-events/step-button.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
 import { useCommands, useSelector, useStore, useTimeline } from "../state/hooks.ts";
-import { showNotice, uiStore } from "../state/ui.ts";
+import { holdNotice, uiStore } from "../state/ui.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
@@ -49,16 +50,22 @@ function addNodeDisabledReason(view: ClusterView): string | null {
   return view.nodes.length < NODES_MAX ? null : `There is room for ${NODES_MAX} nodes.`;
 }
 
+const WAIT_NOTICE = "The new node must wait for a leader that reaches a majority.";
+
 function AddNode() {
   const commands = useCommands();
   const reason = useTimeline((state) => addNodeDisabledReason(state.view));
-  const mustWait = useTimeline(({ view }) => {
+  const [pendingCount, setPendingCount] = useState(0);
+  const lacksMajority = useTimeline(({ view }) => {
     const leader = leaderOf(view);
-    return leader !== undefined && !reachesMajority(view, leader);
+    return leader === undefined || !reachesMajority(view, leader);
   });
+  const mustWait = pendingCount > 0 && lacksMajority;
+  useEffect(() => (mustWait ? holdNotice(WAIT_NOTICE) : undefined), [mustWait]);
   const add = (): void => {
-    if (mustWait) showNotice("The new node must wait for a leader that reaches a majority.");
-    reportResult(commands.act({ kind: "add-node" }));
+    setPendingCount((count) => count + 1);
+    const result = commands.act({ kind: "add-node" });
+    reportResult(result.finally(() => setPendingCount((count) => count - 1)));
   };
   return (
     <ActionButton
