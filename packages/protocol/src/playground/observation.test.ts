@@ -60,6 +60,12 @@ describe("observation round trip", () => {
   );
 });
 
+test("an attached node that reports no timing, such as an etcd member, round-trips", () => {
+  const body = { kind: "attached", clockErrorUs: 0, program: "etcd 3.4.23" } as const;
+  const observation = { nodeId: 1, incarnation: 1, sequence: 0, timeUs: 0, body };
+  expect(observationFromWire(observationToWire(observation))).toEqual(observation);
+});
+
 test("linkFromWire converts a SetLinkRequest to a LinkView", () => {
   const request = create(SetLinkRequestSchema, {
     source: 1n,
