@@ -17,6 +17,7 @@ test.each([
   [`Ann Lee: <${link}>`, "Ann Lee"],
   [`Chloé 王 (${link})`, "Chloé 王"],
   [`[Ann](${link})`, "Ann"],
+  [`Ann <${link}>.`, "Ann"],
   [`Lee, Ann ${link}.`, "Lee, Ann"],
   [`${link}\tAnn\t\t`, "Ann"],
   [`Week 3\nName\tLink\r\n\t\r\nLee\tAnn\t${link}`, "Lee, Ann"],

@@ -24,7 +24,7 @@ export interface PastedRows {
 }
 
 const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
-const ENCLOSED_LINK = new RegExp(`[(\\[（]?${LINK.source}`, "g");
+const ENCLOSED_LINK = new RegExp(`[(\\[（]?${LINK.source}\\.?`, "g");
 const QUOTED_CELL = /(?<=^|[\t,;])"(?:[^"\t]|"")*"(?=[\t,;]|$)/gm;
 const HTML_MARKUP = /<\/?(?:a|p|br|div|span)(?:\s[^<>]*|\/)?>|&(?:nbsp|lt|gt|quot);/gi;
 const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;

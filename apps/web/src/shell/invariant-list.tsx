@@ -30,7 +30,7 @@ const RESPONSE_CHECKS = {
   simulated: {
     label: "partly checked",
     unchecked:
-      "Responses are checked only for a stale read at a deposed leader and for a write that ran twice. Other violations of linearizability are not checked, and neither is liveness.",
+      "Responses are checked only for a stale read at a deposed leader and for a write that ran twice and overwrote a later one. Other violations of linearizability are not checked, and neither is liveness.",
   },
   live: {
     label: "checked on request",
