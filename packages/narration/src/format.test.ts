@@ -240,6 +240,10 @@ describe("node labels", () => {
     return found;
   };
 
+  test("an attached node whose process is gone has exited, as in the log table and the story", () => {
+    expect(formatNodeStatus({ ...node({ health: "crashed" }), clockErrorUs: 800 })).toBe("exited");
+  });
+
   test("a node's status label shows its role or how its process ended", () => {
     expect(formatNodeStatus(node({ role: "pre-candidate" }))).toBe("pre-candidate");
     expect(formatNodeStatus(node({ health: "crashed", cause: "SIGKILL" }))).toBe("crashed");

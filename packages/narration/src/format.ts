@@ -73,7 +73,7 @@ export function formatNodeStatus(node: ClusterNode, view?: ClusterView): string 
 function baseStatusOf(node: ClusterNode): string {
   switch (node.health) {
     case "crashed":
-      if (isAttached(node)) return "ended";
+      if (isAttached(node)) return "exited";
       if (node.cause === "halted") return "halted";
       if (isDiskErrorExit(node)) return "crashed (disk error)";
       return SIGNALS[node.cause] ?? (node.cause === "" ? "crashed" : `crashed (${node.cause})`);
