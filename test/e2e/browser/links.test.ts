@@ -32,3 +32,14 @@ test("a link that is cut off says so in the page's words, and stops loading", as
   await page.getByText("This link is damaged, or was cut off. Ask for it again.").first().waitFor();
   expect(await page.locator("body").innerText()).not.toMatch(/atob|loading…/);
 });
+
+test("a notice with a long file name stays inside the window", async () => {
+  await open(frozenUrl(3));
+  const fileChooser = page.waitForEvent("filechooser");
+  await button("Share").click();
+  await page.getByRole("menuitem", { name: /^Open recording/ }).click();
+  const file = { name: "n".repeat(200), mimeType: "text/plain", buffer: Buffer.alloc(0) };
+  await (await fileChooser).setFiles(file);
+  const { x, width } = (await button("Dismiss").boundingBox())!;
+  expect(x + width).toBeLessThanOrEqual(page.viewportSize()!.width);
+});
