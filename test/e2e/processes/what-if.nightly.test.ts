@@ -58,12 +58,14 @@ test(
       else await service.campaign({ nodeId });
       await service.freeze({});
       const copy = await copyCluster();
+      expect(copy.requestsPerSecond).toBe(500);
 
       const violations: string[] = [];
       const simulated = new SimulatedCluster({
         seed: 1,
         nodeCount: 5,
-        copy,
+        // The copied load would begin its first write at the instant that is compared.
+        copy: { ...copy, requestsPerSecond: 0 },
         onObservation: ({ body }) => {
           if (body.kind === "invariant-violated") violations.push(body.explanation);
         },
