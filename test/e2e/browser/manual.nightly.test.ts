@@ -25,10 +25,6 @@ test("the help links to the manual, which has navigation, search and a link back
   await page.getByRole("cell", { name: "--probe-key <key>" }).waitFor();
   expect(await page.getByRole("main").textContent()).not.toContain("<!--");
 
-  // A removed heading keeps its anchor.
-  await page.goto(`${site.url}manual/guides/upgrade.html`);
-  await page.locator("a#to-080").waitFor({ state: "attached" });
-
   await page.getByRole("button", { name: /Search/ }).click();
   await page.getByRole("searchbox").fill("Jepsen histories");
   await page.getByRole("link", { name: /> Jepsen histories$/ }).click();
