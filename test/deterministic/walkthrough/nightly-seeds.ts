@@ -14,16 +14,17 @@ const FIRST_SEED = Number(
 
 /**
  * These seeds have a long apply, a resumed candidate that wins, an unreported reply after a commit,
- * and two responses with the same read index.
+ * two responses with the same read index, and two attempts of a write that commit together.
  */
-const REGRESSION_SEEDS = [1_082_645, 1_082_668, 1_082_688, 1_082_765];
+const REGRESSION_SEEDS = [1_082_645, 1_082_668, 1_082_688, 1_082_765, 1_082_818];
 
 /** Defines the tests of one part. Each part has its own file, so that the parts run in parallel. */
 export async function testSeedsOfPart(part: 1 | 2 | 3 | 4): Promise<void> {
   const coverageOf = await instrument(DECISION_CODE);
   const first = FIRST_SEED + (part - 1) * SEEDS_PER_PART;
   const seeds = Array.from({ length: SEEDS_PER_PART }, (_, at) => first + at);
-  test.each([...seeds, ...REGRESSION_SEEDS.slice(part - 1, part)])(
+  const regressions = REGRESSION_SEEDS.filter((_, at) => at % PARTS === part - 1);
+  test.each([...seeds, ...regressions])(
     "every step is true, in order, marks lines that ran, and leads to its line's outcome for seed %i",
     (seed) => {
       const { falsehoods, unreached } = coverageOf(seed);

@@ -198,8 +198,7 @@ function compareWithCurrentTerm(nodeId: NodeId, index: LogIndex, term: Term, cur
 /** Passes a moment to every entry, and returns the newest description, preferring a committed one. */
 export function takeForAll(entries: readonly FollowedEntry[], moment: Moment): Decision | null {
   const decisions = entries.map((entry) => entry.take(moment));
-  const commit = decisions.findLast(
-    (each, at) => each !== null && entries[at]!.fate === "committed",
-  );
+  // If several attempts commit together, the first one takes effect.
+  const commit = decisions.find((each, at) => each !== null && entries[at]!.fate === "committed");
   return commit ?? decisions.findLast((each) => each !== null) ?? null;
 }
