@@ -226,6 +226,8 @@ describe("a restore of a state machine on disk", () => {
         return {
           ...machine,
           snapshot: () => machine.snapshot().map((row) => {
+            if (process.env.CRASH !== undefined) process.kill(process.pid, "SIGKILL");
+            if (process.env.FAIL !== undefined) throw new Error("a full disk");
             if (isDamaged) throw new Error("a damaged page");
             return row;
           }),
@@ -263,6 +265,17 @@ describe("a restore of a state machine on disk", () => {
     });
     await expect(start("trial", join(folder, "backup.db"))).rejects.toThrow(refusal);
     expect(existsSync(join(folder, "trial"))).toBe(false);
+    expect(await keysIn("live")).toEqual(["before", "after"]);
+  });
+
+  test("needs no consent after a kill or a failure, but only for the database that it wrote", async () => {
+    const { run, restoreArguments, keysIn } = await openUsedDatabase();
+    const restore = (env = {}) => run(restoreArguments("trial"), env);
+    const trial = { TRIAL_DATABASE: "trial.db" };
+    expect(await restore({ ...trial, CRASH: "1" })).toMatchObject({ output: "" });
+    expect((await restore({ ...trial, FAIL: "1" })).output).toContain("a full disk");
+    expect((await restore()).output).toContain("expected a state machine without data");
+    expect(await restore(trial)).toEqual({ code: 0, output: expect.stringContaining("Start the") });
     expect(await keysIn("live")).toEqual(["before", "after"]);
   });
 

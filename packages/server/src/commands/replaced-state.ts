@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import type { HostedCustom } from "@raftarium/services";
 import type { NodeConfig } from "../config/load.ts";
 import { backupOf, saveBackup, type BackupMetadata } from "../data-dir/backup-file.ts";
+import { readRestoredIndex } from "../data-dir/restore-record.ts";
 import type { RestoreStart } from "./restore-start.ts";
 
 /** The person or the script that runs the restore. */
@@ -24,6 +25,8 @@ export async function protectStoredState(
 ): Promise<void> {
   const storedIndex = replica.startIndex;
   if (storedIndex === 0) return;
+  // An unfinished restore of this directory wrote the state, and no command has changed it since.
+  if (storedIndex === readRestoredIndex(config.dataDir)) return;
   const state = `the state that ${config.stateMachine} has stored on disk, up to index ${storedIndex}`;
   const question = `This restore replaces ${state}.
 A node that uses the same files loses its writes since the backup, even if its dataDir differs.

@@ -14,8 +14,11 @@ import { isNodeFileName } from "./node-files.ts";
 import { inspectDirectory, openLockedDirectory } from "./open.ts";
 
 const POLL_INTERVAL_MS = 100;
-/** A restore writes neither `addresses` nor `diverged`, so files of these names are the user's. */
-const KEPT_FILES: readonly string[] = ["lock.db", MARKERS.restore, "addresses", "diverged"];
+/**
+ * A restore writes neither `addresses` nor `diverged`, so files of these names are the user's.
+ * `restored` lets a repeated restore recognize the state on disk that an earlier attempt wrote.
+ */
+const KEPT_FILES = ["lock.db", MARKERS.restore, "restored", "addresses", "diverged"];
 
 export type StorageWriter = (storage: OpenedStorage) => Promise<void>;
 

@@ -11,10 +11,15 @@ export function recordRestore(dataDir: string, index: number): void {
   writeDurably(join(dataDir, FILE), `${index}\n`);
 }
 
+/** Returns 0 if no restore has written to a state machine's files. */
+export function readRestoredIndex(dataDir: string): number {
+  return readNumberFile(join(dataDir, FILE), "delete that file") ?? 0;
+}
+
 /** @throws Error if the state machine has opened state on disk from before the restore */
 export function refuseStateBeforeRestore(dataDir: string, storedIndex: number): void {
   if (storedIndex === 0) return;
-  const restoredIndex = readNumberFile(join(dataDir, FILE), "delete that file") ?? 0;
+  const restoredIndex = readRestoredIndex(dataDir);
   if (storedIndex >= restoredIndex) return;
   throw new Error(
     `cannot start: expected the state on disk that was restored at index ${restoredIndex}, found ` +
