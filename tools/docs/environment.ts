@@ -43,7 +43,8 @@ const VARIABLES: readonly Variable[] = [
 ];
 
 /** Variables that our processes pass to each other, and the codes of process warnings. */
-const INTERNAL = /^RAFTARIUM_(AGENT|LAB|LOCK_IDS|OPERATOR_KEY|DIVERGENCE|EXCEPTION|MISSING_FIELD)$/;
+const INTERNAL =
+  /^RAFTARIUM_(AGENT|DRILL_NODE|LAB|LOCK_IDS|OPERATOR_KEY|DIVERGENCE|EXCEPTION|MISSING_FIELD)$/;
 
 /** @throws Error if the sources name a variable that the table lacks. */
 export function environmentTable(root: string): string {

@@ -323,6 +323,22 @@ test.each([
   expect((await allowed.ended).details).toContain("auth store is old");
 });
 
+test("a new signing key ends the observer stream of a token, but not that of a certificate", async () => {
+  await using node = await startObserved(
+    [...SETUP, ENABLE],
+    [],
+    {},
+    { certifiedName: () => "ann" },
+  );
+  const { ended } = await observe(node, logIn("ann"));
+  const certified = await observe(node);
+  for (const command of REPLACE_KEY) node.applyNext(command);
+  certified.cancel();
+  expect(node.ends[0]).toHaveBeenCalled();
+  expect(node.ends[1]).not.toHaveBeenCalled();
+  expect((await ended).details).toBe(INVALID_TOKEN);
+});
+
 test("an observer stream opens during a replay, and can retry if an older rule ends it", async () => {
   const log = [ENABLE, change({ action: "add-role", role: "later" })];
   await using node = await startObserved(SETUP, log, REPLAYING);
@@ -395,10 +411,14 @@ test("a new leader proposes a certificate's write only once it knows the user", 
   expect([await error, node.proposalCount]).toEqual(["", 1]);
 });
 
+const NEW_PASSWORD = [change({ action: "set-password", user: "ann", secret: "new" })];
+
 test.each([
-  ["Observe", Election.method.observe],
-  ["LeaseKeepAlive", Lease.method.leaseKeepAlive],
-])("a password change ends an idle %s", async (_name, method) => {
+  ["a password change", "Observe", NEW_PASSWORD, Election.method.observe],
+  ["a password change", "LeaseKeepAlive", NEW_PASSWORD, Lease.method.leaseKeepAlive],
+  ["a new signing key", "Observe", REPLACE_KEY, Election.method.observe],
+  ["a new signing key", "LeaseKeepAlive", REPLACE_KEY, Lease.method.leaseKeepAlive],
+])("%s ends an idle %s", async (_change, _name, commands, method) => {
   await using node = await start([...SETUP, ENABLE], []);
   node.applyNext(asCluster(encodePut(bytesOf("e/1"), bytesOf("old"))));
   const call = callBidiStream(
@@ -415,6 +435,6 @@ test.each([
   if (isObserve) node.applyNext(asCluster(encodePut(bytesOf("e/1"), bytesOf("new"))));
   else call.write({ ID: 7n });
   await responses.next();
-  node.applyNext(change({ action: "set-password", user: "ann", secret: "new" }));
-  await expect(responses.next()).rejects.toThrow("the password has changed");
+  for (const command of commands) node.applyNext(command);
+  await expect(responses.next()).rejects.toThrow(/UNAVAILABLE.*has changed; authenticate/);
 });

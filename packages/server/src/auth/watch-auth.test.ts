@@ -4,7 +4,8 @@ import { bytesOf, encodeCommand, textOf, type AuthRequest } from "@raftarium/kv"
 import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBidiStream, callUnary } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { NODE_LOOP } from "../base/clock.ts";
 import { ROOT_LOGIN, addRoot, serveWithAuth, withToken } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
@@ -66,12 +67,48 @@ test("a password change ends the open watches of that user only", async () => {
   expect(await other.next()).toBe("secret");
 });
 
-test("an open watch survives a new signing key, but its token cannot create another watch", async () => {
-  await using node = await serveWithAuth();
-  const { asRoot, watch } = await annWatches(node);
-  await callUnary(node.client, method.authDisable, {}, asRoot);
+/** Replaces the token signing key, and then writes the value "later". */
+async function replaceKeyAndPut(node: ServedNode): Promise<void> {
+  await callUnary(node.client, method.authDisable, {}, await withToken(node, ROOT_LOGIN));
   await callUnary(node.client, method.authEnable, {});
   await put(node, "later", await withToken(node, ROOT_LOGIN));
+}
+
+test("a new signing key ends an open watch, which resumes after a login", async () => {
+  await using node = await serveWithAuth();
+  const { watch } = await annWatches(node);
+  await replaceKeyAndPut(node);
+  expect(await watch.next()).toBe("UNAVAILABLE");
+  expect(await (await openWatch(node, await withToken(node, ANN), 2n)).next()).toBe("later");
+});
+
+test("the watch of a JWT survives a new signing key", async () => {
+  const jwt = {
+    sign: (claims: object) => btoa(JSON.stringify(claims)),
+    read: (token: string) => JSON.parse(atob(token)) as { username: string; revision: number },
+  };
+  await using node = await serveWithAuth({ jwt });
+  const { watch } = await annWatches(node);
+  await replaceKeyAndPut(node);
+  expect(await watch.next()).toBe("later");
+});
+
+test("the watch of an expired token survives an unrelated auth change", async () => {
+  await using node = await serveWithAuth();
+  const { asRoot: expired, watch } = await annWatches(node);
+  const clock = vi.spyOn(NODE_LOOP, "wallMs").mockReturnValue(Date.now() + 600_000);
+  onTestFinished(() => clock.mockRestore());
+  await expect(put(node, "refused", expired)).rejects.toThrow("invalid auth token");
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  await callUnary(node.client, method.roleAdd, { name: "other" }, asRoot);
+  await put(node, "later", asRoot);
+  expect(await watch.next()).toBe("later");
+});
+
+test("at a drill's node, a watch survives a new signing key, but its token cannot create another", async () => {
+  await using node = await serveWithAuth({ streamsSurviveNewKey: true });
+  const { watch } = await annWatches(node);
+  await replaceKeyAndPut(node);
   expect(await watch.next()).toBe("later");
   expect(await watch.create()).toBe(
     "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",

@@ -29,9 +29,9 @@ export { NOT_CAUGHT_UP };
 /** These streams authorize each response, but may not have one for a long time. */
 const IDLE_STREAMS = new Set<DescMethod>([Election.method.observe, Lease.method.leaseKeepAlive]);
 /** As for a watch, the code makes a client open the stream again. */
-const PASSWORD_CHANGED = failed(
+const TOKEN_REVOKED = failed(
   Status.UNAVAILABLE,
-  "raftarium: the password has changed; authenticate and open this stream again",
+  "raftarium: the password or the token signing key has changed; authenticate and open this stream again",
 );
 
 export interface GuardedRead {
@@ -75,7 +75,7 @@ export class AccessGuard {
           const refusal = this.#authorize(requirement, call);
           if (refusal !== null) throw this.toArrivalError(refusal, call);
           if (recheck === "stream") this.#endWhenExcluded(requirement, call as ServerStreamCall);
-          if (IDLE_STREAMS.has(method)) this.#endWithPassword(call as ServerStreamCall);
+          if (IDLE_STREAMS.has(method)) this.#endWhenRevoked(call as ServerStreamCall);
         };
       },
     );
@@ -194,9 +194,9 @@ export class AccessGuard {
     };
   }
 
-  #endWithPassword(call: ServerStreamCall): void {
+  #endWhenRevoked(call: ServerStreamCall): void {
     const check = (): void => {
-      if (this.authenticator.isPasswordChanged(call)) call.end(PASSWORD_CHANGED);
+      if (this.authenticator.isTokenRevoked(call)) call.end(TOKEN_REVOKED);
     };
     call.onClose(this.onChange(check));
   }

@@ -27,6 +27,11 @@ export interface AuthenticatorOptions {
    * access.
    */
   readonly operatorKey?: string | undefined;
+  /**
+   * True if open streams survive a new signing key. Only a drill's nodes set this, because the drill
+   * replaces the key to imitate the expiry of etcd's tokens.
+   */
+  readonly streamsSurviveNewKey?: boolean;
   /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
   readonly jwt?: JwtProvider | undefined;
   /**
@@ -123,13 +128,13 @@ export class Authenticator {
 
   /**
    * Returns the principal whose permissions decide whether an open stream continues. Returns null if
-   * the client has to authenticate again, as after a password change.
+   * the client has to authenticate again, as after a password change or a new signing key.
    */
   principalOfOpenStream(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
-    // As in etcd, open watches outlive their token.
-    const principal = this.#principals.get(call.caller) ?? this.authenticate(call);
+    const kept = this.#options.streamsSurviveNewKey ? this.#principals.get(call.caller) : undefined;
+    const principal = kept ?? this.authenticate(call);
     if (principal instanceof RpcError || principal === "nobody") return null;
     if (principal === "cluster") return principal;
     // A deleted user cannot log in again, so return the old principal and let the permission check
@@ -138,8 +143,8 @@ export class Authenticator {
     return user === undefined || user.since === principal.since ? principal : null;
   }
 
-  /** Returns true if the call has logged in with a password that has changed since. */
-  isPasswordChanged(call: CallWithCredentials): boolean {
+  /** Returns true if the call has logged in, and its password or signing key has changed since. */
+  isTokenRevoked(call: CallWithCredentials): boolean {
     const hasLoggedIn = tokenIn(call) !== undefined && this.#principals.has(call.caller);
     return hasLoggedIn && this.principalOfOpenStream(call) === null;
   }
