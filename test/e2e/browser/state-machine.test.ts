@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { clientForm, clientResult, page } from "./current-page.ts";
+import { clientForm, clientResult, page, story } from "./current-page.ts";
 import { useLivePage } from "./live-page.ts";
 
 const file = join(mkdtempSync(join(tmpdir(), "stock-")), "stock.ts");
@@ -14,7 +14,7 @@ writeFileSync(
     name: "stock",
     initial: () => ({ stock: new Map<string, number>() }),
     apply({ stock }, { item, count }: { item: string; count: number }) {
-      if (count < 0) throw new RangeError("negative count");
+      if (count < 0) throw new RangeError('negative count: expected at least 0 of "' + item + '", got ' + count);
       return stock.set(item, count).size;
     },
     query: ({ stock }, item: string) => stock.get(item),
@@ -50,4 +50,9 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await page.getByRole("tab", { name: "Store" }).click();
   await page.getByRole("row", { name: /stock\.bolt 41/ }).waitFor();
   expect(await clientForm().getByRole("button", { name: "Put" }).count()).toBe(0);
+
+  await page.reload();
+  const rejected = story().getByRole("listitem").filter({ hasText: "count: -1" });
+  await expect.poll(() => rejected.innerText()).toContain('expected at least 0 of "bolt", got -1');
+  expect(await rejected.innerText()).toMatch(/^✗ Failed [^$]*$/);
 });

@@ -1,5 +1,5 @@
 /** Tests how a write is followed to its end, in the cases that random runs rarely reach. */
-import type { ObservationBody, RequestOutcome } from "@raftarium/observer";
+import type { BodyOf, ObservationBody, RequestOutcome } from "@raftarium/observer";
 import {
   appended,
   clusterOf,
@@ -14,7 +14,7 @@ import { reportedAccountOf, requestLineOf } from "./request-line.ts";
 
 const requestId = "page-1";
 const started = { kind: "request-started", requestId, description: "k=v", write: true } as const;
-const finished = (outcome: RequestOutcome): ObservationBody => {
+const finished = (outcome: RequestOutcome): BodyOf<"request-finished"> => {
   return { kind: "request-finished", requestId, outcome, detail: "", durationUs: 1 };
 };
 const attempt = (nodeId: number, index: number, term: number): ObservationSpec[] => [
@@ -149,6 +149,27 @@ test("a request that the leader answers without an entry is not called committed
   ]);
   const { title } = requestLineOf(view, reportedAccountOf(view.requests.get(requestId)!));
   expect(title[0]?.text).toBe("Answered");
+});
+
+test.each([
+  [null, "waiting"],
+  ["unknown", "unknown"],
+  [undefined, "waiting"],
+] as const)("a rejected command is never called committed (client: %s)", (outcome, before) => {
+  const nodes = [{}, {}, { stateMachine: { name: "bank", usesJson: true } }];
+  const lineOf = (...more: readonly ObservationSpec[]) =>
+    requestLineOf(clusterOf(nodes, [...attempt(1, 1, 1), ...commit(1, 1), ...more]), {
+      ...ACCOUNT,
+      ...(outcome !== undefined && { outcome }),
+      message: "",
+    });
+  expect(lineOf().outcome).toBe(before);
+  const result = { detail: "Error: no", returned: '{"$error":{"name":"Error","message":"no"}}' };
+  expect(lineOf([1, { ...finished("ok"), ...result }])).toMatchObject({
+    outcome: "failed",
+    subject: "k = v",
+    note: expect.stringContaining("The state machine rejected it: Error: no.") as string,
+  });
 });
 
 test("a stale serializable read names the value that was committed at the time", () => {

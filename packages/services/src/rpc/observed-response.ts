@@ -4,7 +4,12 @@ import { labelOf } from "@raftarium/bytes";
 import type { RequestEnd } from "./open-request.ts";
 import { KV, type RangeRequest, type RangeResponse } from "@raftarium/protocol/etcd";
 import { StateMachineService } from "@raftarium/protocol/machine";
+import { decodeMessage } from "@raftarium/protocol/rpc";
+import { decodeOutcome, isRejection } from "@raftarium/state-machine";
 
+type MachineResponse = { readonly result?: Uint8Array; readonly answer?: Uint8Array };
+
+const REJECTION_LENGTH_MAX = 500;
 const OK: RequestEnd = { outcome: "ok", detail: "" };
 
 export function describeResponse(
@@ -19,6 +24,30 @@ export function describeResponse(
     return { ...OK, ...(found ? { returned: labelOf(found.value) } : { isKeyMissing: true }) };
   }
   if (method.parent !== StateMachineService) return OK;
-  const { result, answer = result } = response as { result?: Uint8Array; answer?: Uint8Array };
-  return answer === undefined || answer.length === 0 ? OK : { ...OK, returned: labelOf(answer) };
+  const { result, answer = result } = decodeRelayed(method, response) as MachineResponse;
+  if (answer === undefined || answer.length === 0) return OK;
+  return { ...OK, detail: formatRejection(answer), returned: labelOf(answer) };
+}
+
+/** Decodes the leader's response, which a follower relays as bytes. */
+function decodeRelayed(method: DescMethodUnary, response: unknown): unknown {
+  try {
+    return response instanceof Uint8Array ? decodeMessage(method.output, response) : response;
+  } catch {
+    // A malformed response must not crash the node that relays it.
+    return {};
+  }
+}
+
+/** Returns the error that a result encodes, for which a label is too short, or else "". */
+function formatRejection(result: Uint8Array): string {
+  try {
+    const outcome = isRejection(result) ? decodeOutcome(result) : null;
+    if (outcome === null || "value" in outcome) return "";
+    const text = `${outcome.rejection.name}: ${outcome.rejection.message}`;
+    return text.length > REJECTION_LENGTH_MAX ? `${text.slice(0, REJECTION_LENGTH_MAX)}…` : text;
+  } catch {
+    // A byte-level machine's result need not be JSON.
+    return "";
+  }
 }
