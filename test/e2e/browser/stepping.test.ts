@@ -92,8 +92,12 @@ test("dropping the winning vote of an election lets another node lead, and 'What
   await button("What if…").click();
   await button("Crash the leader").click({ force: true });
   await page.getByText("The cluster is being copied").first().waitFor();
+  await page.route(/simulation-worker/, (route) => void held.push(route), { times: 1 });
   await (await eventually("the CopyCluster request", () => held[0])).continue();
   await page.getByText(/^Simulated from your cluster at \d\d:\d\d:\d\d$/).waitFor();
+  // The real cluster must not pass for the copy while the simulator loads.
+  expect(await leaderButton.count()).toBe(0);
+  await (await eventually("the simulator's request", () => held[1])).continue();
   await button(leader).waitFor();
   expect(await page.locator(".log-area").textContent()).not.toContain(
     "This part of the page failed",

@@ -25,7 +25,7 @@ export function LessonLink({
   restarts = false,
   children,
 }: LessonLinkProps) {
-  const { open, timeline, source } = useServices();
+  const { open, source } = useServices();
   const onClick = (event: MouseEvent) => {
     const isModifiedClick = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
     if (isModifiedClick || window.parent !== window) return;
@@ -35,8 +35,6 @@ export function LessonLink({
       return lessonNavigation.change({ shown: "lesson" });
     openLesson(name);
     const simulation = createSimulation(loadLessonRun(name, { restarts }));
-    // The previous cluster would otherwise stay on the stage until the simulator has loaded.
-    timeline.begin([], performance.now(), null);
     open(simulation, simulation);
   };
   return (
