@@ -82,6 +82,10 @@ test("load and steady writes need attach.control", async () => {
   setLoad(0);
   const setSteadyWrites = createLiveSteadyWriter(cluster, stream, new AbortController().signal);
   expect(() => setSteadyWrites(true)).toThrow("attach.control");
+  await nodes.stop();
+  await expect.poll(() => cluster.processes()[0]?.health, POLL).not.toBe("running");
+  expect(() => setLoad(10)).toThrow("no node is running");
+  expect(() => setSteadyWrites(true)).toThrow("no node is running");
 });
 
 test("the nodes' own timeouts are shown, outlast other changes, and return after an undo", async () => {

@@ -118,8 +118,8 @@ export function createClusterSettings(
 
   return {
     ...time,
-    /** Throws if a node is attached and does not allow remote control. */
-    requireControl: (operation: string) => options.attached?.requireControl(operation, nodeIds()),
+    /** Throws if the nodes are attached and do not allow remote control. */
+    requireControl: (operation: string) => requireConsent(options, supervisor.views(), operation),
     /** Sets the faults of the given links, and leaves the other links unchanged. */
     setLinks(some: readonly LinkView[]): Promise<void> {
       const named = some.flatMap(({ source, target }) => [source, target]);
@@ -245,4 +245,16 @@ function createControl({ attached }: ClusterSettingsOptions, nodeIds: () => read
       isUsed = true;
     },
   };
+}
+
+/** Only running nodes can allow an operation, which then also reaches the others when they return. */
+function requireConsent(
+  { attached }: ClusterSettingsOptions,
+  views: ReturnType<ProcessController["views"]>,
+  operation: string,
+): void {
+  const runningIds = views.filter(({ health }) => health === "running").map(({ nodeId }) => nodeId);
+  if (attached !== undefined && runningIds.length === 0)
+    throw failedPrecondition(`cannot ${operation}: no node is running that could allow it`);
+  attached?.requireControl(operation, runningIds);
 }
