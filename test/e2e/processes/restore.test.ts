@@ -199,10 +199,16 @@ test("a put in a session from before a restore fails, also after a second restor
 test("a session of an earlier cluster at the same address can neither write nor close another session", async () => {
   const { address, start } = await openFolder();
   const { open } = connect(address);
-  const first = await start("first");
+  // A session's id is its index, and an early request can overtake the leader's own second entry.
+  async function startSettled(name: string) {
+    const node = await start(name);
+    await expect.poll(() => node.status().commitIndex).toBe(2);
+    return node;
+  }
+  const first = await startSettled("first");
   const old = await open();
   await first.stop();
-  await start("second");
+  await startSettled("second");
   const session = await open();
   expect(session.id).toBe(old.id);
   expect(await session.put({ key: "theirs" })).toMatchObject({ outcome: "ok" });
