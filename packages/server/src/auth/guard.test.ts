@@ -436,5 +436,7 @@ test.each([
   else call.write({ ID: 7n });
   await responses.next();
   for (const command of commands) node.applyNext(command);
-  await expect(responses.next()).rejects.toThrow(/UNAVAILABLE.*has changed; authenticate/);
+  await expect(responses.next()).rejects.toThrow(
+    /UNAVAILABLE.*the password or the token signing key has changed; authenticate/,
+  );
 });
