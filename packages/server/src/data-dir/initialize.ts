@@ -18,7 +18,13 @@ const POLL_INTERVAL_MS = 100;
  * A restore writes neither `addresses` nor `diverged`, so files of these names are the user's.
  * `restored` lets a repeated restore recognize the state on disk that an earlier attempt wrote.
  */
-const KEPT_FILES = ["lock.db", MARKERS.restore, "restored", "addresses", "diverged"];
+const KEPT_FILES: readonly string[] = [
+  "lock.db",
+  MARKERS.restore,
+  "restored",
+  "addresses",
+  "diverged",
+];
 
 export type StorageWriter = (storage: OpenedStorage) => Promise<void>;
 
