@@ -11,14 +11,19 @@ import { Status } from "@raftarium/protocol/rpc";
 import { RETRY_MS, isSameAddress, type NodeId } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
+import type { Replica } from "@raftarium/state-machine/replica";
 import type { PeerSecurity } from "@raftarium/transport";
 import type { NodeConfig } from "../config/load.ts";
 import { NOT_A_MEMBER, createClientSecurity } from "../net/tls-certificates.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
 import { clusterIdOf, RaftError, withoutEtcdPrefix, type PeerResult } from "@raftarium/services";
 import type { RunningServer } from "../start.ts";
+import type { EmbeddedNode } from "./api.ts";
 
 const CONNECT_MS = 2000;
+
+/** The pause after a promotion that failed. */
+const PROMOTION_RETRY_MS = 100;
 
 /** The address of each member. */
 type Addresses = Map<NodeId, string>;
@@ -204,4 +209,30 @@ class Contact {
 
 function toAddress(urls: readonly string[]): string {
   return urls.map((url) => url.replace(/^\w+:\/\//, "")).join();
+}
+
+/** Retries until the node has caught up, which may take any time. */
+export async function promoteSelf(
+  learner: Pick<EmbeddedNode, "id" | "status" | "promote">,
+  { node }: RunningServer,
+  replica: Replica | null,
+): Promise<void> {
+  const { id } = learner;
+  while (learner.status().state === "running" && !node.configuration().voters.includes(id)) {
+    await (mayVote(node, replica) ? learner.promote(id).catch(pause) : pause());
+  }
+}
+
+function pause(): Promise<void> {
+  return sleep(PROMOTION_RETRY_MS, undefined, { ref: false });
+}
+
+/** Returns true once a joining node has caught up, and has the cluster's state if it can tell. */
+function mayVote(node: RunningServer["node"], replica: Replica | null): boolean {
+  if (replica === null) return true;
+  const { verifier } = replica;
+  if (verifier.isQuarantined) return false;
+  if (verifier.canHash) return verifier.verifiedIndex > 0 || !verifier.stopsOnDivergence;
+  const { id, appliedIndex, configurationIndex, configuration } = node.status();
+  return configuration.learners.includes(id) && appliedIndex >= configurationIndex;
 }
