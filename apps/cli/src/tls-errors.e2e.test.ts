@@ -7,7 +7,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { connectNodes } from "@raftarium/client/connect";
 import { MISSING_TOKEN_ERROR } from "@raftarium/client/login";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { KV } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test } from "vitest";

@@ -2,7 +2,7 @@
 import { generateKeyPair } from "node:crypto";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { CertificateKeyPair, Subject } from "@raftarium/grpc/issue-certificate";
+import type { CertificateKeyPair, Subject } from "@raftarium/certificates";
 
 export interface Certificates {
   readonly caFile: string;
@@ -19,7 +19,7 @@ async function createSubject(name: string): Promise<Subject> {
 export async function generateCertificates(directory: string): Promise<Certificates> {
   const [{ issueCertificate }, ca, node, client] = await Promise.all([
     // A drill without TLS does not load the ASN.1 library.
-    import("@raftarium/grpc/issue-certificate"),
+    import("@raftarium/certificates"),
     createSubject("ca"),
     createSubject("node"),
     createSubject("client"),

@@ -6,7 +6,7 @@ import { get } from "node:https";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { CertificateFiles } from "@raftarium/grpc/tls";
 import { expect, onTestFinished, test } from "vitest";
 import { listenGateway } from "./gateway.ts";

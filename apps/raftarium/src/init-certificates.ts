@@ -1,7 +1,7 @@
 /** Issues the CA and the certificates of `raftarium init --hosts`. */
 import { generateKeyPairSync } from "node:crypto";
 import { join } from "node:path";
-import { issueCertificate, type Subject } from "@raftarium/grpc/issue-certificate";
+import { issueCertificate, type Subject } from "@raftarium/certificates";
 import { splitAddress } from "@raftarium/server/base/address";
 
 const AUTHORITY_DAYS = 3660;

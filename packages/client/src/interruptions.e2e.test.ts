@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { Watch } from "@raftarium/protocol/etcd";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";

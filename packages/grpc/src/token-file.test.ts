@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createAuthority } from "./testing/certificates.ts";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { CertificateFiles } from "./tls/index.ts";
 import { readTokenFile } from "./token-file.ts";
 

@@ -2,7 +2,7 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { CertificateFiles } from "@raftarium/grpc/tls";
 import { describe, expect, test } from "vitest";
 import { createPeerSecurity } from "./index.ts";

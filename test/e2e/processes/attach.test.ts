@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Metadata } from "@grpc/grpc-js";
 import { Auth, Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { createAuthority, type CertificateKeyPair } from "@raftarium/grpc/testing";
+import { createAuthority, type CertificateKeyPair } from "@raftarium/certificates/testing";
 import { stringify } from "yaml";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { bundledCommand } from "./bundled-command.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { prefixEnd } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test } from "vitest";
 import type { Link } from "../../support/link-proxy.ts";

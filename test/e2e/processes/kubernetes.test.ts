@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Outcome } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { stringify } from "yaml";
 import { expect, onTestFinished } from "vitest";

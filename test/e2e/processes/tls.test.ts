@@ -14,7 +14,7 @@ import { promisify } from "node:util";
 import { bytesOf } from "@raftarium/bytes";
 import { openSession, type Outcome } from "@raftarium/client";
 import { connectNodes, type ConnectOptions } from "@raftarium/client/connect";
-import { createAuthority, type TestAuthority } from "@raftarium/grpc/testing";
+import { createAuthority, type TestAuthority } from "@raftarium/certificates/testing";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";

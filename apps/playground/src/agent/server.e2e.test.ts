@@ -7,7 +7,7 @@ import { connect } from "node:tls";
 import type { ConnectError } from "@connectrpc/connect";
 import { outcomeOf } from "@raftarium/client";
 import { CertificateFiles } from "@raftarium/grpc/tls";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { createSupervisor } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { createAgentClient } from "../attached/agent-client.ts";

@@ -16,7 +16,7 @@ import {
   createAuthority,
   type CertificateKeyPair,
   type TestAuthority,
-} from "../testing/certificates.ts";
+} from "@raftarium/certificates/testing";
 import { CertificateFiles } from "./certificate-files.ts";
 
 let directory: string;

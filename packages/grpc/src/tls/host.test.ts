@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createAuthority } from "../testing/certificates.ts";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { createIdentityCheck } from "./host.ts";
 
 test.each([

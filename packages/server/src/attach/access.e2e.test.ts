@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import type { Call } from "@raftarium/grpc";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { NodeControlService } from "@raftarium/protocol/control";
 import { ATTACH_HEADER } from "@raftarium/protocol/headers";
 import { ObserverService } from "@raftarium/protocol/observer";

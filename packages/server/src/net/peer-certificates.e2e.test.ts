@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { defineStateMachine } from "@raftarium/state-machine";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { freePorts } from "@raftarium/supervisor";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { connectionIdentityOf } from "@raftarium/grpc";
-import { createAuthority } from "@raftarium/grpc/testing";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { CertificateFiles } from "@raftarium/grpc/tls";
 import { PEER_TLS_SERVER_NAME, mayBePeer } from "@raftarium/transport";
 import { expect, onTestFinished, test } from "vitest";

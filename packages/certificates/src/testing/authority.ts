@@ -2,8 +2,8 @@
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join, parse } from "node:path";
-import { issueCertificate } from "../tls/issue-certificate.ts";
-import type { CertificateKeyPair, CertificateProfile, Subject } from "../tls/issue-certificate.ts";
+import { issueCertificate } from "../issue.ts";
+import type { CertificateKeyPair, CertificateProfile, Subject } from "../issue.ts";
 
 export type { CertificateKeyPair };
 
