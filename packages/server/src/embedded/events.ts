@@ -148,7 +148,6 @@ export class EventReporter {
         if (this.#isHeard) this.emitSoon("restored");
         else this.#hasMissedChanges = true;
       },
-      onBug: this.#options.warnOfException,
       onSwitched: (_version, index) => reportVersion(index),
       onTied: (index, voters) => {
         const message = tieText(voters, replica);

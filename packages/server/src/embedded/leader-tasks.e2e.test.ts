@@ -68,7 +68,10 @@ test("a task that throws is logged, aborted and restarted with a growing backoff
   await expect.poll(() => signals.length, EXPECT_POLL_OPTIONS).toBe(3);
   expect(signals.map(({ aborted }) => aborted)).toEqual([true, true, false]);
   expect(logger.error.mock.calls).toEqual(
-    [100, 200].map((ms) => [{ nodeId: 1, err }, `a leader task threw, and restarts in ${ms} ms`]),
+    [100, 200].map((ms) => [
+      { nodeId: 1, err, warning: "RAFTARIUM_EXCEPTION" },
+      `a leader task threw, and restarts in ${ms} ms`,
+    ]),
   );
 });
 

@@ -76,7 +76,7 @@ describe("bugs and metrics", () => {
     const err: unknown = expect.objectContaining({ stack: expect.stringContaining("tenantOf") });
     expect(logger.error.mock.calls).toEqual(
       ["apply", "query"].map((name) => [
-        { nodeId: 1, err },
+        { nodeId: 1, err, warning: "RAFTARIUM_EXCEPTION" },
         expect.stringContaining(`a bug in ${name}: TypeError: Cannot read`),
       ]),
     );
@@ -97,6 +97,19 @@ describe("bugs and metrics", () => {
     await using node = await startNode({ ...singleNodeOptions(), stateMachine });
     await expectRaftError(node.propose(7));
     expect(JSON.stringify(warn.mock.calls)).toMatch(/RAFTARIUM_EXCEPTION.*tenantOf/);
+  });
+
+  test("without a logger, time that stands still becomes a process warning", async () => {
+    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    await using node = await startNode({ ...singleNodeOptions(), stateMachine });
+    const { now } = Date;
+    {
+      using _ = vi.spyOn(Date, "now").mockImplementation(() => now() + 3_600_000);
+      await node.propose(0);
+    }
+    await expect
+      .poll(() => JSON.stringify(warn.mock.calls), EXPECT_POLL_OPTIONS)
+      .toMatch(/timeMs stands still.*RAFTARIUM_FROZEN_TIME/);
   });
 
   test("only the leader's metrics have the followers' lag", async () => {

@@ -1,6 +1,5 @@
 /** Converts the options of `startNode` to a configuration, a state machine and a log. */
 import { resolve } from "node:path";
-import { inspect } from "node:util";
 import type { StateMachine } from "@raftarium/node";
 import {
   formatValue,
@@ -14,7 +13,7 @@ import { validateConfig, type NodeConfig } from "../config/load.ts";
 import { readFounders } from "../data-dir/founders.ts";
 import { checkCertificates } from "../net/tls-certificates.ts";
 import { importCustomMachine, type CustomMachine } from "../runtime/state-machine-loader.ts";
-import type { Logger } from "./api.ts";
+import { createEmbeddedLog } from "./log.ts";
 
 /** Takes the place of a file name in errors. Relative paths start at the working directory. */
 const SOURCE = "the options of startNode";
@@ -24,8 +23,6 @@ export interface ResolvedOptions {
   /** Null for the key-value store. */
   readonly custom: CustomMachine | null;
   readonly log: Log;
-  /** Shows a logged exception of the host program's code as a process warning, if there is no logger. */
-  readonly warnOfException: (message: string, error: unknown) => void;
   /** The members through which this node joins by itself, or null. */
   readonly contacts: readonly string[] | null;
   readonly forceMove: boolean;
@@ -55,7 +52,7 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     contacts === null ? (lacksPeers && mayOmitPeers() ? { peers } : {}) : { join: true, peers };
   const loaded = validateConfig({ ...settings, ...joining, cluster, stateMachine: path }, SOURCE);
   const { config, warnings } = checkCertificates(loaded);
-  const log = logTo(logger, config);
+  const log = createEmbeddedLog(logger, config);
   for (const warning of warnings) log.warn(warning);
   const custom =
     typeof stateMachine !== "string"
@@ -73,11 +70,6 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     },
     custom,
     log,
-    warnOfException(message, error) {
-      if (logger !== undefined || config.log.level === "silent") return;
-      const warning = { code: "RAFTARIUM_EXCEPTION", detail: inspect(error) };
-      process.emitWarning(`node ${config.id}: ${message}`, warning);
-    },
     contacts,
     forceMove,
     restoreFrom,
@@ -131,31 +123,3 @@ function readMachine(given: unknown): CustomMachine {
   );
   return { create: module.create, name, isDefined, sourceHash: module.sourceHash };
 }
-
-const LEVELS = ["trace", "debug", "info", "warn", "error", "silent"];
-const METHODS = ["info", "warn", "error"] as const;
-
-function logTo(logger: unknown, { id, log }: NodeConfig): Log {
-  const missing = METHODS.filter((name) => typeof (logger as Fields | null)?.[name] !== "function");
-  if (logger !== undefined && missing.length > 0) {
-    throw new TypeError(
-      `logger: expected an object with the methods ${METHODS.join(", ")}, such as console; ` +
-        `it lacks ${missing.join(", ")}`,
-    );
-  }
-  const writer = (level: keyof Logger) => {
-    if (logger === undefined || LEVELS.indexOf(level) < LEVELS.indexOf(log.level)) return ignore;
-    return (first: unknown, message = ""): void => {
-      const [fields, text] = typeof first === "string" ? [{}, first] : [first as object, message];
-      try {
-        (logger as Logger)[level]({ nodeId: id, ...fields }, text);
-      } catch {
-        // A failure to log must not stop the node.
-      }
-    };
-  };
-  const error = writer("error");
-  return { debug: ignore, info: writer("info"), warn: writer("warn"), error, fatal: error };
-}
-
-function ignore(): void {}

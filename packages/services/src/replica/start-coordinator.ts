@@ -28,7 +28,7 @@ export function startCoordinator(
     defer: (task) => host.loop.soon(() => enter(task)),
     after: (delayMs, task) => host.loop.after(delayMs, () => enter(task)),
     keepState,
-    log: (level, message) => host.log?.[level]({}, message),
+    log: (level, message, fields) => host.log?.[level](fields ?? {}, message),
   });
 
   function* backupChunks(): Generator<Uint8Array> {

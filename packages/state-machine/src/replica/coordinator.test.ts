@@ -197,7 +197,13 @@ describe("overrides", () => {
     const rig = new Rig();
     rig.apply(timestampedEntry(1e9, COMMAND));
     rig.run();
-    expect(rig.log.mock.calls).toEqual([["warn", expect.stringContaining("timeMs stands still")]]);
+    expect(rig.log.mock.calls).toEqual([
+      [
+        "warn",
+        expect.stringContaining("timeMs stands still"),
+        { warning: "RAFTARIUM_FROZEN_TIME" },
+      ],
+    ]);
     rig.coordinator.resetTime(rig.reply);
     rig.run(INTERVAL_MS);
     expect(rig.replica.state.timeMs).toBe(rig.nowMs);

@@ -437,6 +437,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
         "warn",
         `timeMs stands still: expected it to follow the voters' clocks, found it ${aheadMs} ms ahead; ` +
           "if the clocks are right, call resetTime() or run `raftarium client reset-time`",
+        { warning: "RAFTARIUM_FROZEN_TIME" },
       );
     } else if (problem === "skewed") {
       ports.log(

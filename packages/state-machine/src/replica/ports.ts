@@ -86,7 +86,8 @@ export interface CoordinatorPorts {
   after(delayMs: number, task: () => void): () => void;
   /** Saves the state machine's state for inspection, before a repair replaces it. */
   keepState(divergedIndex: LogIndex, done: (error: Error | null) => void): void;
-  log(level: "warn" | "error", message: string): void;
+  /** An embedded node without a logger shows a line with a `warning` code as a process warning. */
+  log(level: "warn" | "error", message: string, fields?: { readonly warning: string }): void;
 }
 
 /** Returns true if the nodes include a majority of the voters, and of both sets in joint consensus. */
