@@ -1,6 +1,6 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
 import { agree } from "@raftarium/bytes";
-import { EDITED, isCampaigning, reasonText, votersText } from "@raftarium/observer";
+import { EDITED, isCampaigning, reasonText, tickUsOf, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
 import { traceOnlyEvent, feedEvent, sharedEvent } from "./feed-event.ts";
 import type { FeedEvent, ObservationInContext } from "./feed-event.ts";
@@ -22,13 +22,9 @@ export function describeRole(change: Change): FeedEvent | null {
   }
 }
 
-/**
- * Formats a tick count as a duration. A leader has no timer, so the tick duration may be taken from
- * another node.
- */
+/** Formats a count of the node's own ticks as a duration. */
 export function formatTicks({ view, node }: Change, ticks: number): string {
-  const timed = [node, ...view.nodes].find((other) => (other?.timer?.tickUs ?? 0) > 0);
-  const tickUs = timed?.timer?.tickUs ?? 0;
+  const tickUs = node === undefined ? 0 : tickUsOf(view, node);
   if (tickUs === 0) return `${ticks} ticks`;
   return formatElapsed((ticks * tickUs) / 1000, view.speed);
 }

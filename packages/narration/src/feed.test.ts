@@ -23,6 +23,15 @@ describe("elections", () => {
     ]);
   });
 
+  test("a leader's ticks are converted with its own clock, although it reports no timer", () => {
+    const { emit, texts } = createFeedFixture();
+    emit(5, becameRole("leader", 1, { kind: "won", votes: [5, 2, 1] }, { leaderId: 5 }));
+    emit(5, { kind: "timer-changed", timer: null });
+    emit(5, { kind: "clock-changed", rate: 2 });
+    emit(5, becameRole("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
+    expect(texts()[0]).toContain("no quorum for 300 ms");
+  });
+
   test("repeated pre-votes are counted per node, even when two nodes alternate", () => {
     const { emit, texts } = createFeedFixture();
     for (const nodeId of [4, 5]) {

@@ -315,6 +315,8 @@ export interface ClusterView {
   readonly sites?: SitePlacement;
   /** The background load. Omitted if no load has been reported. */
   readonly load?: LoadView;
+  /** The membership changes in progress, such as "remove node 3". Omitted if there has been none. */
+  readonly pendingMembership?: readonly string[];
   /** Present while the steady writer is running. */
   readonly hasSteadyWrites?: true;
   /** At most `REQUESTS_IN_VIEW_MAX` recent requests, oldest first. */
@@ -400,6 +402,17 @@ export function isAttached({ clockErrorUs }: Pick<ClusterNode, "clockErrorUs">):
 /** Returns true for a node that is down or silent, and has never reported its state. */
 export function isUnobserved({ known, term, health }: ClusterNode): boolean {
   return !known && term === 0 && health !== "running" && health !== "starting";
+}
+
+/**
+ * Returns the wall-clock length of a node's tick in microseconds, or 0 if it is unknown or time is
+ * frozen. A leader reports no timer, but the nodes of a playground differ only in their clock rates.
+ */
+export function tickUsOf({ nodes }: ClusterView, node: ClusterNode): number {
+  const hasTicks = (each: ClusterNode): boolean =>
+    each.health === "running" && (each.timer?.tickUs ?? 0) > 0;
+  const timed = node.timer !== null || isAttached(node) ? node : (nodes.find(hasTicks) ?? node);
+  return ((timed.timer?.tickUs ?? 0) * timed.clockRate) / node.clockRate;
 }
 
 /** Returns true if the nodes run without a process. */

@@ -2,7 +2,7 @@
 import { pluralize } from "@raftarium/bytes";
 import { formatNodes } from "@raftarium/narration";
 import { EDITED, formatList, hasProcess, isCampaigning, votersText } from "@raftarium/observer";
-import { isMajority, isQuorum, type BodyOf, type ClusterNode } from "@raftarium/observer";
+import { isMajority, isQuorum, tickUsOf, type BodyOf, type ClusterNode } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { formatQuorum, ruleVerdict, type Decision, type RuleVerdict } from "./decision.ts";
 import { check, majorityOf, mark, operand, receivedFrom, type Situation } from "./evidence.ts";
@@ -103,14 +103,17 @@ function describeCampaign(situation: Situation, { role, term, why }: RoleChange)
 
 /** Lists the expired timeout beside those of the followers that are still waiting. */
 function formatTimeouts({ before, view }: Situation, ticks: number): string | undefined {
-  // A tick has no duration while the cluster is frozen.
-  const tickMs = ((before.timer?.tickUs ?? 0) * view.speed) / 1000;
-  const lengthOf = (count: number): number => Math.round(count * (tickMs || 1));
-  const others = view.nodes.flatMap(({ nodeId: id, role, timer }) =>
-    role === "follower" && timer !== null ? `${lengthOf(timer.timeoutTicks)} at node ${id}` : [],
+  // A tick has no duration while the cluster is frozen, so the ticks are then compared instead.
+  const hasDuration = tickUsOf(view, before) > 0;
+  const lengthOf = (node: ClusterNode, count: number): number =>
+    hasDuration ? Math.round((count * tickUsOf(view, node) * view.speed) / 1000) : count;
+  const others = view.nodes.flatMap((node) =>
+    node.role === "follower" && node.health === "running" && node.timer !== null
+      ? `${lengthOf(node, node.timer.timeoutTicks)} at node ${node.nodeId}`
+      : [],
   );
   if (others.length === 0) return undefined;
-  return `The election timeout was ${lengthOf(ticks)} ${tickMs > 0 ? "ms of cluster time" : "ticks"} at node ${before.nodeId}, against ${formatList(others)}.`;
+  return `The election timeout was ${lengthOf(before, ticks)} ${hasDuration ? "ms of cluster time" : "ticks"} at node ${before.nodeId}, against ${formatList(others)}.`;
 }
 
 function explainVictory(situation: Situation, { term, why }: RoleChange): RuleVerdict {
