@@ -20,7 +20,9 @@ import { isLockKey, contenderName, displayedProgramName, shortLeaseId } from "./
 
 function formatContender(view: ClusterView, contender: LockContender): TextSpan {
   const { name, language, isNamed } = contenderName(view, contender);
-  return strong(isNamed ? name : `${name} (lease ${language})`);
+  if (!isNamed) return strong(`${name} (lease ${language})`);
+  // An executable's name, such as etcdctl, is shared by all its processes.
+  return strong(language.startsWith("pid ") ? `${name} (${language})` : name);
 }
 
 function formatLock({ name, positions: places }: LockView): TextSpan {

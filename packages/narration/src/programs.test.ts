@@ -5,6 +5,7 @@
 import { createFold, type ObservationBody } from "@raftarium/observer";
 import { createObservationStamper } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
+import { describeLocks } from "./describe-programs.ts";
 import { describeObservation } from "./describe.ts";
 import { spansToText } from "./spans.ts";
 import { programName, programsOf } from "./programs.ts";
@@ -43,21 +44,34 @@ test("programName uses the name at the start of a user agent, or else the librar
   ]);
 });
 
+const clients = ["etcdctl", "etcdctl", "backup", "node"].map((command, pid) => ({
+  id: `pid-${pid}`,
+  host: "127.0.0.1",
+  pid,
+  command,
+  name: "",
+  okCount: 1,
+  lastSeenUs: 0,
+  agent: command === "node" ? "raft-client" : GO.agent,
+  connections: [],
+  watches: [],
+  leaseIds: [],
+  rejected: [],
+}));
+
+test("a lock's handover names the processes of one executable by their pids", () => {
+  const [first, second] = ["aa11", "bb22"].map((leaseId, pid) => {
+    const client = { ...GO, id: `pid-${pid}` };
+    return lease(leaseId, "db", pid, client);
+  });
+  const report = { kind: "leases-changed", otherCount: 0, expired: [] } as const;
+  const view = { ...describeAll([{ ...report, leases: [first!, second!] }]).view, clients };
+  expect(spansToText(describeLocks(view, { ...report, leases: [second!] })[0]!.words)).toBe(
+    "etcdctl (pid 0) released the lock db: etcdctl (pid 1) holds it now",
+  );
+});
+
 test("one-off commands are named after their executables, and their runs share a row", () => {
-  const clients = ["etcdctl", "etcdctl", "backup", "node"].map((command, pid) => ({
-    id: `pid-${pid}`,
-    host: "127.0.0.1",
-    pid,
-    command,
-    name: "",
-    okCount: 1,
-    lastSeenUs: 0,
-    agent: command === "node" ? "raft-client" : GO.agent,
-    connections: [],
-    watches: [],
-    leaseIds: [],
-    rejected: [],
-  }));
   const requests = clients.map(({ id, agent }): ObservationBody => {
     const client = { ...GO, id, agent };
     return { kind: "request-started", requestId: id, description: "k=v", write: true, client };

@@ -238,12 +238,20 @@ describe("raft-client", () => {
     await cluster.kill(dead);
     // The killed node must count as down, although the leader received a message from it a moment
     // ago.
-    expect(await expectRejected("add", address)).toContain("2 of the 4 voters would run");
-    expect(await expectRejected("remove", `${alive}`)).toContain("1 of the 2 voters would run");
+    expect(await expectRejected("add", address)).toContain(
+      "the leader would reach 2 of the 4 voters",
+    );
+    expect(await expectRejected("remove", `${alive}`)).toContain(
+      "the leader would reach 1 of the 2 voters",
+    );
     cluster.start(dead);
     await cluster.leader();
     // Three of four voters form a quorum, so the new voter does not need to be running.
-    const added = await changeMembership(/2 of the 4 voters would run/, "add", address);
+    const added = await changeMembership(
+      /the leader would reach 2 of the 4 voters/,
+      "add",
+      address,
+    );
     expect(added.output).toMatch(/ voter$/m);
     const voter = new RegExp(`^(\\d+) .*${address} +voter$`, "m").exec(added.output)?.[1] ?? "";
     expect(Number(voter)).toBeGreaterThan(Number(id));

@@ -203,4 +203,8 @@ test("a put on full disks names the cause without etcd's words", () => {
   const message = "etcdserver: mvcc: database space exceeded";
   const { note } = requestLineOf(clusterOf(3, []), { ...ACCOUNT, outcome: "failed", message });
   expect(note).toMatch(/^The disks are full/);
+  const advised = `${message}: the disks are full; free or add some space`;
+  expect(
+    requestLineOf(clusterOf(3, []), { ...ACCOUNT, outcome: "failed", message: advised }).note,
+  ).toBe("The disks are full. Nothing was changed.");
 });

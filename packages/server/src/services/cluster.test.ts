@@ -85,10 +85,10 @@ test("a membership change is rejected if a majority of the new voters would not 
   node.active = [3];
   const text = "etcdserver: re-configuration failed due to not enough started members";
   expect(await rejectionOf(add(false))).toBe(
-    `FAILED_PRECONDITION, failed: ${text}; 2 of the 4 voters would run; start them, or add the new one as a learner and promote it once it runs`,
+    `FAILED_PRECONDITION, failed: ${text}; the leader would reach 2 of the 4 voters; start them, or add the new one as a learner and promote it once it runs`,
   );
   expect(await rejectionOf(remove(3n))).toBe(
-    `FAILED_PRECONDITION, failed: ${text}; 1 of the 2 voters would run; first restart the members that are down, or heal the network`,
+    `FAILED_PRECONDITION, failed: ${text}; the leader would reach 1 of the 2 voters; first restart the members that are down, or heal the network`,
   );
   expect(changes).toEqual([]);
   // Adding a learner does not affect the quorum, and an inactive voter can always be removed.
@@ -123,7 +123,7 @@ test("SetVoters makes exactly the given members voters, and the others learners"
   );
   expect(await rejectionOf(set(2n, 9n))).toContain("etcdserver: member not found");
   // An inactive learner does not count as a running voter.
-  expect(await rejectionOf(set(2n, 4n))).toContain("1 of the 2 voters would run");
+  expect(await rejectionOf(set(2n, 4n))).toContain("the leader would reach 1 of the 2 voters");
   node.active = [1, 3, 4];
   await set(2n, 4n, 4n);
   expect(changes).toEqual([
@@ -230,7 +230,7 @@ test("MemberUpdate moves a voter only if the other voters form a majority withou
   expect(changes).toEqual([{ kind: "move", nodeId: 3, address: "127.0.0.1:7199" }]);
   node.active = [3];
   expect(await rejectionOf(move())).toMatch(
-    /^FAILED_PRECONDITION.*1 of the 3 voters would run; correct its address in the configuration files/,
+    /^FAILED_PRECONDITION.*the leader would reach 1 of the 3 voters; correct its address in the configuration files/,
   );
   expect(changes).toHaveLength(1);
 });

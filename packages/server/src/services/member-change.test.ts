@@ -60,7 +60,7 @@ describe("a membership change that had to wait", () => {
       now.active = [1, 2];
     });
     await using _end = node;
-    expect(await rejectionOf(add(node))).toContain("2 of the 4 voters would run");
+    expect(await rejectionOf(add(node))).toContain("the leader would reach 2 of the 4 voters");
     expect(changes).toEqual([]);
   });
 
@@ -83,7 +83,7 @@ test("a membership change waits for voters to respond after the request arrived"
   await expect.poll(() => node.ticks).toBeGreaterThan(4);
   expect(changes).toEqual([]);
   node.active = [1, 2];
-  expect(await refusal).toContain("2 of the 4 voters would run");
+  expect(await refusal).toContain("the leader would reach 2 of the 4 voters");
   // Two of the three voters suffice, even if the third hangs.
   await remove(node, 3n);
   node.active = [1, 2, 3];

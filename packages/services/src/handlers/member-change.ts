@@ -157,7 +157,7 @@ class MemberChange {
     );
     const count = own + running.length;
     if (count * 2 <= voters.length) {
-      const detail = `${count} of the ${voters.length} voters would run; ${advice}`;
+      const detail = `the leader would reach ${count} of the ${voters.length} voters; ${advice}`;
       throw failed(Status.FAILED_PRECONDITION, NOT_ENOUGH_STARTED, "members-silent", detail);
     }
     const respondedCount = running.filter((peer) => this.#hasResponded(peer)).length;

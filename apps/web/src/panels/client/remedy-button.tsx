@@ -1,6 +1,6 @@
-/** The button that ends a request's wait, by repairing the fault that causes it. */
+/** The button that ends a request's wait or failure, by repairing the fault that causes it. */
 import type { RequestLine } from "@raftarium/narration";
-import { proposalsOf, type ClusterView } from "@raftarium/observer";
+import { assessWrites, proposalsOf, type ClusterView } from "@raftarium/observer";
 import { combineResults } from "../../commands/types.ts";
 import { useCommands, useIsNarrow } from "../../state/hooks.ts";
 import type { TrackedRequest } from "../../state/page-requests.ts";
@@ -29,7 +29,8 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
     line.outcome === "unknown" &&
     request !== undefined &&
     proposalsOf(request).some(({ fate }) => fate === undefined);
-  if (commands.unavailable !== null || !(isWaiting || isUndecided)) return null;
+  const lacksSpace = line.outcome === "failed" && line.write && assessWrites(view) === "disk-full";
+  if (commands.unavailable !== null || !(isWaiting || isUndecided || lacksSpace)) return null;
   const holderIds = isWaiting ? [request?.nodeId ?? tracked?.nodeId, request?.forwardedTo] : [];
   const remedy = remedyFor(
     view,

@@ -31,3 +31,19 @@ test.each<readonly [string, readonly ClusterAction[]]>([
   expect(remedyFor(sim.run(1.5).view, [1])).toBeNull();
   expect(outcomes).toEqual(["ok"]);
 });
+
+test("'Repair the disks' lets a write commit after full disks have failed one", () => {
+  const sim = new ObservedCluster(1, 2).run(1);
+  for (const nodeId of [1, 2])
+    sim.act({ kind: "disk", nodeId, disk: { delayMs: 0, fail: false, full: true } });
+  const outcomes: string[] = [];
+  sim.run(1.5).cluster.ask(PUT, ({ outcome }) => void outcomes.push(outcome));
+  const remedy = remedyFor(sim.run(1).view, []);
+  expect(remedy?.label).toBe("Repair the disks");
+  for (const action of remedy!.actions) sim.act(action);
+  sim
+    .run(2)
+    .cluster.ask({ ...PUT, requestId: "again" }, ({ outcome }) => void outcomes.push(outcome));
+  sim.run(1);
+  expect(outcomes).toEqual(["failed", "ok"]);
+});

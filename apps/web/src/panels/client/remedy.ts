@@ -2,6 +2,7 @@
 import type { ClusterAction } from "@raftarium/faults";
 import { formatNodes } from "@raftarium/narration";
 import {
+  assessWrites,
   canRoundTrip,
   hasProcess,
   partitionGroups,
@@ -42,10 +43,11 @@ export function remedyFor(view: ClusterView, holderIds: readonly number[]): Reme
     view.nodes.some((node) => node.nodeId === id && hasProcess(node)),
   );
   if (isPathClear(view, path)) {
-    const slow = view.nodes.filter(
-      (node) => hasDiskFault(node) && node.waitingSinceUs !== undefined,
+    const areFull = assessWrites(view) === "disk-full";
+    const faulty = view.nodes.filter((node) =>
+      areFull ? node.disk.full : hasDiskFault(node) && node.waitingSinceUs !== undefined,
     );
-    const actions = resetActions("hosts", { ...view, nodes: slow }).filter(
+    const actions = resetActions("hosts", { ...view, nodes: faulty }).filter(
       ({ kind }) => kind === "disk",
     );
     return actions.length === 0 ? null : { label: "Repair the disks", actions };
