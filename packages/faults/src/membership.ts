@@ -1,5 +1,5 @@
-/** The preconditions of membership changes, which real and simulated clusters share. */
-import { formatList } from "@raftarium/observer";
+/** Admits membership changes and reports their progress, for real and simulated clusters alike. */
+import { formatList, type BodyOf } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { NODES_MAX } from "./limits.ts";
 
@@ -42,4 +42,24 @@ export function findMembershipRefusal(
 /** Describes a change that has timed out, and may still commit. */
 export function formatUnknownOutcome(operation: string): string {
   return `the request to ${operation} has an unknown outcome: no majority has confirmed it`;
+}
+
+/** Reports that an operation such as "remove node 3" has begun. Returns a function that ends it. */
+export type BeginChange = (operation: string) => () => void;
+
+/** Keeps the list of the changes in progress, and emits it whenever it changes. */
+export function trackPendingChanges(
+  emit: (body: BodyOf<"membership-pending">) => void,
+): BeginChange {
+  const pending = new Map<object, string>();
+  const publish = (): void =>
+    emit({ kind: "membership-pending", operations: [...pending.values()] });
+  return (operation) => {
+    const key = {};
+    pending.set(key, operation);
+    publish();
+    return () => {
+      if (pending.delete(key)) publish();
+    };
+  };
 }

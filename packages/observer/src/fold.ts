@@ -211,6 +211,8 @@ export class Fold {
     } else if (body.kind === "sites-changed") {
       if (body.sites === undefined) delete this.#view.sites;
       else this.#view.sites = body.sites;
+    } else if (body.kind === "membership-pending") {
+      this.#view.pendingMembership = body.operations;
     } else if (body.kind === "load-changed") {
       this.#view.load = body.load;
     } else if (body.kind === "steady-writes-changed") {

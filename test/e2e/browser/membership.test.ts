@@ -69,14 +69,17 @@ test("a one-node cluster grows to four nodes, loses its leader, replaces a wiped
   expect(await item.getAttribute("aria-description")).toBe("no other node votes");
 });
 
-test("the notice of Add node lasts as long as no leader reaches a majority", async () => {
+test("a double click on Add node adds one node, and a notice says what the change waits for", async () => {
   await open(frozenUrl(5));
   await unfreezeAtLowestSpeed(page);
   await button("Partition").click();
-  await button("Add node").click();
-  const notice = page.getByText("The new node must wait for a leader that reaches a majority.");
+  await button("Add node").dblclick();
+  const notice = page.getByText(
+    "The request to add a node must wait for a leader that reaches a majority.",
+  );
   await notice.waitFor();
   await advanceUntil(nodeButton("\\d", "leader, term 2"), { stepMs: 50 });
   expect(await notice.count()).toBe(0);
   await advanceToFollower("6");
+  await advanceUntil(page.getByText(/^The requests? to add/), { state: "detached" });
 });

@@ -138,9 +138,14 @@ async function open(raft: FakeRaft, dataDir: string) {
     addUnmanaged: (nodeId: number) => unmanaged.add(nodeId),
     unmanagedIds: () => [...unmanaged],
   };
+  /** The published lists of pending changes, oldest first. */
+  const published: (readonly string[])[] = [];
+  const emit: MembershipOptions["stream"]["emit"] = (_nodeId, _incarnation, body) => {
+    if (body.kind === "membership-pending") published.push(body.operations);
+  };
   const manager = new MembershipManager({
     cluster,
-    stream: { view: () => ({ nodes: [raft.leaderView()] }), emit: () => {} },
+    stream: { view: () => ({ nodes: [raft.leaderView()] }), emit },
     directory,
     specOf: (node) => directory.specOf(node, "node.js"),
     report: () => {},
@@ -151,7 +156,7 @@ async function open(raft: FakeRaft, dataDir: string) {
     directory.cleanUp();
   }
   onTestFinished(close);
-  return { manager, directory, cluster, close };
+  return { manager, directory, cluster, published, close };
 }
 
 async function start() {
@@ -186,7 +191,7 @@ async function outcomeOf(request: Promise<unknown>): Promise<string> {
 
 async function expectMembers(
   raft: FakeRaft,
-  { cluster, directory }: Awaited<ReturnType<typeof open>>,
+  { cluster, directory, published }: Awaited<ReturnType<typeof open>>,
   ids: readonly number[],
 ): Promise<void> {
   await vi.advanceTimersByTimeAsync(5000);
@@ -198,6 +203,7 @@ async function expectMembers(
     ids.map((id) => ({ id, address: raft.committed.get(id)!.address })),
   );
   expect(directory.additions()).toEqual([]);
+  expect(published.at(-1) ?? []).toEqual([]);
 }
 
 const stepsOf = (kind: Proposal): Step[] => [
@@ -211,10 +217,10 @@ const REMOVAL: readonly Step[] = [...stepsOf("remove"), "stop"];
 describe.each<
   [string, (manager: MembershipManager) => Promise<unknown>, readonly Step[], number[]]
 >([
-  ["an addition", (manager) => manager.add(), ADDITION, [1, 2, 3, 4]],
-  ["a removal", (manager) => manager.remove(2), REMOVAL, [1, 3]],
-  ["a wipe", (manager) => manager.wipe(2), [...REMOVAL, ...ADDITION], [1, 3, 4]],
-])("%s", (_name, request, steps, ids) => {
+  ["add a node", (manager) => manager.add(), ADDITION, [1, 2, 3, 4]],
+  ["remove node 2", (manager) => manager.remove(2), REMOVAL, [1, 3]],
+  ["wipe node 2", (manager) => manager.wipe(2), [...REMOVAL, ...ADDITION], [1, 3, 4]],
+])("the request to %s", (name, request, steps, ids) => {
   const proposals = steps.filter((step) => step.includes(" is "));
   test.each(proposals)("is finished after it timed out because the %s", async (step) => {
     const playground = await start();
@@ -222,6 +228,7 @@ describe.each<
     expect(await outcomeOf(request(playground.manager))).toContain(
       step.startsWith("promote") ? "its promotion has not committed yet" : "unknown outcome",
     );
+    expect(playground.published).toEqual([[name]]);
     // A node runs until its removal is known to have committed.
     if (step.startsWith("remove")) expect(playground.cluster.processes()).toHaveLength(3);
     playground.raft.heal();

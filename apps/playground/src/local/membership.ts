@@ -7,7 +7,12 @@
  * outlasts its request's timeout and this process, until it commits or the leader refuses it.
  */
 import { ConnectError } from "@connectrpc/connect";
-import { findMembershipRefusal, type MembershipChange } from "@raftarium/faults";
+import {
+  findMembershipRefusal,
+  trackPendingChanges,
+  type BeginChange,
+  type MembershipChange,
+} from "@raftarium/faults";
 import { isExcluded, leaderOf, nodeById, wipeReportOf } from "@raftarium/observer";
 import type { NodeSpec } from "@raftarium/supervisor";
 import { createSerialQueue, sleep } from "../base/clock.ts";
@@ -45,6 +50,9 @@ export class MembershipManager {
   readonly #changes: MemberChanges;
   /** Addresses are allocated one at a time, so that no two additions get the same. */
   readonly #enqueue = createSerialQueue();
+  readonly #begin: BeginChange = trackPendingChanges((body) =>
+    this.#options.stream.emit(0, 1, body),
+  );
 
   constructor(options: MembershipOptions) {
     this.#options = options;
@@ -69,34 +77,38 @@ export class MembershipManager {
       directory.beginAddition(pending);
       return pending;
     });
-    return this.#respond(async (onOverdue) =>
+    return this.#respond(ADD, async (onOverdue) =>
       this.#promote(await this.#join(ADD, addition, onOverdue), onOverdue),
     );
   };
 
   readonly remove = async (nodeId: number): Promise<void> => {
+    const operation = `remove node ${nodeId}`;
     // `#reconcile` drops a member without a process.
     if (this.#options.cluster.unmanagedIds().includes(nodeId)) {
-      return this.#respond((onOverdue) =>
-        this.#changes.remove(`remove node ${nodeId}`, nodeId, onOverdue),
+      return this.#respond(operation, (onOverdue) =>
+        this.#changes.remove(operation, nodeId, onOverdue),
       );
     }
     const removal = this.#beginRemoval(nodeId, "remove");
-    await this.#respond((onOverdue) => this.#leave(nodeId, removal, onOverdue));
+    await this.#respond(operation, (onOverdue) => this.#leave(nodeId, removal, onOverdue));
   };
 
   /** Replaces a member with a new, empty one at the same address, and returns the new id. */
   readonly wipe = async (nodeId: number): Promise<number> => {
     const removal = this.#beginRemoval(nodeId, "wipe");
-    return this.#respond(async (onOverdue) =>
+    return this.#respond(`wipe node ${nodeId}`, async (onOverdue) =>
       this.#promote((await this.#leave(nodeId, removal, onOverdue))!, onOverdue),
     );
   };
 
   /** Replaces a member that lost its data directory. Returns the new id once its process runs. */
   async replaceLost(nodeId: number): Promise<number> {
-    const successorId = await this.#leave(nodeId, this.#beginRemoval(nodeId, "lost"), keepWaiting);
-    this.#promote(successorId!, keepWaiting).catch(() => {});
+    const removal = this.#beginRemoval(nodeId, "lost");
+    const successorId = await this.#leave(nodeId, removal, keepWaiting).finally(
+      this.#begin(`replace node ${nodeId}`),
+    );
+    this.#finish(ADD, Promise.resolve(successorId));
     return successorId!;
   }
 
@@ -108,16 +120,16 @@ export class MembershipManager {
   prepareResume(): () => void {
     const { directory } = this.#options;
     const [nodes, additions] = [directory.nodes(), directory.additions()];
-    const finish = (step: Promise<number | null>): void =>
-      void step
-        .then((nodeId) => (nodeId === null ? null : this.#promote(nodeId, keepWaiting)))
-        .catch(this.#reportFailure);
     return () => {
       for (const { id, joining, leaving } of nodes) {
-        if (leaving !== undefined) finish(this.#leave(id, leaving, keepWaiting));
-        if (joining) finish(Promise.resolve(id));
+        if (leaving !== undefined)
+          this.#finish(
+            `${VERBS[leaving.reason]} node ${id}`,
+            this.#leave(id, leaving, keepWaiting),
+          );
+        if (joining) this.#finish(ADD, Promise.resolve(id));
       }
-      for (const addition of additions) finish(this.#join(ADD, addition, keepWaiting));
+      for (const addition of additions) this.#finish(ADD, this.#join(ADD, addition, keepWaiting));
       void this.#reconcileUntilClosed();
     };
   }
@@ -135,15 +147,25 @@ export class MembershipManager {
     this.#options.report(`A membership change has ended: ${ConnectError.from(error).rawMessage}`);
   };
 
+  /** Completes a change that no request waits for, and promotes the node that `step` returns. */
+  #finish(operation: string, step: Promise<number | null>): void {
+    step
+      .then((nodeId) => (nodeId === null ? null : this.#promote(nodeId, keepWaiting)))
+      .finally(this.#begin(operation))
+      .catch(this.#reportFailure);
+  }
+
   /** Settles as `run` does, but rejects as soon as a step is overdue. The change then continues. */
-  #respond<T>(run: (onOverdue: OnOverdue) => Promise<T>): Promise<T> {
+  #respond<T>(operation: string, run: (onOverdue: OnOverdue) => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       let onFailure: (error: unknown) => void = reject;
       const onOverdue: OnOverdue = (status) => {
         onFailure = this.#reportFailure;
         reject(unavailable(`${status}. The playground keeps trying.`));
       };
-      run(onOverdue).then(resolve, (error: unknown) => onFailure(error));
+      run(onOverdue)
+        .finally(this.#begin(operation))
+        .then(resolve, (error: unknown) => onFailure(error));
     });
   }
 
@@ -237,7 +259,7 @@ export class MembershipManager {
     } catch (error) {
       // If the node is running, only the delivery of its settings timed out, and they will be resent.
       if (cluster.process(nodeId).health === "running") return nodeId;
-      this.#promote(nodeId, keepWaiting).catch(() => {});
+      this.#finish(ADD, Promise.resolve(nodeId));
       const reason = (error as Error).message;
       throw unavailable(`node ${nodeId} is a learner, and will vote once restarted: ${reason}`);
     }

@@ -32,6 +32,8 @@ export function stateAsObservations(
   if (timing !== undefined) state.push(ofCluster({ kind: "timing-changed", timing }));
   if (sites !== undefined) state.push(ofCluster({ kind: "sites-changed", sites }));
   if (load !== undefined) state.push(ofCluster({ kind: "load-changed", load }));
+  const { pendingMembership: operations } = view;
+  if (operations !== undefined) state.push(ofCluster({ kind: "membership-pending", operations }));
   if (view.hasSteadyWrites) state.push(ofCluster({ kind: "steady-writes-changed", running: true }));
   for (const { invariant, explanation, atUs, reporter } of view.violations) {
     const violation = ofCluster({ kind: "invariant-violated", invariant, explanation });

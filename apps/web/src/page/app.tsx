@@ -14,6 +14,7 @@ import { directionStore, useDirectedView } from "../state/direction.ts";
 import { IS_IN_IFRAME } from "../state/framed.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { Notices } from "../ui/notices.tsx";
+import { useMembershipNotice } from "../shell/membership-notice.ts";
 import { StatusBar } from "../shell/status-bar.tsx";
 import { Toolbar } from "../shell/toolbar.tsx";
 import { TopBar } from "../shell/top-bar.tsx";
@@ -64,6 +65,7 @@ function Playground() {
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   const isBrief = useBriefFirstScreen();
   useStepAnnouncements();
+  useMembershipNotice();
   const offersReplay = !isBrief && view === null && !IS_IN_IFRAME;
   useEffect(() => {
     if (offersReplay) void Walkthrough.preload();

@@ -3,14 +3,13 @@
  * so that none moves under the pointer.
  */
 import { NODES_MAX } from "@raftarium/faults";
-import { leaderOf, reachesMajority, type ClusterView } from "@raftarium/observer";
-import { useEffect, useState } from "react";
+import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { StepButton } from "../panels/pending-events/step-button.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
 import { useCommands, useSelector, useStore, useTimeline } from "../state/hooks.ts";
-import { holdNotice, uiStore } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
@@ -50,22 +49,12 @@ function addNodeDisabledReason(view: ClusterView): string | null {
   return view.nodes.length < NODES_MAX ? null : `There is room for ${NODES_MAX} nodes.`;
 }
 
-const WAIT_NOTICE = "The new node must wait for a leader that reaches a majority.";
-
 function AddNode() {
   const commands = useCommands();
   const reason = useTimeline((state) => addNodeDisabledReason(state.view));
-  const [pendingCount, setPendingCount] = useState(0);
-  const lacksMajority = useTimeline(({ view }) => {
-    const leader = leaderOf(view);
-    return leader === undefined || !reachesMajority(view, leader);
-  });
-  const mustWait = pendingCount > 0 && lacksMajority;
-  useEffect(() => (mustWait ? holdNotice(WAIT_NOTICE) : undefined), [mustWait]);
-  const add = (): void => {
-    setPendingCount((count) => count + 1);
-    const result = commands.act({ kind: "add-node" });
-    reportResult(result.finally(() => setPendingCount((count) => count - 1)));
+  // The button stays usable while a node joins, so only the rest of a double click is ignored.
+  const add = (clickCount: number): void => {
+    if (clickCount <= 1) reportResult(commands.act({ kind: "add-node" }));
   };
   return (
     <ActionButton

@@ -4,7 +4,7 @@ import type { CommandResult } from "../commands/types.ts";
 import { reportResult } from "./notices.tsx";
 
 /** Returns the command that it sent, unless every click should count, as for Step. */
-export type ClickAction = () => Promise<CommandResult> | void;
+export type ClickAction = (clickCount: number) => Promise<CommandResult> | void;
 
 /** Returns a click handler that reports a command's result, and ignores clicks while it is pending. */
 export function useCommandClick(): (event: MouseEvent, act: ClickAction) => void {
@@ -12,7 +12,7 @@ export function useCommandClick(): (event: MouseEvent, act: ClickAction) => void
   return ({ detail: clickCount }, act) => {
     // A fast command finishes between the two clicks of a double click.
     if (command.current === "pending" || (command.current === "done" && clickCount > 1)) return;
-    const sent = act();
+    const sent = act(clickCount);
     if (sent === undefined) return;
     command.current = "pending";
     reportResult(sent.finally(() => (command.current = "done")));

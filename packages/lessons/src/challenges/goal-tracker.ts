@@ -189,8 +189,9 @@ export class GoalTracker {
       case "request-finished":
         return body.outcome === "ok" ? this.#checkResponse(body.requestId, node, view) : null;
       case "applied": {
-        const retry = this.#seeks("repeat-write") ? this.#retries.applied(body, before) : null;
-        if (retry?.isExecuted !== true || retry.between === null) return null;
+        const retries = this.#seeks("repeat-write") ? this.#retries.applied(body, before) : [];
+        const retry = retries.find(({ isExecuted, between }) => isExecuted && between !== null);
+        if (!retry?.between) return null;
         return {
           text: `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice.${NOT_LINEARIZABLE}`,
           marks: [

@@ -1,10 +1,12 @@
 /** Finds out whether a state machine executed the second copy of a retried write. */
 import {
   dropOldest,
-  entryAt,
   type BodyOf,
   type ClusterNode,
+  type CommandIntent,
+  type EntryView,
   type KeyWrite,
+  type RowView,
 } from "@raftarium/observer";
 import { ruleVerdict, type RuleVerdict } from "./decision.ts";
 
@@ -22,49 +24,52 @@ const PROPOSALS_MAX = 1000;
 export class RetryDetector {
   /** The id of the request behind each proposed entry, keyed by `index.term`. */
   readonly #requestIds = new Map<string, string>();
+  /** The indexes of the committed entries that the nodes have reported as skipped. */
+  readonly #skipped = new Map<number, true>();
 
   proposed({ requestId, index, term }: BodyOf<"request-proposed">): void {
     this.#requestIds.set(`${index}.${term}`, requestId);
     dropOldest(this.#requestIds, PROPOSALS_MAX);
   }
 
-  /**
-   * Returns the retried write among the newly applied entries. Returns null if there is none, or if
-   * the store's rows do not show whether it was executed.
-   */
-  applied({ appliedIndex, rows }: BodyOf<"applied">, before: ClusterNode): AppliedRetry | null {
-    const requestAt = (index: number) =>
-      this.#requestIds.get(`${index}.${entryAt(before, index)?.term}`);
-    const applied = before.entries.filter(({ index }) => index <= appliedIndex);
-    for (const { index, intent } of applied) {
+  /** Returns the retried writes among the newly applied entries, if the node says which it skipped. */
+  applied(body: BodyOf<"applied">, before: ClusterNode): readonly AppliedRetry[] {
+    const { appliedIndex, rows, skipped } = body;
+    if (skipped === undefined) return [];
+    for (const index of skipped.indexes) dropOldest(this.#skipped.set(index, true), PROPOSALS_MAX);
+    const requestOf = ({ index, term }: EntryView) => this.#requestIds.get(`${index}.${term}`);
+    return before.entries.flatMap((entry) => {
+      const { index, intent } = entry;
       const [write] = intent?.writes ?? [];
-      if (index <= before.appliedIndex || write === undefined) continue;
-      const requestId = requestAt(index);
-      if (requestId === undefined) continue;
-      const ofKey = applied.filter((entry) => entry.intent?.writes[0]?.key === write.key);
-      const first = ofKey.find((entry) => requestAt(entry.index) === requestId);
-      if (first === undefined || first.index === index || ofKey.at(-1)?.index !== index) continue;
-      // Earlier retries are skipped, because a correct state machine has not executed them either.
-      const previous = ofKey.findLast(
-        (entry, at) =>
-          entry.index < index &&
-          !ofKey
-            .slice(0, at)
-            .some(
-              (other) =>
-                requestAt(other.index) !== undefined &&
-                requestAt(other.index) === requestAt(entry.index),
-            ),
-      )!;
-      const earlier = previous.intent!.writes[0]!;
-      // A fenced write may have failed its condition, which leaves the first copy's value in place.
-      if (previous.intent!.conditional && first.index > before.appliedIndex) continue;
-      const between = earlier.value === write.value ? null : earlier;
-      if (between === null && previous.index > before.appliedIndex) continue;
-      const isExecuted = rows.some(({ key, value }) => key === write.key && value === write.value);
-      return { write, firstIndex: first.index, index, isExecuted, between };
-    }
-    return null;
+      if (index <= before.appliedIndex || index > appliedIndex || write === undefined) return [];
+      if (requestOf(entry) === undefined) return [];
+      const executed = before.entries.filter(
+        (other) =>
+          other.index < index &&
+          other.intent?.writes[0]?.key === write.key &&
+          !this.#skipped.has(other.index),
+      );
+      const first = executed.find((other) => requestOf(other) === requestOf(entry));
+      if (first === undefined) return [];
+      const previous = executed.at(-1)!.intent!;
+      const earlier = previous.writes[0]!;
+      // Only the rows show whether a fenced write has met its condition.
+      const isWritten = (each: CommandIntent, shown: readonly RowView[]): boolean =>
+        !each.conditional ||
+        shown.some(({ key, value }) => key === write.key && value === each.writes[0]!.value);
+      const overwrites =
+        earlier.value !== write.value &&
+        isWritten(previous, before.rows) &&
+        isWritten(intent!, rows);
+      const isExecuted = !skipped.indexes.includes(index);
+      return {
+        write,
+        firstIndex: first.index,
+        index,
+        isExecuted,
+        between: overwrites ? earlier : null,
+      };
+    });
   }
 }
 

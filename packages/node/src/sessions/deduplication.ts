@@ -70,10 +70,11 @@ export function createDeduplicator<Result>(
 
   const duplicateResult = (
     cached: Exclude<CacheLookup, { kind: "new" }>,
-  ): Applied<Result | SessionNotice> =>
-    cached.kind === "answered"
-      ? { result: codec.decode(cached.response), changes: NO_CHANGES }
-      : sessionNoticeResult({ session: cached.kind });
+  ): Applied<Result | SessionNotice> => ({
+    result: cached.kind === "answered" ? codec.decode(cached.response) : { session: cached.kind },
+    changes: NO_CHANGES,
+    isSkipped: true,
+  });
 
   return {
     apply(

@@ -5,6 +5,8 @@
 import {
   findMembershipRefusal,
   formatUnknownOutcome,
+  trackPendingChanges,
+  type BeginChange,
   type MembershipChange,
 } from "@raftarium/faults";
 import { wipeReportOf } from "@raftarium/observer";
@@ -58,6 +60,7 @@ const BEHIND_MAX = 1000;
 
 export class MembershipChanger {
   readonly #ports: MembershipChangerPorts;
+  readonly #begin: BeginChange = trackPendingChanges((body) => this.#ports.emit(0, body));
 
   constructor(ports: MembershipChangerPorts) {
     this.#ports = ports;
@@ -154,14 +157,25 @@ export class MembershipChanger {
     this.#change(operation, { kind: "replace", voters, learners, addresses }, done);
   }
 
+  /** Reports an operation as pending until the returned callback is called. */
+  #track(operation: string, done: ActionResultCallback): ActionResultCallback {
+    const end = this.#begin(operation);
+    return (result) => {
+      end();
+      done(result);
+    };
+  }
+
   /** Proposes a change to the current leader until it is applied or rejected. */
-  #change(operation: string, change: ConfigurationChange, done: ActionResultCallback): void {
+  #change(operation: string, change: ConfigurationChange, respond: ActionResultCallback): void {
+    const done = this.#track(operation, respond);
     const { timeline, fleet, finishesLateChanges } = this.#ports;
     const untilUs = timeline.nowUs() + CHANGE_US_MAX;
     const attempt = (): void => {
       if (timeline.nowUs() > untilUs) {
-        done({ ok: false, message: formatUnknownOutcome(operation) });
-        if (!finishesLateChanges) return;
+        const timeout = { ok: false, message: formatUnknownOutcome(operation) };
+        if (!finishesLateChanges) return done(timeout);
+        respond(timeout);
       }
       const leading = leaderOf(fleet);
       if (leading === null) return timeline.after(RETRY_US, attempt);
@@ -193,7 +207,8 @@ export class MembershipChanger {
     attempt();
   }
 
-  #promote(nodeId: number, done: ActionResultCallback): void {
+  #promote(nodeId: number, respond: ActionResultCallback): void {
+    const done = this.#track("add a node", respond);
     const { timeline, fleet } = this.#ports;
     let proposedUs = -RETRY_US;
     const poll = (): void => {
