@@ -1,7 +1,7 @@
 /** Writes a file that the user has named, so that a failure or a power loss never leaves a part of it. */
 import { randomBytes } from "node:crypto";
-import { open, rename, rm, stat } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
+import { open, readdir, rename, rm, stat } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
 
 import { syncDirectoryIfPossible } from "./sync-directory.ts";
 
@@ -23,22 +23,47 @@ export async function describeMissingDirectory(path: string): Promise<string | n
   return isMissing ? `expected the directory ${directory}, found none; create it first` : null;
 }
 
-/** Durably replaces the file by one that only its owner can read. If `chunks` throws, the old file stays. */
+/** The file was replaced, but the change may not survive a power loss. */
+export class UnsyncedFileError extends Error {}
+
+/**
+ * Durably replaces the file by one that only its owner can read. If `chunks` throws, the old file stays.
+ * The temporary files that killed processes have left for this path are removed first.
+ */
 export async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  await removeTemporaryFiles(path);
+  await writeAndRename(path, chunks);
+  const error = await syncDirectoryIfPossible(dirname(path));
+  if (error === null) return;
+  const message = `expected to sync the directory of ${path}, got ${error.message}; that file may not survive a power loss, so check the disk and save again`;
+  throw Object.assign(new UnsyncedFileError(message), { path });
+}
+
+/** Leaves the files that it may not list or delete, such as those of another user. */
+async function removeTemporaryFiles(path: string): Promise<void> {
+  const directory = dirname(path);
+  for (const name of await readdir(directory).catch(() => [])) {
+    if (/^(.*)\.[\da-f]{8}\.part$/s.exec(name)?.[1] === basename(path))
+      await rm(join(directory, name)).catch(() => {});
+  }
+}
+
+async function writeAndRename(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   // Overlapping calls must not share a temporary file.
   const temporaryPath = `${path}.${randomBytes(4).toString("hex")}.part`;
-  const file = await open(temporaryPath, "wx", 0o600);
+  const file = await open(temporaryPath, "wx+", 0o600);
   try {
     // Unlike `write`, `appendFile` continues after a short write, and so reports a full disk.
     for await (const chunk of chunks) await file.appendFile(chunk);
     await file.sync();
-    await rename(temporaryPath, path);
+    await rename(temporaryPath, path).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== "ENOENT") throw error;
+      // An overlapping call cannot tell this file from an abandoned one, and has removed it. Its
+      // contents stay readable while it is open.
+      return writeAndRename(path, file.createReadStream({ start: 0, autoClose: false }));
+    });
   } finally {
     await file.close();
     await rm(temporaryPath, { force: true });
   }
-  const error = await syncDirectoryIfPossible(dirname(path));
-  if (error === null) return;
-  const message = `expected to sync the directory of ${path}, got ${error.message}; that file may not survive a power loss, so check the disk and save again`;
-  throw Object.assign(new Error(message), { path });
 }

@@ -1,6 +1,14 @@
 /** Implements `node.backup` and the option `restoreFrom`. */
-import { basename, dirname, resolve } from "node:path";
-import { describeMissingDirectory, isStream, replaceFile } from "@raftarium/disk/replace-file";
+import { existsSync } from "node:fs";
+import { realpath, stat } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import { LOCK_FILE, isOutOfSpace } from "@raftarium/disk";
+import {
+  UnsyncedFileError,
+  describeMissingDirectory,
+  isStream,
+  replaceFile,
+} from "@raftarium/disk/replace-file";
 import { formatValue } from "@raftarium/state-machine";
 import { Status, type RpcError } from "@raftarium/protocol/rpc";
 import { RaftError, createRequestError, whenReadyForBackup } from "@raftarium/services";
@@ -20,41 +28,85 @@ export interface BackupSource {
   readonly hosted: HostedStateMachine;
   /** Runs a task that enters the node, and stops the node if it throws. */
   readonly enter: (task: () => void) => void;
-  readonly isRunning: () => boolean;
+  /** Returns true until the node closes its state machine, which may be after `stop()` was called. */
+  readonly isOpen: () => boolean;
   /** Resolves once `find` returns a value. Rejects after the timeout, an abort or a stop. */
   readonly waitFor: <Value>(find: () => Value | null) => Promise<Value>;
 }
 
-/** Replaces the file by a backup that has every write that was acknowledged before the call. */
+/**
+ * Replaces the file by a backup that has every write that was acknowledged before the call.
+ *
+ * @throws RaftError
+ */
 export async function saveNodeBackup(
   path: unknown,
   { signal }: RequestOptions,
   source: BackupSource,
 ): Promise<void> {
-  const file = await checkPath(path, source.config.dataDir);
-  const missing = await describeMissingDirectory(file);
-  if (missing !== null)
-    throw new RaftError("invalid", "failed", `cannot ${BACKUP_ACTION}: ${missing}`);
+  const file = await checkPath(path);
   const { first, rest } = await beginBackup(source);
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let chunk: BackupChunk | undefined = first; chunk; chunk = rest.next().value) {
+    for (let chunk: BackupChunk | undefined = first; chunk; chunk = readChunk(rest)) {
       yield chunk.bytes;
-      // A node that has stopped has closed its state machine.
-      if (!source.isRunning()) throw createRequestError(BACKUP_ACTION, "stopped", false);
+      if (!source.isOpen()) throw createRequestError(BACKUP_ACTION, "stopped", false);
       if (signal?.aborted === true)
         throw createRequestError(BACKUP_ACTION, "aborted", false, { cause: signal.reason });
     }
   }
-  await replaceFile(file, chunks()).finally(() => rest.return(undefined));
+  try {
+    await replaceFile(file, chunks());
+  } catch (error) {
+    if (error instanceof RaftError) throw error;
+    throw wrapError(isOutOfSpace(error) ? "overloaded" : "refused", error);
+  } finally {
+    rest.return(undefined);
+  }
 }
 
-async function checkPath(path: unknown, dataDir: string): Promise<string> {
+function wrapError(code: RaftError["code"], cause: unknown): RaftError {
+  const reason = cause instanceof Error ? cause.message : formatValue(cause);
+  const outcome = cause instanceof UnsyncedFileError ? "unknown" : "failed";
+  return new RaftError(code, outcome, `cannot ${BACKUP_ACTION}: ${reason}`, { cause });
+}
+
+/** Returns the absolute path. */
+async function checkPath(path: unknown): Promise<string> {
   const file = typeof path === "string" && path !== "" ? resolve(path) : null;
-  const isNodeFile = file !== null && dirname(file) === dataDir && isNodeFileName(basename(file));
-  if (file !== null && !isNodeFile && !(await isStream(file))) return file;
-  const expected = "the path of a regular file that is not one of the node's";
-  const message = `cannot ${BACKUP_ACTION}: expected ${expected}, got ${formatValue(path)}`;
-  throw new RaftError("invalid", "failed", message);
+  let problem: string | null;
+  try {
+    problem =
+      file !== null && (await isReplaceable(file))
+        ? await describeMissingDirectory(file)
+        : `expected the path of a regular file that is not one of a node's, got ${formatValue(path)}`;
+  } catch (error) {
+    throw wrapError("invalid", error);
+  }
+  if (problem === null) return file!;
+  throw new RaftError("invalid", "failed", `cannot ${BACKUP_ACTION}: ${problem}`);
+}
+
+async function isReplaceable(file: string): Promise<boolean> {
+  if (isNodeFile(file) || (await isStream(file))) return false;
+  const target = await realpath(file).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return null;
+    throw error;
+  });
+  return target === null || (!isNodeFile(target) && (await stat(target)).isFile());
+}
+
+/** Recognizes any node's data directory by its lock file, whichever link or mount leads there. */
+function isNodeFile(file: string): boolean {
+  return isNodeFileName(basename(file)) && existsSync(join(dirname(file), LOCK_FILE));
+}
+
+/** A byte-level state machine's `snapshot` may throw. */
+function readChunk(chunks: OpenBackup["rest"]): BackupChunk | undefined {
+  try {
+    return chunks.next().value;
+  } catch (error) {
+    throw wrapError("rejected", error);
+  }
 }
 
 interface OpenBackup {
@@ -67,7 +119,7 @@ async function beginBackup({
   config,
   hosted,
   enter,
-  isRunning,
+  isOpen,
   waitFor,
 }: BackupSource): Promise<OpenBackup> {
   let state: OpenBackup | Error | "idle" | "reading" | "abandoned" = "idle";
@@ -83,11 +135,11 @@ async function beginBackup({
       // Only a generator that has started releases the snapshot when it is closed.
       state = { first: rest.next().value!, rest };
     } catch (error) {
-      state = error as Error;
+      state = wrapError("rejected", error);
     }
   };
   const find = (): OpenBackup | Error | null => {
-    if (state === "idle" && isRunning()) {
+    if (state === "idle" && isOpen()) {
       state = "reading";
       enter(() => whenReadyForBackup(hosted, false, onReady));
     }
