@@ -21,6 +21,7 @@ const STAND_IN = {
   },
   storage: { stats: zeros, observeSyncs: () => {} },
   freeBytes: () => 0,
+  certificates: { clients: { expiries: [["node.crt", new Date(0)]] }, peers: { expiries: [] } },
   leaderChanges: { count: 0 },
   transport: {
     stats: zeros,

@@ -42,6 +42,11 @@ export const COMMANDS = [
     description: "Generate configuration files for a three-node cluster",
   },
   {
+    name: "certificate",
+    usage: "KIND [NAME...]",
+    description: "Issue or renew the TLS certificate of a node, a client or their CA",
+  },
+  {
     name: "client",
     usage: "COMMAND",
     description: "Use keys or a state machine, manage members, and inject playground faults",

@@ -15,6 +15,7 @@ import { createCommand as createSeeCommand } from "@raftarium/app-see/options";
 import { createSimulateCommand } from "@raftarium/app-simulate/options";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { COMMANDS, type CommandName } from "./commands.ts";
+import { createCertificateCommand } from "./certificate.ts";
 import { createInitCommand } from "./init.ts";
 
 const SHELLS: readonly Shell[] = ["bash", "zsh", "fish"];
@@ -51,6 +52,7 @@ export const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
   restore: createRestoreCommand,
   import: () => clientSubcommand("import"),
   init: createInitCommand,
+  certificate: createCertificateCommand,
   client: createClientCommand,
   "check-history": () => clientSubcommand("check-history"),
   see: createSeeCommand,

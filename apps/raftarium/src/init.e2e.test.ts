@@ -71,6 +71,8 @@ test.each([
   ["", "node-2"],
   ["--hosts a,b", "ca.key"],
   ["--hosts a,CA", "other"],
+  ["--hosts a,A.", "other"],
+  ["--hosts a,my_host", "other"],
   ["--hosts a --tls --insecure", "other"],
   ["--insecure", "other"],
 ])("'init %s' beside the file %s is refused, and writes nothing", async (args, existing) => {

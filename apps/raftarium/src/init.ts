@@ -6,7 +6,9 @@ import { randomBytes } from "node:crypto";
 import { lstatSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { Option, type Command } from "commander";
-import { isAddress } from "@raftarium/server/base/address";
+import { issueAuthority, issueCertificates } from "@raftarium/certificates/directory";
+import { requireHost } from "@raftarium/certificates/host-names";
+import { bracketHost, isAddress } from "@raftarium/server/base/address";
 import { bootstrapAll } from "@raftarium/server/commands/bootstrap";
 import { loadConfig } from "@raftarium/server/config/load";
 import { printLine } from "@raftarium/system";
@@ -19,7 +21,6 @@ import {
   runCommand,
   shellQuote,
 } from "@raftarium/system/command-line";
-import { issueCertificates, listCertificateFiles } from "./init-certificates.ts";
 import {
   localConfig,
   hostConfig,
@@ -140,8 +141,9 @@ Then, in another terminal:
 /** Writes each host's files and the token file, and returns the instructions to print. */
 function initHosts(directory: string, options: HostsOptions, commandName: string): string {
   const { cluster, hosts, port, security, token } = options;
-  const issued = security === "issued" ? listCertificateFiles(hosts) : [];
-  if (new Set(issued.map((name) => name.toLowerCase())).size < issued.length) {
+  const names = security === "issued" ? ["ca", ...hosts, "client"] : [];
+  const issued = names.flatMap((name) => [`${name}.crt`, `${name}.key`]);
+  if (new Set(names.map(requireHost)).size < names.length) {
     throw new Error(
       "expected --hosts to differ from each other and from 'ca' and 'client', which name " +
         `certificates, got ${hosts.join()}; use full host names or IP addresses`,
@@ -150,12 +152,16 @@ function initHosts(directory: string, options: HostsOptions, commandName: string
   const files = hosts.map((host) => [`${host}.yaml`, hostConfig(host, options)] as const);
   // Only the owner may read the files, because all of them contain the token.
   const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), issued, 0o600);
-  if (security === "issued") issueCertificates(directory, cluster, hosts);
+  if (security === "issued") {
+    issueAuthority(directory, `${cluster} CA`);
+    issueCertificates(directory, "node", hosts);
+    issueCertificates(directory, "client", ["client"]);
+  }
   const pathOf = (name: string): string => shellQuote(relative(".", join(directory, name)));
   const withCertificate = `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key).`;
   const [copying, tlsFlags] = {
     issued: [
-      `${withCertificate}\nKeep ca.key off these hosts. It renews the certificates, which expire in two years\n(docs/guides/tls-and-auth.md).`,
+      `${withCertificate}\nKeep ca.key off these hosts. The certificates expire in two years, and\n'${commandName} certificate' renews them with that key.`,
       ` --cacert ${pathOf("ca.crt")} --cert ${pathOf("client.crt")} --key ${pathOf("client.key")}`,
     ],
     own: [withCertificate, " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key"],
@@ -183,7 +189,7 @@ Then, from this directory:
 
 /** Parses `--hosts`. Throws if a host is invalid or repeated. */
 function parseHosts(text: string, port: number): readonly string[] {
-  const hosts = text.split(",").map((host) => host.trim());
+  const hosts = text.split(",").map((host) => bracketHost(host.trim()));
   const wrong = hosts.find((host, at) => !isAddress(`${host}:${port}`) || hosts.indexOf(host) < at);
   if (wrong === undefined) return hosts;
   throw new Error(

@@ -30,6 +30,7 @@ export function createSubcommandRunners({
     node: async (args) => (await import("./node.ts")).runNode(nodeProgram, args),
     restore: async (args) => (await import("./restore.ts")).restore(nodeProgram, args),
     init: async (args) => (await import("./init.ts")).init(args, commandName),
+    certificate: async (args) => (await import("./certificate.ts")).certificate(args),
     // Shells register completions per executable, so the script covers all of `raftarium`.
     client: (args) => (args[0] === "completion" ? completion(args.slice(1)) : client(args)),
     import: (args) => client(["import", ...args]),

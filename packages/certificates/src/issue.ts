@@ -1,4 +1,4 @@
-/** Issues X.509 certificates (RFC 5280) for `raftarium init`, drills and tests. */
+/** Issues X.509 certificates (RFC 5280) for the commands, drills and tests. */
 import { createHash, createPublicKey, randomBytes, sign, X509Certificate } from "node:crypto";
 import type { KeyObject } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -13,8 +13,10 @@ export interface CertificateKeyPair {
 
 export interface Subject {
   readonly commonName: string;
-  /** An RSA or EC key. */
+  /** An issuer needs an RSA or EC key. */
   readonly privateKey: KeyObject;
+  /** A CA's existing certificate, whose exact name and extensions stay in use. */
+  readonly certificate?: X509Certificate;
 }
 
 export interface CertificateProfile {
@@ -25,11 +27,11 @@ export interface CertificateProfile {
   readonly usages?: readonly ("serverAuth" | "clientAuth")[];
   /** The start of the validity period. The default is the current time. */
   readonly notBefore?: Date;
-  /** The length of the validity period. The default is 30. */
-  readonly days?: number;
+  /** The end of the validity period. The default is 30 days after its start. */
+  readonly notAfter?: Date;
 }
 
-const DAY_MS = 24 * 60 * 60 * 1000;
+export const DAY_MS = 24 * 60 * 60 * 1000;
 const COMMON_NAME = "2.5.4.3";
 const SHA256_WITH_RSA = { algorithm: "1.2.840.113549.1.1.11", parameters: null };
 const ECDSA_WITH_SHA256 = { algorithm: "1.2.840.10045.4.3.2" };
@@ -42,7 +44,20 @@ export function issueCertificate(
   issuer: Subject,
   profile: CertificateProfile,
 ): CertificateKeyPair {
-  const { notBefore = new Date(), days = 30 } = profile;
+  const [certFile, keyFile] = [`${path}.crt`, `${path}.key`];
+  writeFileSync(certFile, signCertificate(subject, issuer, profile).toString());
+  const key = subject.privateKey.export({ type: "pkcs8", format: "pem" });
+  writeFileSync(keyFile, key, { mode: 0o600 });
+  return { certFile, keyFile };
+}
+
+export function signCertificate(
+  subject: Subject,
+  issuer: Subject,
+  profile: CertificateProfile,
+): X509Certificate {
+  const { notBefore = new Date(), notAfter = new Date(notBefore.getTime() + 30 * DAY_MS) } =
+    profile;
   const signatureAlgorithm = new x509.AlgorithmIdentifier(
     issuer.privateKey.asymmetricKeyType === "rsa" ? SHA256_WITH_RSA : ECDSA_WITH_SHA256,
   );
@@ -52,10 +67,7 @@ export function issueCertificate(
     serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
     signature: signatureAlgorithm,
     issuer: nameOf(issuer),
-    validity: new x509.Validity({
-      notBefore,
-      notAfter: new Date(notBefore.getTime() + days * DAY_MS),
-    }),
+    validity: new x509.Validity({ notBefore, notAfter }),
     subject: nameOf(subject),
     subjectPublicKeyInfo: AsnConvert.parse(publicKeyOf(subject), x509.SubjectPublicKeyInfo),
     extensions: extensionsOf(subject, issuer, profile),
@@ -63,12 +75,23 @@ export function issueCertificate(
   const signature = sign("sha256", derOf(tbsCertificate), issuer.privateKey);
   const signatureValue = Uint8Array.from(signature).buffer;
   const certificate = new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue });
+  return new X509Certificate(derOf(certificate));
+}
 
-  const [certFile, keyFile] = [`${path}.crt`, `${path}.key`];
-  writeFileSync(certFile, new X509Certificate(derOf(certificate)).toString());
-  const key = subject.privateKey.export({ type: "pkcs8", format: "pem" });
-  writeFileSync(keyFile, key, { mode: 0o600 });
-  return { certFile, keyFile };
+/** Returns the DNS names and IP addresses of subjectAltName. */
+export function readHosts(certificate: X509Certificate): readonly string[] {
+  const value = findExtension(certificate, x509.id_ce_subjectAltName);
+  const names = value === undefined ? [] : AsnConvert.parse(value, x509.SubjectAlternativeName);
+  return [...names].flatMap(({ dNSName, iPAddress }) => dNSName ?? iPAddress ?? []);
+}
+
+export function readCommonName(certificate: X509Certificate): string | undefined {
+  const attributes = [...decode(certificate).subject].flatMap((names) => [...names]);
+  return attributes.findLast(({ type }) => type === COMMON_NAME)?.value.toString();
+}
+
+export function hasKeyUsage(certificate: X509Certificate): boolean {
+  return findExtension(certificate, x509.id_ce_keyUsage) !== undefined;
 }
 
 function extensionsOf(
@@ -76,8 +99,13 @@ function extensionsOf(
   issuer: Subject,
   { isAuthority = false, hosts = [], usages = [] }: CertificateProfile,
 ): x509.Extensions {
-  const extensions = new x509.Extensions();
+  // A renewed CA keeps its constraints. Its authorityKeyIdentifier may name the old serial number.
+  const kept = (subject.certificate && decode(subject.certificate).extensions) ?? [];
+  const extensions = new x509.Extensions(
+    [...kept].filter(({ extnID }) => extnID !== x509.id_ce_authorityKeyIdentifier),
+  );
   const add = (extnID: string, value: object, { critical = false } = {}): void => {
+    if (extensions.some((each) => each.extnID === extnID)) return;
     const extnValue = new OctetString(derOf(value));
     extensions.push(new x509.Extension({ extnID, critical, extnValue }));
   };
@@ -102,7 +130,8 @@ function extensionsOf(
   return extensions;
 }
 
-function nameOf({ commonName }: Subject): x509.Name {
+function nameOf({ commonName, certificate }: Subject): x509.Name {
+  if (certificate !== undefined) return decode(certificate).subject;
   const value = new x509.AttributeValue({ utf8String: commonName });
   const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
   return new x509.Name([new x509.RelativeDistinguishedName([attribute])]);
@@ -113,5 +142,15 @@ const derOf = (value: object): Uint8Array => new Uint8Array(AsnConvert.serialize
 const publicKeyOf = ({ privateKey }: Subject): Uint8Array =>
   createPublicKey(privateKey).export({ type: "spki", format: "der" });
 
-const keyIdOf = (subject: Subject): Uint8Array =>
-  createHash("sha256").update(publicKeyOf(subject)).digest();
+function keyIdOf(subject: Subject): Uint8Array {
+  const { certificate } = subject;
+  const value = certificate && findExtension(certificate, x509.id_ce_subjectKeyIdentifier);
+  if (value === undefined) return createHash("sha256").update(publicKeyOf(subject)).digest();
+  return new Uint8Array(AsnConvert.parse(value, x509.SubjectKeyIdentifier).buffer);
+}
+
+const decode = ({ raw }: X509Certificate): x509.TBSCertificate =>
+  AsnConvert.parse(raw, x509.Certificate).tbsCertificate;
+
+const findExtension = (certificate: X509Certificate, id: string): OctetString | undefined =>
+  decode(certificate).extensions?.find(({ extnID }) => extnID === id)?.extnValue;

@@ -5,9 +5,12 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
+import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout } from "node:timers/promises";
 import { connect } from "node:tls";
 import { promisify } from "node:util";
@@ -156,7 +159,7 @@ test("etcdctl needs a client certificate and is authenticated as the user that t
   expect(await etcdctl(...asAnn, "--user", "root:secret", "put", "bread", "rye")).toBe("OK\n");
 });
 
-test("a node presents a renewed certificate without a restart", async () => {
+test("a node presents a renewed certificate without a restart, and reports its expiry", async () => {
   const [host = "", port = ""] = cluster.member(1).address.split(":");
   const presentedName = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
@@ -166,8 +169,18 @@ test("a node presents a renewed certificate without a restart", async () => {
       }).on("error", reject);
     });
   expect(await presentedName()).toBe("node");
-  const renewed = authority.node("renewed");
+  const notAfter = new Date("2099-01-01");
+  const usages = ["serverAuth", "clientAuth"] as const;
+  const renewed = authority.issue("renewed", { hosts: [host], usages, notAfter });
   copyFileSync(renewed.keyFile, tls.keyFile);
   copyFileSync(renewed.certFile, tls.certFile);
   expect(await presentedName()).toBe("renewed");
+  const [ca, cert, key] = [authority.file, ann.certFile, ann.keyFile].map((file) =>
+    readFileSync(file),
+  );
+  const request = get({ host, port, path: "/metrics", ca, cert, key, agent: false });
+  const [response] = (await once(request, "response")) as [IncomingMessage];
+  expect(await text(response)).toContain(
+    `raftarium_certificate_expiry_timestamp_seconds{file="${tls.certFile}"} ${notAfter.getTime() / 1000}\n`,
+  );
 });

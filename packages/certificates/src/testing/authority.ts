@@ -9,7 +9,7 @@ export type { CertificateKeyPair };
 
 export interface TestAuthority {
   readonly file: string;
-  /** Issues a node certificate. `node` and `client` follow the instructions in docs/guides/tls-and-auth.md. */
+  /** Issues a node certificate. */
   node(name: string): CertificateKeyPair;
   client(name: string): CertificateKeyPair;
   issue(name: string, profile: CertificateProfile): CertificateKeyPair;

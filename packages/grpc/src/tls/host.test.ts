@@ -5,7 +5,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createAuthority } from "@raftarium/certificates/testing";
-import { createIdentityCheck } from "./host.ts";
+import { coversHost, createIdentityCheck } from "./host.ts";
+
+test("a certificate covers the absolute form of its name", () => {
+  const authority = createAuthority(mkdtempSync(join(tmpdir(), "raftarium-host-")));
+  const { certFile } = authority.issue("server", { hosts: ["a.example", "b.example."] });
+  const certificate = new X509Certificate(readFileSync(certFile));
+  const hosts = ["a.example.", "b.example.", "c.example."];
+  expect(hosts.map((host) => coversHost(certificate, host))).toEqual([true, true, false]);
+});
 
 test.each([
   ["::1", undefined],

@@ -29,6 +29,11 @@ export function splitAddress(address: string): { host: string; port: number } {
   };
 }
 
+/** Puts an IPv6 address in brackets, and returns any other host unchanged. */
+export function bracketHost(host: string): string {
+  return isIP(host) === 6 ? `[${host}]` : host;
+}
+
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet("127.0.0.0", 8);
 LOOPBACK.addAddress("::1", "ipv6");

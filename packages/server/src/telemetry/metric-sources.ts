@@ -8,6 +8,7 @@ import type { OpenedStorage } from "@raftarium/storage";
 import type { PeerTransport } from "@raftarium/transport";
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { ServiceHost } from "@raftarium/services";
+import type { NodeCertificates } from "../net/tls-certificates.ts";
 
 /**
  * Records a finished request. `method` is the RPC's name, and `code` is the name of its gRPC
@@ -20,6 +21,8 @@ export interface MetricSources {
   readonly storage: Pick<OpenedStorage, "stats" | "observeSyncs">;
   /** Returns by how many bytes the data can grow before writes are refused. */
   readonly freeBytes: () => number;
+  /** Null if TLS is disabled. */
+  readonly certificates: NodeCertificates | null;
   readonly leaderChanges: { readonly count: number };
   readonly transport: Pick<PeerTransport, "stats" | "sendFailures" | "observeRoundTrips">;
   readonly hosted:

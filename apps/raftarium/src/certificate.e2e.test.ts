@@ -1,0 +1,142 @@
+/** Tests `raftarium certificate`. OpenSSL verifies its certificates, and creates foreign ones. */
+import { spawnSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeEach, expect, onTestFinished, test, vi, type TestContext } from "vitest";
+import { certificate } from "./certificate.ts";
+import { init } from "./init.ts";
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+const LOOPBACK = "DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1";
+const REQUEST = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 3650";
+
+let directory: string;
+let output: string;
+
+beforeEach(() => {
+  directory = fs.mkdtempSync(join(tmpdir(), "raftarium-certificate-"));
+  for (const stream of [process.stdout, process.stderr]) {
+    const spy = vi.spyOn(stream, "write").mockImplementation((chunk) => {
+      output += String(chunk);
+      return true;
+    });
+    onTestFinished(() => spy.mockRestore());
+  }
+});
+
+function run(line: string): Promise<number> {
+  output = "";
+  return certificate([...line.split(" "), "--dir", directory]);
+}
+
+const pathOf = (file: string): string => join(directory, file);
+const read = (file: string): string => fs.readFileSync(pathOf(file), "utf8");
+const load = (name: string): X509Certificate => new X509Certificate(read(`${name}.crt`));
+const readAll = (): Record<string, string> =>
+  Object.fromEntries(fs.readdirSync(directory).map((file) => [file, read(file)]));
+
+function openssl({ skip }: TestContext, line: string): void {
+  const { error, status, stderr } = spawnSync("openssl", line.split(" "), { cwd: directory });
+  skip(error !== undefined && process.env["CI"] !== "true", "the test needs openssl");
+  expect(status, String(stderr)).toBe(0);
+}
+
+test("every certificate of init is renewed with its key and its names, and passes strict verification", async (context) => {
+  const long = `${"a".repeat(60)}.corp.example`;
+  const hosts = ["Pi1", "db1.example.", long, "10.0.0.2", "fd00::3"];
+  expect(await init([directory, "--hosts", hosts.join()], "raftarium")).toBe(0);
+  const names = [...hosts.slice(0, -1), "[fd00::3]", "client", "ca"];
+  const verify = `verify -x509_strict -CAfile ca.crt ${names.join(".crt ")}.crt`;
+  openssl(context, verify);
+  const [files, before] = [readAll(), names.map(load)];
+  expect(load("db1.example.").subjectAltName).toBe(`DNS:db1.example, ${LOOPBACK}`);
+  expect(load(long).subject).toBe(`CN=${long.slice(0, 64)}`);
+
+  for (const line of [`node ${hosts.join(" ")}`, "client client", "ca"]) {
+    expect(await run(line), output).toBe(0);
+    openssl(context, verify);
+  }
+  const changed = Object.entries(readAll()).filter(([file, text]) => files[file] !== text);
+  expect(changed.map(([file]) => file).toSorted()).toEqual(names.map((n) => `${n}.crt`).toSorted());
+  for (const [at, name] of names.entries()) {
+    const { subject, subjectAltName, keyUsage, publicKey } = before[at]!;
+    expect(load(name)).toMatchObject({ subject, subjectAltName, keyUsage });
+    expect(load(name).publicKey.equals(publicKey)).toBe(true);
+  }
+});
+
+test("--hosts adds names, and a renewal keeps them and the file's permissions", async () => {
+  await run("ca");
+  await run("node pi4 --hosts PI4.example.,10.0.0.4");
+  fs.chmodSync(pathOf("pi4.crt"), 0o640);
+  const { mode } = fs.statSync(pathOf("pi4.crt"));
+  await run("node pi4 --hosts lb --days 30");
+  expect(load("pi4").subjectAltName).toBe(
+    `DNS:pi4, DNS:pi4.example, IP Address:10.0.0.4, ${LOOPBACK}, DNS:lb`,
+  );
+  expect((load("pi4").validToDate.getTime() - Date.now()) / DAY_MS).toBeCloseTo(30, 1);
+  expect(fs.statSync(pathOf("pi4.crt")).mode).toBe(mode);
+});
+
+test("a CA and a certificate from OpenSSL are renewed, and then pass strict verification", async (context) => {
+  openssl(context, `${REQUEST} -subj /O=Corp/CN=CA -keyout ca.key -out ca.crt`);
+  openssl(
+    context,
+    `${REQUEST} -CA ca.crt -CAkey ca.key -subj /CN=node -keyout node.key -out node.crt ` +
+      "-addext basicConstraints=critical,CA:FALSE -addext subjectAltName=DNS:a.example.,DNS:my_host",
+  );
+  expect([await run("client ann"), output]).toEqual([0, expect.stringContaining("no keyUsage")]);
+  openssl(context, "verify -CAfile ca.crt ann.crt");
+  await run("ca");
+  openssl(context, "verify -x509_strict -CAfile ca.crt node.crt ann.crt");
+  await run("node node");
+  openssl(context, "verify -x509_strict -CAfile ca.crt node.crt");
+  expect(load("node").subjectAltName).toBe(`DNS:a.example, DNS:my_host, ${LOOPBACK}`);
+});
+
+test("an intermediate CA follows its certificates in their files, and is not renewed", async (context) => {
+  openssl(context, `${REQUEST} -subj /CN=root -keyout root.key -out root.crt`);
+  const signed = "-CA root.crt -CAkey root.key -subj /CN=team -keyout ca.key -out ca.crt";
+  openssl(context, `${REQUEST} ${signed}`);
+  await run("node pi1");
+  openssl(context, "verify -CAfile root.crt -untrusted pi1.crt pi1.crt");
+  expect([await run("ca"), output]).toEqual([64, expect.stringContaining("a single root CA")]);
+});
+
+test("a certificate does not outlive its CA, and an expired CA issues none", async () => {
+  await run("ca --days 10");
+  expect([await run("node pi1"), output]).toEqual([0, expect.stringContaining("expire with it")]);
+  expect(load("pi1").validTo).toBe(load("ca").validTo);
+  using _clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 11 * DAY_MS);
+  expect([await run("node pi1"), output]).toEqual([64, expect.stringContaining("a valid CA")]);
+});
+
+test.each<[line: string, error: string, damaged?: Record<string, string | null>]>([
+  ["node pi1 my_host", "that a certificate can hold, got 'my_host'"],
+  ["node pi1 --hosts a,", "that a certificate can hold, got ''"],
+  ["node pi1.crt", "without a directory or a file extension"],
+  ["client ../ann", "without a directory or a file extension"],
+  [`client ${"a".repeat(65)}`, "at most 64 characters"],
+  ["client pi1", "found a node certificate"],
+  ["node ca", "found a ca certificate"],
+  ["node", "expected a name"],
+  ["ca pi1", "expected no name"],
+  ["client ann --hosts a", "only with 'node'"],
+  ["node pi1", "found no ca.key", { "ca.key": null }],
+  ["ca", "found no ca.key", { "ca.key": null }],
+  ["ca", "found no ca.crt", { "ca.crt": null }],
+  ["node pi1", "expected a private key", { "pi1.key": "text" }],
+  ["node pi1", "expected certificates", { "pi1.crt": "" }],
+])("'%s' is refused with %j, and changes no file", async (line, error, damaged = {}) => {
+  await run("ca");
+  await run("node pi1");
+  for (const [file, text] of Object.entries(damaged)) {
+    if (text === null) fs.rmSync(pathOf(file));
+    else fs.writeFileSync(pathOf(file), text);
+  }
+  const files = readAll();
+  expect([await run(line), output]).toEqual([64, expect.stringContaining(error)]);
+  expect(readAll()).toEqual(files);
+});
