@@ -39,13 +39,17 @@ export async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array
   throw Object.assign(new UnsyncedFileError(message), { path });
 }
 
-/** Leaves the files that it may not list or delete, such as those of another user. */
 async function removeTemporaryFiles(path: string): Promise<void> {
   const directory = dirname(path);
-  for (const name of await readdir(directory).catch(() => [])) {
+  for (const name of (await readdir(directory).catch(skipInaccessible)) ?? []) {
     if (/^(.*)\.[\da-f]{8}\.part$/s.exec(name)?.[1] === basename(path))
-      await rm(join(directory, name)).catch(() => {});
+      await rm(join(directory, name), { force: true }).catch(skipInaccessible);
   }
+}
+
+/** A user may write to a directory without the right to list it, or to delete another user's file. */
+function skipInaccessible(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== "EACCES" && error.code !== "EPERM") throw error;
 }
 
 async function writeAndRename(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
