@@ -14,11 +14,14 @@ const ES_MODULE_SYNTAX = /^\s*(?:import|export)(?!\s+(?:type|interface)\b)[\s{*"
  * import `raftarium/…` where that is not installed.
  *
  * @param instance each value evaluates the module again, although not the modules that it imports.
+ * @param files if given, the modules that are imported by a relative path are evaluated again too,
+ *   and their paths are added to it, even if they fail to load.
  * @throws Error that names the file, if it does not exist or fails to load.
  */
 export async function importUserModule(
   file: string,
   instance: number = 0,
+  files?: Set<string>,
 ): Promise<Readonly<Record<string, unknown>>> {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats?.isFile() !== true) {
@@ -27,7 +30,16 @@ export async function importUserModule(
   }
   if (stats.size > MODULE_BYTES_MAX)
     throw new Error(`expected a module of at most 128 MiB at ${file}, found a larger file`);
-  const url = `${pathToFileURL(file).href}${instance === 0 ? "" : `?instance=${instance}`}`;
+  const query = instance === 0 ? "" : `?instance=${instance}`;
+  const url = pathToFileURL(file).href + query;
+  let lastUrl = url;
+  const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
+    const isOwn = /^\.\.?\//.test(specifier) && context.parentURL?.endsWith(query) === true;
+    if (files === undefined || !isOwn) return resolveLibrary(specifier, context, nextResolve);
+    files.add(fileURLToPath(new URL(specifier, context.parentURL)));
+    return nextResolve(specifier + query, context);
+  };
+  const load: LoadHookSync = (loaded, ...rest) => loadTypeScript((lastUrl = loaded), ...rest);
   // Node.js has synchronous hooks since 22.15.
   const hooks = "registerHooks" in module ? module.registerHooks({ resolve, load }) : null;
   try {
@@ -35,9 +47,12 @@ export async function importUserModule(
   } catch (error) {
     const hint =
       hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 24 or newer" : "";
-    throw new Error(`expected a module at ${file}, got an error: ${describe(error)}${hint}`, {
-      cause: error,
-    });
+    throw new Error(
+      `expected a module at ${file}, got an error: ${describe(error, lastUrl)}${hint}`,
+      {
+        cause: error,
+      },
+    );
   } finally {
     hooks?.deregister();
   }
@@ -46,15 +61,33 @@ export async function importUserModule(
 /** Matches a file URL or an absolute path, and a line number. A folder's name may have parentheses. */
 const PLACE = /(?:file:\/\/\S+?|(?<![\w:])(?:\/|[A-Za-z]:\\)[^\n:]*):\d+/;
 
-/** Returns an error's message and, if its stack names one, the line of the user's code. */
-function describe(error: unknown): string {
+/**
+ * Returns an error's message and, if it is known, the line of the user's code.
+ *
+ * @param lastUrl the module that was loaded last, which is the one that a syntax error is in.
+ */
+function describe(error: unknown, lastUrl: string): string {
   if (!(error instanceof Error)) return String(error);
-  const [place] = PLACE.exec(error.stack ?? "") ?? [];
-  const isOwnCode = place === undefined || place.startsWith(import.meta.url);
-  return isOwnCode ? error.message : `${error.message} (${place})`;
+  const place = findPlace(error) ?? (error instanceof SyntaxError && findSyntaxError(lastUrl));
+  return place ? `${error.message} (${place.replace(/\?instance=\d+/, "")})` : error.message;
 }
 
-const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
+function findPlace({ stack = "" }: Error): string | undefined {
+  const [place] = PLACE.exec(stack) ?? [];
+  return place?.startsWith(import.meta.url) === true ? undefined : place;
+}
+
+/** Node.js does not say where a JavaScript module's syntax error is, but its TypeScript parser does. */
+function findSyntaxError(url: string): string | undefined {
+  try {
+    module.stripTypeScriptTypes(readFileSync(fileURLToPath(url), "utf8"), { sourceUrl: url });
+    return undefined;
+  } catch (error) {
+    return findPlace(error as Error);
+  }
+}
+
+const resolveLibrary: ResolveHookSync = (specifier, context, nextResolve) => {
   try {
     return nextResolve(specifier, context);
   } catch (error) {
@@ -75,7 +108,7 @@ function findOwnLibrary(name: string): URL | undefined {
     .find((url) => existsSync(url));
 }
 
-const load: LoadHookSync = (url, context, nextLoad) => {
+const loadTypeScript: LoadHookSync = (url, context, nextLoad) => {
   if (!TYPESCRIPT_URL.test(url)) return nextLoad(url, context);
   const source = readFileSync(fileURLToPath(url), "utf8");
   const format = ES_MODULE_SYNTAX.test(source) ? "module" : "commonjs";

@@ -5,8 +5,10 @@ import { readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { ProcessView } from "@raftarium/supervisor";
 import { isCoreEdited } from "@raftarium/system";
+import { UsageError } from "@raftarium/system/command-line";
 import { sourceFiles } from "../web-ui/stale.ts";
 import { NODE_SOURCES } from "./bundle.ts";
+import { loadCustomMachine } from "./state-machine.ts";
 
 const CORE = "packages/raft/src";
 
@@ -25,8 +27,9 @@ interface Edits {
 
 /** Emits "change" when `edits` changes, and "fixed" when the sources compile again. */
 export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
-  /** The module of the custom state machine, which each node loads when it starts, if any. */
-  readonly machineFiles: readonly string[];
+  /** The custom state machine's module and the files that it imports, which a node loads when it starts. */
+  readonly machineFiles = new Set<string>();
+  readonly #machine: string | undefined;
   readonly #root: string;
   readonly #bundle: (isForced: boolean) => Promise<string>;
   readonly #report: (text: string) => void;
@@ -49,17 +52,21 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
     machine?: string,
   ) {
     super();
-    this.machineFiles = machine === undefined ? [] : [resolve(machine)];
+    this.#machine = machine && resolve(machine);
     this.#root = root;
     this.#bundle = bundle;
     this.#report = report;
   }
 
-  /** Builds the node program and returns its path. Rejects if the sources do not compile. */
+  /** Builds the node program and returns its path. Rejects if the sources do not compile or load. */
   async build(): Promise<string> {
     this.#modificationTimes = this.#readModificationTimes();
     const core = this.#hashCore();
     const program = await this.#bundle(this.#latest !== undefined);
+    if (this.#machine !== undefined) {
+      this.machineFiles.clear();
+      await loadCustomMachine(this.#machine, this.machineFiles.add(this.#machine));
+    }
     const version = core + hashFiles([program, ...this.machineFiles]);
     this.#latest = { version, isCoreEdited: core !== this.#originalCore };
     this.#first ??= this.#latest;
@@ -106,7 +113,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
 
   #readModificationTimes(): string {
     const files = NODE_SOURCES.flatMap((source) => sourceFiles(join(this.#root, source)));
-    const machine = this.machineFiles.map(
+    const machine = [...this.machineFiles].map(
       (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
     );
     return [...files.map(({ modifiedMs }) => modifiedMs), ...machine].join();
@@ -131,9 +138,11 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
     } catch (error) {
       this.#error = (error as Error).message;
       if (this.#error === errorBefore) return;
-      this.#report(
-        `${this.#error}\nUntil you fix it, nodes start with the last code that compiled.`,
-      );
+      const effect =
+        error instanceof UsageError
+          ? "no node can start"
+          : "nodes start with the last code that compiled";
+      this.#report(`${this.#error}\nUntil you fix it, ${effect}.`);
     }
     this.emit("change");
   }
