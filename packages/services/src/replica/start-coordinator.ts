@@ -2,6 +2,7 @@
 import { knob } from "@raftarium/bytes";
 import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
+import { createClusterClock } from "./cluster-clock.ts";
 import { observeDivergence } from "./reports.ts";
 import { replicaClient, type Enter } from "./service.ts";
 
@@ -17,16 +18,17 @@ export function startCoordinator(
   const enter: Enter = (task) => {
     if (!isClosed) (host.guard?.(task) ?? task)();
   };
+  const clock = host.isPlayground === true ? createClusterClock(hosted, host) : host.loop;
   const coordinator = new ReplicaCoordinator(node, replica, {
     stateChunkBytes: STATE_CHUNK_BYTES.value,
     peer: (nodeId) => replicaClient(host, nodeId, enter),
     clusterMs: host.clusterMs,
-    monotonicMs: () => host.loop.nowMs(),
-    wallMs: () => host.loop.wallMs(),
+    monotonicMs: () => clock.nowMs(),
+    wallMs: () => clock.wallMs(),
     randomSeed: () =>
       host.crypto.randomBytes(6).reduce((high, byte) => high * 256 + byte, 0) % 2 ** 47,
     defer: (task) => host.loop.soon(() => enter(task)),
-    after: (delayMs, task) => host.loop.after(delayMs, () => enter(task)),
+    after: (delayMs, task) => clock.after(delayMs, () => enter(task)),
     keepState,
     log: (level, message, fields) => host.log?.[level](fields ?? {}, message),
   });
