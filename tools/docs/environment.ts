@@ -11,7 +11,7 @@ const sharedWithEtcdctl = (suffix: string): string[] => [
   `ETCDCTL_${suffix}`,
 ];
 
-const CLIENT = "`client`, `import`";
+const CLIENT = "`client`";
 const LOGIN = `${CLIENT}, \`attach\``;
 
 const VARIABLES: readonly Variable[] = [

@@ -16,12 +16,11 @@ export function createAuthenticator(
     authJwtToken,
   }: { readonly user?: Credentials | undefined; readonly authJwtToken?: string | undefined },
   io: Pick<CliIo, "readSecret">,
-  alternative?: string,
 ): () => Promise<ClientCredentials> {
   const resolve = async (): Promise<ClientCredentials> => {
     if (authJwtToken !== undefined) return { token: checkedToken(authJwtToken) };
     if (user === undefined) return {};
-    return { user: await withPassword(user, (prompt) => io.readSecret(prompt), alternative) };
+    return { user: await withPassword(user, (prompt) => io.readSecret(prompt)) };
   };
   let resolved: Promise<ClientCredentials> | undefined;
   return () => {

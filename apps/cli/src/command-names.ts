@@ -2,7 +2,7 @@
 
 export const CLIENT_COMMANDS: readonly string[] =
   `put get del txn compact watch lease lock elect propose query status
-  move-leader member snapshot repair reset-time import cluster crash restart pause resume stop remove
+  move-leader member snapshot repair reset-time cluster crash restart pause resume stop remove
   transfer campaign add wipe disk clock link partition heal clients client-fault name-client speed
   freeze thaw recording check-history completion help`.split(/\s+/);
 

@@ -7,7 +7,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { formatCallFailure } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
-import { connectNodes, connectPlayground, type Connection } from "@raftarium/client/connect";
+import { connectNodes, connectPlayground } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
 import { AUTH_FAILED_ERROR, MISSING_TOKEN_ERROR } from "@raftarium/client/login";
 import { sanitizeOutput } from "@raftarium/system";
@@ -19,8 +19,6 @@ import { createAuthenticator, type ClientCredentials } from "./authentication.ts
 
 export interface GlobalOptions {
   readonly endpoints: readonly string[];
-  /** The environment variable that supplied `endpoints`, if one did. */
-  readonly endpointsVariable?: string;
   readonly user?: Credentials | undefined;
   /** If set, this token is sent instead of logging in as `user`. */
   readonly authJwtToken?: string | undefined;
@@ -32,16 +30,13 @@ export interface GlobalOptions {
   readonly timeout: TimeoutOption;
   /**
    * The value of `--timeout` in milliseconds, or null if it was not given. Without it, commands
-   * such as `lock` and `import` wait indefinitely.
+   * such as `lock` and `watch` wait indefinitely.
    */
   readonly waitMsMax: number | null;
 }
 
 /** The endpoints of a cluster and the credentials for connecting to it. */
-export interface ClusterAccess extends Pick<
-  GlobalOptions,
-  "endpoints" | "cacert" | "cert" | "key"
-> {
+interface ClusterAccess extends Pick<GlobalOptions, "endpoints" | "cacert" | "cert" | "key"> {
   readonly authenticate: () => Promise<ClientCredentials>;
   /** Cancels requests in flight. Null if they must not be canceled. */
   readonly signal: AbortSignal | null;
@@ -206,13 +201,13 @@ function tlsOf({ cacert, cert, key }: Pick<ClusterAccess, "cacert" | "cert" | "k
   return isSecure ? { trustedCaFile: cacert, certFile: cert, keyFile: key } : undefined;
 }
 
-/** Connects to a cluster. The caller closes the connection. */
-export async function connectCluster(
+async function withConnection<Result>(
   { timeout, waitMsMax }: GlobalOptions,
   access: ClusterAccess,
-): Promise<Connection> {
+  act: (client: RaftClient) => Promise<Result>,
+): Promise<Result> {
   const { endpoints, authenticate, signal } = access;
-  return connectNodes(endpoints, {
+  const { client, close } = connectNodes(endpoints, {
     timeoutMs: timeout.callMs,
     ...(signal !== null && { signal }),
     ...(await authenticate()),
@@ -220,17 +215,9 @@ export async function connectCluster(
     program: "raft-client",
     connectMs: waitMsMax ?? CONNECT_TIMEOUT_MS,
   });
-}
-
-async function withConnection<Result>(
-  options: GlobalOptions,
-  access: ClusterAccess,
-  act: (client: RaftClient) => Promise<Result>,
-): Promise<Result> {
-  const connection = await connectCluster(options, access);
   try {
-    return await act(connection.client);
+    return await act(client);
   } finally {
-    connection.close();
+    close();
   }
 }

@@ -33,8 +33,8 @@ export const COMMANDS = [
   },
   {
     name: "import",
-    usage: "--from ENDPOINTS",
-    description: "Copy all keys from an etcd cluster, then replicate changes until interrupted",
+    usage: "FILE --from ENDPOINTS",
+    description: "Save the keys and leases of an etcd cluster as a backup, for restore",
   },
   {
     name: "init",

@@ -16,6 +16,7 @@ import { createSimulateCommand } from "@raftarium/app-simulate/options";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { COMMANDS, type CommandName } from "./commands.ts";
 import { createCertificateCommand } from "./certificate.ts";
+import { createImportCommand } from "./import.ts";
 import { createInitCommand } from "./init.ts";
 
 const SHELLS: readonly Shell[] = ["bash", "zsh", "fish"];
@@ -50,7 +51,7 @@ export const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
   agent: createAgentCommand,
   node: createNodeCommand,
   restore: createRestoreCommand,
-  import: () => clientSubcommand("import"),
+  import: createImportCommand,
   init: createInitCommand,
   certificate: createCertificateCommand,
   client: createClientCommand,

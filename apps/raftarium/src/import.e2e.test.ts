@@ -1,16 +1,23 @@
-/** Tests the checks of `import` between real clusters, which have one id by default. */
-import { runCli, type CliRunResult } from "@raftarium/app-cli/testing/run";
-import type { Outcome, RaftClient } from "@raftarium/client";
-import { connectNodes } from "@raftarium/client/connect";
-import { Auth, Lease, Maintenance } from "@raftarium/protocol/etcd";
-import { startCluster, type ClusterOptions } from "@raftarium/server/embedded";
+/** Tests `import` with a source that changes during it. test/e2e/parity imports from a real etcd. */
 import { once } from "node:events";
-import { createServer, type ServerHttp2Stream } from "node:http2";
+import { mkdtempSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { createSecureServer, type SecureServerOptions } from "node:http2";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import type { Outcome, RaftClient } from "@raftarium/client";
+import { connectNodes, type ConnectOptions } from "@raftarium/client/connect";
+import { createAuthority } from "@raftarium/certificates/testing";
+import { Auth, Lease } from "@raftarium/protocol/etcd";
+import { importBackup } from "@raftarium/server/commands/import";
+import { startCluster, startNode, type ClusterOptions } from "@raftarium/server/embedded";
 import { expect, onTestFinished, test } from "vitest";
+import { runImport } from "./import.ts";
 
 const ALL_KEYS = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-const POLL = { timeout: 60_000 };
+
+const newDirectory = (): string => mkdtempSync(join(tmpdir(), "import-"));
+const newFile = (): string => join(newDirectory(), "etcd.backup");
 
 async function valueOf<Value>(call: Promise<Outcome<Value>>): Promise<Value> {
   const result = await call;
@@ -18,138 +25,178 @@ async function valueOf<Value>(call: Promise<Outcome<Value>>): Promise<Value> {
   return result.value;
 }
 
-async function startStore(keys: readonly string[], options: ClusterOptions = {}) {
+function connect(address: string, options: ConnectOptions = {}): RaftClient {
+  const { client, close } = connectNodes([address], { timeoutMs: 60_000, ...options });
+  onTestFinished(close);
+  return client;
+}
+
+/** Starts a source with the lease 1, which has the key `leased`, and several pages of other keys. */
+async function startSource(options: ClusterOptions = {}) {
   const cluster = await startCluster({ nodes: 1, ...options, stateMachine: "kv" });
-  const { client, close } = connectNodes(cluster.endpoints, { timeoutMs: 60_000 });
-  onTestFinished(async () => {
-    close();
-    await cluster.stop();
-  });
-  for (const key of keys) await valueOf(client.put({ key, value: key }));
-  return { cluster, client, address: cluster.endpoints[0]! };
+  onTestFinished(() => cluster.stop());
+  const address = cluster.endpoints[0]!;
+  const client = connect(address);
+  await valueOf(client.call(Lease.method.leaseGrant, { ID: 1n, TTL: 600n }, "write"));
+  await valueOf(client.put({ key: "leased", lease: 1n }));
+  await Promise.all(Array.from({ length: 60 }, (_, at) => valueOf(client.put({ key: `${at}` }))));
+  return { client, address };
 }
 
-async function stateOf(client: RaftClient): Promise<object> {
-  const { kvs, header } = await valueOf(client.range(ALL_KEYS));
-  const { leases } = await valueOf(client.call(Lease.method.leaseLeases, {}, "read"));
-  const keys = kvs.map(({ key }) => Buffer.from(key).toString());
-  return { keys, leases, revision: header?.revision };
+async function restore(restoreFrom: string): Promise<RaftClient> {
+  const dataDir = join(newDirectory(), "data");
+  const node = await startNode({ id: 1, listen: "127.0.0.1:0", dataDir, restoreFrom });
+  onTestFinished(() => node.stop());
+  return connect(node.address);
 }
 
-function importOnce(from: string, to: string, ...more: string[]): Promise<CliRunResult> {
-  return runCli(["import", "--from", from, "--endpoints", to, "--once", ...more]);
-}
+const keysOf = async (client: RaftClient) => (await valueOf(client.range(ALL_KEYS))).kvs;
 
-test("an import refuses another member of its source, and names the variable that chose it", async () => {
-  const { cluster, client, address } = await startStore(["a"], { nodes: 2 });
-  const before = await stateOf(client);
-  const env = { ETCDCTL_ENDPOINTS: cluster.endpoints[1]! };
-  for (const flags of [[], ["--replace"]]) {
-    const run = await runCli(["import", "--from", address, "--once", ...flags], { env });
-    expect(run.stderr).toContain(`${env.ETCDCTL_ENDPOINTS}, from the variable ETCDCTL_ENDPOINTS`);
-    expect(run.stderr).toContain("are the same cluster");
-    expect(run.stderr).not.toContain("--replace");
-    expect(run.exitCode).toBe(1);
-  }
-  expect(await stateOf(client)).toEqual(before);
-});
-
-test("an import refuses a list that mixes both sides, but accepts two clusters with one id", async () => {
-  const [source, target] = [await startStore(["a"]), await startStore([])];
-  const [from, to] = [source.address, target.address];
-  for (const [sources, targets, reason] of [
-    [from, `${to},${from}`, "belong to different clusters"],
-    [from, `${from},${to}`, "are the same cluster"],
-    [`${from},http://${to}`, to, "are the same cluster"],
-  ] as const) {
-    const run = await importOnce(sources, targets, "--replace");
-    expect(run).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(reason) });
-  }
-  expect(await importOnce(from, to)).toMatchObject({ exitCode: 0 });
-  expect(await stateOf(target.client)).toMatchObject({ keys: ["a"], leases: [] });
-});
-
-test("an endpoint that missed the probe gets no write if it belongs to the source", async () => {
-  const [source, target] = [await startStore(["a"], { nodes: 3 }), await startStore([])];
-  const lateId = ((await source.cluster.leader()).id % 3) + 1;
-  await source.cluster.crash(lateId);
-  const targets = `${target.address},${source.cluster.endpoints[lateId - 1]}`;
-  const run = runCli(["import", "--from", source.cluster.endpoints.join(), "--endpoints", targets]);
-  await expect.poll(() => stateOf(target.client), POLL).toMatchObject({ keys: ["a"] });
-  await source.cluster.restart(lateId);
-  await target.cluster.crash(1);
-  const { header } = await valueOf(source.client.put({ key: "b" }));
-  expect((await run).stderr).toContain("are the same cluster");
-  expect(await stateOf(source.client)).toMatchObject({ revision: header?.revision, leases: [] });
-});
-
-test("an endpoint that missed the probe takes over if it belongs to the target", async () => {
-  const [source, { cluster, client }] = [
-    await startStore(["a"]),
-    await startStore([], { nodes: 3 }),
-  ];
-  const leader = await cluster.leader();
-  const [early, late] = cluster.nodes.filter((node) => node !== leader);
-  await cluster.crash(late!);
-  const stop = new AbortController();
-  const args = ["--from", source.address, "--endpoints", `${early!.address},${late!.address}`];
-  const run = runCli(["import", ...args], { signal: stop.signal });
-  await expect.poll(() => stateOf(client), POLL).toMatchObject({ keys: ["a"] });
-  await cluster.restart(late!);
-  await cluster.crash(early!);
-  await valueOf(source.client.put({ key: "b" }));
-  stop.abort();
-  expect(await run).toMatchObject({ exitCode: 0 });
-  expect(await stateOf(client)).toMatchObject({ keys: ["a", "b"] });
-});
-
-test("an import logs in at another member if the source's first member has no leader", async () => {
-  const [source, target] = [await startStore(["a"]), await startStore([])];
-  const leaderless = createServer().on("stream", (stream: ServerHttp2Stream) => {
-    const unavailable = { "content-type": "application/grpc", "grpc-status": 14 };
-    stream.on("error", () => {}).resume();
-    // A real member also waits for a leader before it refuses.
-    setTimeout(() => stream.destroyed || stream.respond(unavailable, { endStream: true }), 300);
-  });
-  onTestFinished(() => void leaderless.close());
-  await once(leaderless.listen(0, "127.0.0.1"), "listening");
-  const from = `127.0.0.1:${(leaderless.address() as AddressInfo).port},${source.address}`;
-  const run = await importOnce(from, target.address, "--from-user", "root:r", "--timeout", "20s");
-  expect(run).toMatchObject({ exitCode: 0 });
-});
-
-test("a full target, which grants no lease, is told from the source by its cluster id", async () => {
-  const [source, target] = [await startStore([]), await startStore(["a"], { cluster: "other" })];
-  const noSpace = { action: 1, alarm: 1, memberID: 1n } as const;
-  await valueOf(target.client.call(Maintenance.method.alarm, noSpace, "write"));
-  const run = await importOnce(source.address, target.address, "--replace");
-  expect(run).toMatchObject({ exitCode: 0, output: expect.stringContaining("deleted 1 key") });
-});
-
-test("an import is refused only if the source has authentication and the target has none", async () => {
-  const [source, target] = [await startStore(["a"]), await startStore([])];
-  const isRefused = async (): Promise<boolean> => {
-    const users = ["--from-user", "root:r", "--user", "root:r"];
-    const run = await importOnce(source.address, target.address, "--replace", ...users);
-    expect(run.exitCode).toBe(run.stderr.includes("expected authentication") ? 64 : 0);
-    return run.exitCode === 64;
+/** Imports, and calls `change` once, after the read with this number. The first read counts the keys. */
+function importDuring(
+  client: RaftClient,
+  file: string,
+  { afterRead, allowsWrites }: { readonly afterRead: number; readonly allowsWrites: boolean },
+  change: () => Promise<unknown>,
+): Promise<unknown> {
+  let count = 0;
+  const range: RaftClient["range"] = async (request) => {
+    const read = await client.range(request);
+    count += 1;
+    if (count === afterRead) await change();
+    return read;
   };
-  expect(await isRefused()).toBe(false);
-  for (const { client } of [source, target]) {
-    await valueOf(client.call(Auth.method.userAdd, { name: "root", password: "r" }, "write"));
-    await valueOf(client.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write"));
-    await valueOf(client.call(Auth.method.authEnable, {}, "write"));
-    expect(await isRefused()).toBe(client === source.client);
+  return importBackup({ ...client, range }, file, { allowsWrites, onProgress() {} });
+}
+
+async function run(args: readonly string[], signal = new AbortController().signal) {
+  let output = "";
+  const print = (text: unknown): void => void (output += String(text));
+  const exitCode = await runImport(args, "raftarium", {
+    env: { RAFTARIUM_FROM_PASSWORD: "secret", RAFTARIUM_USER: "other" },
+    write: print,
+    printError: print,
+    readSecret: async () => null,
+    signal,
+    catchSignals() {},
+  });
+  return { exitCode, output };
+}
+
+test("any change of the source fails an import, which then leaves no file", async () => {
+  const { client } = await startSource();
+  const { leaseGrant, leaseRevoke } = Lease.method;
+  // The fourth read returns the last page.
+  for (const [afterRead, change] of [
+    [2, () => client.put({ key: "0" })],
+    [4, () => client.deleteRange({ key: "1" })],
+    [4, () => client.call(leaseGrant, { TTL: 600n }, "write")],
+    [1, () => client.call(leaseRevoke, { ID: 1n }, "write")],
+  ] as const) {
+    const file = newFile();
+    const importing = importDuring(client, file, { afterRead, allowsWrites: false }, change);
+    await expect(importing).rejects.toThrow(/to stay unchanged.*--allow-writes/);
+    expect(readdirSync(dirname(file))).toEqual([]);
   }
 });
 
-test("values that fit the target's limit are copied, and one that does not is named", async () => {
-  const source = await startStore([]);
-  const target = await startStore([], { limits: { requestBytesMax: 1000 } });
-  for (const [key, length] of Object.entries({ a: 900, b: 900, large: 2000 })) {
-    await valueOf(source.client.put({ key, value: "x".repeat(length) }));
+test("an import that allows writes saves one revision, even if a lease ends before it is read", async () => {
+  const { client } = await startSource();
+  const [file, before] = [newFile(), await keysOf(client)];
+  await importDuring(client, file, { afterRead: 1, allowsWrites: true }, async () => {
+    await valueOf(client.put({ key: "9", value: "later" }));
+    await valueOf(client.call(Lease.method.leaseRevoke, { ID: 1n }, "write"));
+  });
+  const restored = await restore(file);
+  const leased = before.at(-1)!;
+  await expect.poll(() => keysOf(restored), { timeout: 60_000 }).toEqual(before.slice(0, -1));
+  const { revision } = (await valueOf(restored.range({ key: "0" }))).header!;
+  const earlier = await valueOf(restored.range({ key: leased.key, revision: revision - 1n }));
+  expect(earlier.kvs).toEqual([leased]);
+});
+
+test("an import fails if its revision is compacted", async () => {
+  const { client } = await startSource();
+  const importing = importDuring(
+    client,
+    newFile(),
+    { afterRead: 2, allowsWrites: true },
+    async () => {
+      const { header } = await valueOf(client.put({ key: "later" }));
+      await valueOf(client.compact({ revision: header!.revision }));
+    },
+  );
+  await expect(importing).rejects.toThrow("suspend its compaction");
+});
+
+test("an import fails if it fails over to another cluster", async () => {
+  const [first, second] = [await startSource(), await startSource({ cluster: "other" })];
+  const range: RaftClient["range"] = (request) =>
+    (request.countOnly === true ? first : second).client.range(request);
+  const options = { allowsWrites: true, onProgress() {} };
+  await expect(importBackup({ ...first.client, range }, newFile(), options)).rejects.toThrow(
+    "found two clusters",
+  );
+});
+
+test("a page that exceeds the client's limit is read again in parts", async () => {
+  const { client, address } = await startSource();
+  for (const key of ["a", "b", "c"]) await valueOf(client.put({ key, value: "x".repeat(3000) }));
+  const [file, limited] = [newFile(), connect(address, { responseBytesMax: 4000 })];
+  expect(await limited.range(ALL_KEYS)).toMatchObject({ code: "resource exhausted", attempts: 1 });
+  await importBackup(limited, file, { allowsWrites: false, onProgress() {} });
+  expect(await keysOf(await restore(file))).toEqual(await keysOf(client));
+});
+
+test("a source with authentication needs consent, and a user who may read all keys", async () => {
+  const { client, address } = await startSource();
+  const { userAdd, userGrantRole, roleAdd, roleGrantPermission, authEnable } = Auth.method;
+  const permitted = { root: ALL_KEYS, reader: ALL_KEYS, partial: { key: Uint8Array.of(48) } };
+  for (const [name, perm] of Object.entries(permitted)) {
+    await valueOf(client.call(userAdd, { name, password: "secret" }, "write"));
+    await valueOf(client.call(roleAdd, { name }, "write"));
+    await valueOf(client.call(roleGrantPermission, { name, perm }, "write"));
+    await valueOf(client.call(userGrantRole, { user: name, role: name }, "write"));
   }
-  const { stderr } = await importOnce(source.address, target.address);
-  expect(stderr).toMatch(/The key large and its value have 2005 bytes.*limits\.requestBytesMax/);
-  expect(await stateOf(target.client)).toMatchObject({ keys: ["a", "b"] });
+  await valueOf(client.call(authEnable, {}, "write"));
+  const file = newFile();
+  for (const [flags, exitCode, text] of [
+    ["--from-user root", 64, "pass --unsafe-drop-auth"],
+    ["--unsafe-drop-auth", 1, "Pass --from-user"],
+    ["--unsafe-drop-auth --from-user partial", 1, "may read all keys"],
+    ["--unsafe-drop-auth --from-user reader", 0, "4. Create the users and roles"],
+  ] as const) {
+    const output = expect.stringContaining(text) as string;
+    expect(await run([file, "--from", address, ...flags.split(" ")])).toEqual({ exitCode, output });
+  }
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+});
+
+test("an import refuses an existing file and a missing directory", async () => {
+  const file = newFile();
+  writeFileSync(file, "old");
+  for (const path of [file, join(`${file}s`, "new")])
+    expect(await run([path, "--from", "127.0.0.1:1"])).toMatchObject({ exitCode: 64 });
+  expect(readFileSync(file, "utf8")).toBe("old");
+});
+
+test("an import from a source with TLS names the missing option", async () => {
+  const authority = createAuthority(newDirectory());
+  const { certFile, keyFile } = authority.node("node");
+  const [ca, cert, key] = [authority.file, certFile, keyFile].map((file) => readFileSync(file));
+  const trusting = ["--from-cacert", authority.file];
+  const cases: [string, string[], SecureServerOptions][] = [
+    ["in --from-cacert", [], {}],
+    ["--from-cert and --from-key", trusting, {}],
+    ["--from-cert and --from-key", trusting, { maxVersion: "TLSv1.2" }],
+  ];
+  await Promise.all(
+    cases.map(async ([advice, flags, options]) => {
+      const server = createSecureServer({ ca, cert, key, requestCert: true, ...options });
+      onTestFinished(() => void server.close());
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+      expect((await run([newFile(), "--from", address, ...flags])).output).toContain(advice);
+    }),
+  );
 });

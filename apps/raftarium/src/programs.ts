@@ -33,7 +33,7 @@ export function createSubcommandRunners({
     certificate: async (args) => (await import("./certificate.ts")).certificate(args),
     // Shells register completions per executable, so the script covers all of `raftarium`.
     client: (args) => (args[0] === "completion" ? completion(args.slice(1)) : client(args)),
-    import: (args) => client(["import", ...args]),
+    import: async (args) => (await import("./import.ts")).runImport(args, commandName),
     "check-history": (args) => client(["check-history", ...args]),
     simulate: async (args) =>
       (await import("@raftarium/app-simulate/program")).main(args, `${commandName} simulate`),

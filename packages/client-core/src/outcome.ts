@@ -90,7 +90,10 @@ export function causeOfAttempt(error: AttemptError): FailureCause {
   // other code without consulting the log, for example for an expired token.
   if (code === Status.NOT_FOUND || code === Status.OUT_OF_RANGE) return "state-machine";
   const isPermanent =
-    isTooLargeForNode(error) || code === Status.DATA_LOSS || REJECTION_CODES.has(code);
+    isTooLargeForNode(error) ||
+    isTooLargeForClient(error) ||
+    code === Status.DATA_LOSS ||
+    REJECTION_CODES.has(code);
   return isPermanent ? "permanent" : "temporary";
 }
 
@@ -108,6 +111,11 @@ function isTooLargeForNode(error: AttemptError): boolean {
     error.code === Status.RESOURCE_EXHAUSTED &&
     /^(Received|grpc: received) message larger than max/.test(error.details)
   );
+}
+
+/** Returns true if Connect discarded a response for its size, as it would after any retry. */
+function isTooLargeForClient({ code, details }: AttemptError): boolean {
+  return code === Status.RESOURCE_EXHAUSTED && details.includes("configured readMaxBytes");
 }
 
 /** Returns the readable name of a status code, such as `deadline exceeded`. */

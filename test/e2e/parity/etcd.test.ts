@@ -3,15 +3,12 @@
  * revisions and errors. Verified with etcd 3.4.23 and 3.7.4; `isAmbiguousTxnError` describes the
  * differences between versions.
  */
-import { join } from "node:path";
 import type { Client } from "@grpc/grpc-js";
-import { bytesOf, textOf, type KeyCommand, type RangeRequest } from "@raftarium/kv";
+import type { KeyCommand, RangeRequest } from "@raftarium/kv";
 import * as fc from "fast-check";
 import { expect } from "vitest";
 import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
-import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
-import { callUnary } from "@raftarium/grpc";
-import { eventually, startChildProcess } from "../processes/spawn.ts";
+import { Maintenance } from "@raftarium/protocol/etcd";
 import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
 import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
@@ -147,67 +144,5 @@ etcdTest(
         return "version" in response ? { ...response, version: "" } : response;
       });
     }
-  },
-);
-
-etcdTest(
-  "the import command copies keys and leases from etcd to a raft-node and back",
-  async () => {
-    const { theirs, ours } = sharedServers;
-    const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
-    const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
-    const startImport = (from: Client, to: Client, ...more: string[]) => {
-      const args = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
-      return startChildProcess(process.execPath, [program, ...args, "--replace", ...more]);
-    };
-    const put = (client: Client, key: string, lease = 0n) =>
-      callUnary(client, KV.method.put, { key: bytesOf(key), value: bytesOf(key), lease });
-    const stored = async (client: Client) => {
-      const all = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-      const { kvs } = await callUnary(client, KV.method.range, all);
-      return kvs.map(({ key, value, lease }) => [textOf(key), textOf(value), lease]);
-    };
-    const ID = 2n ** 62n + 1n;
-    await callUnary(theirs, Lease.method.leaseGrant, { ID, TTL: 600n });
-    await put(theirs, "leased", ID);
-    await put(theirs, "short");
-    await put(ours, "not theirs");
-
-    const importProcess = startImport(theirs, ours);
-    await eventually("the import to copy all keys", () =>
-      importProcess.output().includes("All keys are copied"),
-    );
-    await put(theirs, "late");
-    await callUnary(theirs, KV.method.deleteRange, { key: bytesOf("short") });
-    importProcess.child.kill("SIGINT");
-    expect(await importProcess.ended, importProcess.output()).toBe(0);
-    expect(importProcess.output()).toContain("The source has not changed since");
-    expect(importProcess.output()).toMatch(/order of creation.*Fencing tokens.*Watches.*sessions/s);
-    const imported = await stored(ours);
-    expect(imported).toEqual(await stored(theirs));
-    expect(imported).toContainEqual(["leased", "leased", ID]);
-    expect(imported.map(([key]) => key)).toContain("late");
-
-    await put(ours, "new");
-    const reverseImport = startImport(ours, theirs, "--once");
-    expect(await reverseImport.ended, reverseImport.output()).toBe(0);
-    expect(await stored(theirs)).toEqual(await stored(ours));
-
-    const selfImport = startImport(theirs, theirs, "--once");
-    expect(await selfImport.ended, selfImport.output()).toBe(1);
-    expect(selfImport.output()).toContain("are the same cluster");
-
-    // This step comes last in the file, because it leaves authentication enabled.
-    for (const name of ["root", "reader"]) {
-      const perm = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
-      await callUnary(theirs, Auth.method.userAdd, { name, password: "secret" });
-      await callUnary(theirs, Auth.method.roleAdd, { name });
-      await callUnary(theirs, Auth.method.roleGrantPermission, { name, perm });
-      await callUnary(theirs, Auth.method.userGrantRole, { user: name, role: name });
-    }
-    await callUnary(theirs, Auth.method.authEnable, {});
-    const readOnlyImport = startImport(theirs, ours, "--once", "--from-user", "reader:secret");
-    expect(await readOnlyImport.ended, readOnlyImport.output()).toBe(64);
-    expect(readOnlyImport.output()).toContain("expected authentication");
   },
 );

@@ -72,7 +72,7 @@ export function addGlobalOptions(program: Command): void {
       new Option(
         "--timeout <duration>",
         "timeout for a request including its retries, such as 500ms, 5s or 1m; if given, it " +
-          "also limits how long lock, elect, watch and import wait",
+          "also limits how long lock, elect and watch wait",
       )
         .argParser(parseTimeout)
         .default(DEFAULT_TIMEOUT, "30s"),
@@ -127,7 +127,7 @@ export function globalOptionsOf(
   if (!usesDefaultEndpoints || endpointsVariable === undefined) return complete;
   try {
     const endpoints = parseEndpoints(io.env[endpointsVariable] ?? "");
-    return { ...complete, endpoints, endpointsVariable };
+    return { ...complete, endpoints };
   } catch (error) {
     if (!(error instanceof InvalidArgumentError)) throw error;
     return program.error(`error: ${endpointsVariable}: ${error.message}`);

@@ -43,7 +43,6 @@ describe("help and global options", () => {
     "elect job",
     "watch fruit",
     "snapshot save FILE",
-    "import --once --from ADDRESS",
     "--recording FILE --playground http://ADDRESS",
   ])("%s honors --timeout and --output json if the server never responds", async (typed) => {
     const server = createServer((socket) => socket.on("error", () => {})).listen(0, "127.0.0.1");
