@@ -9,6 +9,7 @@ import * as fc from "fast-check";
 import { expect } from "vitest";
 import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
 import { Maintenance } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/grpc";
 import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
 import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
