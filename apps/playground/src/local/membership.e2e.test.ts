@@ -28,6 +28,8 @@ class FakeRaft {
   failingStep: Step | null = null;
   hasQuorum = true;
   refusesRemovals = false;
+  /** The error of every promotion and of every list of the members, if there is one. */
+  error: ConnectError | null = null;
   #nextId = 4;
 
   failsAt(step: Step): boolean {
@@ -50,6 +52,7 @@ class FakeRaft {
   readonly transport = createRouterTransport(({ service }) =>
     service(EtcdCluster, {
       memberList: ({ linearizable }) => {
+        if (this.error !== null) throw this.error;
         if (linearizable && !this.hasQuorum) throw timeout();
         const members = [...(linearizable ? this.committed : this.latest)];
         return {
@@ -80,6 +83,7 @@ class FakeRaft {
         return {};
       },
       memberPromote: ({ ID }) => {
+        if (this.error !== null) throw this.error;
         const voter = { ...this.latest.get(Number(ID))!, isLearner: false };
         this.#propose("promote", new Map(this.latest).set(Number(ID), voter));
         return {};
@@ -143,12 +147,13 @@ async function open(raft: FakeRaft, dataDir: string) {
   const emit: MembershipOptions["stream"]["emit"] = (_nodeId, _incarnation, body) => {
     if (body.kind === "membership-pending") published.push(body.operations);
   };
+  const report = vi.fn<(text: string) => void>();
   const manager = new MembershipManager({
     cluster,
     stream: { view: () => ({ nodes: [raft.leaderView()] }), emit },
     directory,
     specOf: (node) => directory.specOf(node, "node.js"),
-    report: () => {},
+    report,
   } as Pick<MembershipOptions, "specOf"> as MembershipOptions);
   manager.prepareResume()();
   function close(): void {
@@ -156,7 +161,7 @@ async function open(raft: FakeRaft, dataDir: string) {
     directory.cleanUp();
   }
   onTestFinished(close);
-  return { manager, directory, cluster, published, close };
+  return { manager, directory, cluster, published, report, close };
 }
 
 async function start() {
@@ -301,4 +306,20 @@ test("a node is not stopped because an outdated view lacks it", async () => {
   view.configuration.voters = [1, 2];
   playground.raft.leaderView = () => view;
   await expectMembers(playground.raft, playground, [1, 2, 3]);
+});
+
+test("each permanent error of a promotion or a reconciliation is reported once, and no temporary one", async () => {
+  const playground = await start();
+  const { raft, manager, report } = playground;
+  raft.error = refusal("no leader", Code.Unavailable);
+  raft.latest = new Map(raft.latest).set(9, { address: "127.0.0.1:1", isLearner: true });
+  raft.heal();
+  expect(await outcomeOf(manager.add())).toContain("its promotion has not committed yet");
+  expect(report).not.toHaveBeenCalled();
+  raft.error = refusal("etcdserver: permission denied", Code.PermissionDenied);
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(report.mock.calls.flat().toSorted()).toEqual([
+    "A change of the members can't be followed yet (will retry): permission denied",
+    "Node 4 can't be promoted yet (will retry): permission denied",
+  ]);
 });

@@ -15,11 +15,17 @@ import {
 } from "@raftarium/faults";
 import { isExcluded, leaderOf, nodeById, wipeReportOf } from "@raftarium/observer";
 import type { NodeSpec } from "@raftarium/supervisor";
+import { Retry, retryChange } from "@raftarium/system/retry-change";
 import { createSerialQueue, sleep } from "../base/clock.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
 import type { ClusterController } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { createMemberChanges, type MemberChanges, type OnOverdue } from "./member-changes.ts";
+import {
+  createMemberChanges,
+  retryAfter,
+  type MemberChanges,
+  type OnOverdue,
+} from "./member-changes.ts";
 import type { PendingAddition, PendingRemoval, StoredMember } from "./members-file.ts";
 import { promoteLearner } from "./promotion.ts";
 import { unavailable, failedPrecondition } from "../base/errors.ts";
@@ -275,12 +281,16 @@ export class MembershipManager {
     return nodeId;
   }
 
-  async #reconcileUntilClosed(): Promise<void> {
-    while (!this.#shutdown.signal.aborted) {
-      // The next round repeats one that failed, as it does when the leader changes.
-      await this.#reconcile().catch(() => {});
-      await sleep(RECONCILE_MS);
-    }
+  #reconcileUntilClosed(): Promise<void> {
+    const round = async (): Promise<Retry | void> => {
+      const next = await this.#reconcile().then(() => new Retry(), retryAfter);
+      return this.#shutdown.signal.aborted ? undefined : next;
+    };
+    return retryChange(RECONCILE_MS, round, (problem) =>
+      this.#options.report(
+        `A change of the members can't be followed yet (will retry): ${problem}`,
+      ),
+    );
   }
 
   /**

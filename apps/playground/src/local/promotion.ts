@@ -1,9 +1,15 @@
 /** Promotes learners to voters once they have caught up. */
 import { leaderOf, type ClusterNode } from "@raftarium/observer";
-import { sleep, toWallClockMs } from "../base/clock.ts";
+import { Retry, retryChange } from "@raftarium/system/retry-change";
+import { toWallClockMs } from "../base/clock.ts";
 import type { ClusterController } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { MEMBERSHIP_CHANGE_MS_MAX, type MemberChanges, type OnOverdue } from "./member-changes.ts";
+import {
+  MEMBERSHIP_CHANGE_MS_MAX,
+  retryAfter,
+  type MemberChanges,
+  type OnOverdue,
+} from "./member-changes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
 const POLL_MS = 50;
@@ -24,6 +30,8 @@ export interface PromotionOptions {
   readonly cluster: ClusterController;
   readonly stream: ObservationStream;
   readonly changes: MemberChanges;
+  /** Prints a message on the terminal. */
+  readonly report: (text: string) => void;
   /** Stops the promotion when aborted. */
   readonly shutdown: AbortSignal;
 }
@@ -41,14 +49,14 @@ function hasCaughtUp(leader: ClusterNode | undefined, nodeId: number): boolean |
 }
 
 /** Resolves once the node is a voter. Rejects if the node is removed first. */
-export async function promoteLearner(
-  { cluster, stream, changes, shutdown }: PromotionOptions,
+export function promoteLearner(
+  { cluster, stream, changes, shutdown, report }: PromotionOptions,
   nodeId: number,
   onOverdue: OnOverdue,
 ): Promise<void> {
   let requestedAtMs = performance.now();
   const deadlineMs = requestedAtMs + toWallClockMs(MEMBERSHIP_CHANGE_MS_MAX, cluster.speed());
-  for (; ; await sleep(POLL_MS)) {
+  const attempt = async (): Promise<Retry | void> => {
     shutdown.throwIfAborted();
     if (!cluster.processes().some((process) => process.nodeId === nodeId)) {
       throw failedPrecondition(`node ${nodeId} was removed before it became a voter`);
@@ -61,10 +69,12 @@ export async function promoteLearner(
     const caughtUp =
       hasCaughtUp(leader, nodeId) ??
       elapsedMs > toWallClockMs(UNKNOWN_PROGRESS_RETRY_MS, cluster.speed());
-    if (!caughtUp || elapsedMs < RETRY_MS || cluster.frozen()) continue;
+    if (!caughtUp || elapsedMs < RETRY_MS || cluster.frozen()) return new Retry();
     requestedAtMs = performance.now();
-    // Ignore a rejected promotion, because the loop retries. It means that the learner is still
-    // too far behind or that the leader changed.
-    await changes.promote(nodeId).catch(() => {});
-  }
+    // The next attempt waits until the observations show the promotion.
+    return changes.promote(nodeId).then(() => new Retry(), retryAfter);
+  };
+  return retryChange(POLL_MS, attempt, (problem) =>
+    report(`Node ${nodeId} can't be promoted yet (will retry): ${problem}`),
+  );
 }

@@ -1,5 +1,4 @@
 /** Adds a new node to a running cluster, given the addresses of any members. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type {
   DescMessage,
@@ -12,6 +11,7 @@ import { RETRY_MS, isSameAddress, type NodeId } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Replica } from "@raftarium/state-machine/replica";
+import { Retry, retryChange } from "@raftarium/system/retry-change";
 import type { PeerSecurity } from "@raftarium/transport";
 import type { NodeConfig } from "../config/load.ts";
 import { NOT_A_MEMBER, createClientSecurity } from "../net/tls-certificates.ts";
@@ -44,24 +44,25 @@ export async function joinAsLearner(
   const deadlineMs = performance.now() + timing.requestTimeoutMs;
   const contacts = contactAddresses.map((each) => new Contact(each, config, transport, deadlineMs));
   let isDoubtful = false;
-  while (performance.now() < deadlineMs) {
-    const found = await findFirstResponse(contacts);
-    if (found === null) break;
+  const hasJoined = await retryChange(RETRY_MS, async () => {
+    const found = performance.now() < deadlineMs ? await findFirstResponse(contacts) : null;
+    if (found === null) return false;
     const { contact, members } = found;
     // The node must be able to send requests to the leader before it has received the membership.
     if (node.configuration().voters.length === 0) transport.setPeers(members);
     const listed = members.get(id);
     const endpoints = ownAddress.split(",");
-    if (listed?.split(",").some((each) => endpoints.includes(each)) === true) return;
+    if (listed?.split(",").some((each) => endpoints.includes(each)) === true) return true;
     const conflict =
       listed === undefined
         ? describeAddressConflict(members, id, ownAddress)
         : `expected an unused id, found node ${id} at ${listed}; choose an id that no member has had`;
     if (conflict !== null) throw contact.createRefusal(conflict);
-    if (await contact.addLearner(endpoints)) return;
+    if (await contact.addLearner(endpoints)) return true;
     isDoubtful = true;
-    await sleep(RETRY_MS);
-  }
+    return new Retry();
+  });
+  if (hasJoined) return;
   const problems = contacts.map((each) => `at ${each.address}: ${each.problem}`).join("; ");
   throw new RaftError(
     isDoubtful ? "timeout" : "no-leader",
@@ -140,20 +141,19 @@ class Contact {
   }
 
   /** Retries until the deadline or until `signal` is aborted, and then throws `NO_RESPONSE`. */
-  async listMembers(signal: AbortSignal): Promise<Addresses> {
+  listMembers(signal: AbortSignal): Promise<Addresses> {
     const { cluster } = this.#config;
-    while (!signal.aborted && performance.now() < this.#deadlineMs) {
+    return retryChange(RETRY_MS, async () => {
+      if (signal.aborted || performance.now() >= this.#deadlineMs) throw NO_RESPONSE;
       const list = await this.#call(Cluster.method.memberList, { linearizable: true });
-      if (list === null) await sleep(RETRY_MS);
-      else if (list.header?.clusterId === clusterIdOf(cluster)) {
-        return new Map(list.members.map(({ ID, peerURLs }) => [Number(ID), toAddress(peerURLs)]));
-      } else {
+      if (list === null) return new Retry();
+      if (list.header?.clusterId !== clusterIdOf(cluster)) {
         throw this.createRefusal(
           `expected the cluster "${cluster}", found another; set the option cluster`,
         );
       }
-    }
-    throw NO_RESPONSE;
+      return new Map(list.members.map(({ ID, peerURLs }) => [Number(ID), toAddress(peerURLs)]));
+    });
   }
 
   /** Returns false if the outcome is unknown. */
@@ -211,20 +211,23 @@ function toAddress(urls: readonly string[]): string {
   return urls.map((url) => url.replace(/^\w+:\/\//, "")).join();
 }
 
-/** Retries until the node has caught up, which may take any time. */
-export async function promoteSelf(
+/** Retries until the node has caught up, which may take any time, and logs each distinct refusal. */
+export function promoteSelf(
   learner: Pick<EmbeddedNode, "id" | "status" | "promote">,
-  { node }: RunningServer,
+  { node, host }: RunningServer,
   replica: Replica | null,
 ): Promise<void> {
   const { id } = learner;
-  while (learner.status().state === "running" && !node.configuration().voters.includes(id)) {
-    await (mayVote(node, replica) ? learner.promote(id).catch(pause) : pause());
-  }
-}
-
-function pause(): Promise<void> {
-  return sleep(PROMOTION_RETRY_MS, undefined, { ref: false });
+  const attempt = async (): Promise<Retry | void> => {
+    if (learner.status().state !== "running" || node.configuration().voters.includes(id)) return;
+    if (!mayVote(node, replica)) return new Retry();
+    return learner
+      .promote(id)
+      .catch(({ code, message }: RaftError) => new Retry(code === "refused" ? message : null));
+  };
+  return retryChange(PROMOTION_RETRY_MS, attempt, (problem) =>
+    host.log?.warn({}, `this node is still a learner (will retry): ${problem}`),
+  );
 }
 
 /** Returns true once a joining node has caught up, and has the cluster's state if it can tell. */

@@ -1,11 +1,11 @@
 /** The client with which a pod joins the cluster, requests its promotion and removes members. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
 import { endpointsOf } from "@raftarium/node";
 import { nextJoinStep, type LeaveStep } from "@raftarium/services/kubernetes";
 import type { Member } from "@raftarium/protocol/etcd";
+import { Retry, isPermanentRefusal, retryChange } from "@raftarium/system/retry-change";
 import type { NodeConfig } from "../config/load.ts";
 import { clientFilesOf } from "../net/tls-certificates.ts";
 
@@ -32,9 +32,9 @@ export interface MembershipClient {
     address: string,
     isCanceled: () => boolean,
   ): Promise<Pick<NodeConfig, "id" | "peers"> | null>;
-  /** Reads the ids of the members linearizably. Resolves to undefined if that fails. */
+  /** Reads the ids of the members linearizably. Resolves to undefined after a temporary failure. */
   ids(): Promise<number[] | undefined>;
-  /** Requests the promotion once. The leader rejects it while the learner is behind. */
+  /** Requests the promotion once. Rejects only if it is refused for a permanent reason. */
   promote(id: number): Promise<void>;
   /** Requests the removal once. Resolves also if an earlier removal is still uncommitted. */
   remove(id: number): Promise<void>;
@@ -50,7 +50,7 @@ export interface MembershipClient {
   close(): void;
 }
 
-/** @param onWait is called with the reason for a retry, whenever the reason changes */
+/** @param onWait is called once with each distinct reason for a retry */
 export function connectToMembers(
   config: Pick<NodeConfig, "tls">,
   addresses: readonly string[],
@@ -64,65 +64,52 @@ export function connectToMembers(
     user: ownUser(process.env),
   });
   const list = () => client.memberList({ linearizable: true });
-  let lastReason = "";
-  const wait = async (outcome: Outcome<unknown>): Promise<void> => {
-    const text = outcome.outcome === "ok" ? "" : formatCallFailure(outcome);
-    if (text !== lastReason && text !== "") onWait(text);
-    lastReason = text;
-    await sleep(RETRY_MS);
-  };
+  const retry = <T>(attempt: () => Promise<T | Retry>): Promise<T> =>
+    retryChange(RETRY_MS, attempt, onWait);
 
   return {
-    async hasMember(id, assumeIfUnreachable) {
-      for (;;) {
+    hasMember: (id, assumeIfUnreachable) =>
+      retry(async () => {
         // This read is serializable, because a bootstrapping cluster has no leader yet.
         const listed = await client.memberList({}, { attemptsMax: endpoints.length });
-        if (listed.outcome === "ok") {
-          return listed.value.members.some(({ ID }) => ID === BigInt(id));
-        }
-        if (assumeIfUnreachable) return true;
-        await wait(listed);
-      }
-    },
-    async join(address, isCanceled) {
+        if (listed.outcome !== "ok") return assumeIfUnreachable || retryAfter(listed);
+        return listed.value.members.some(({ ID }) => ID === BigInt(id));
+      }),
+    join(address, isCanceled) {
       const peerURLs = [`http://${address}`];
       let hasRequestedAddition = false;
-      while (!isCanceled()) {
+      return retry(async () => {
+        if (isCanceled()) return null;
         const listed = await list();
-        if (listed.outcome !== "ok") {
-          await wait(listed);
-          continue;
-        }
+        if (listed.outcome !== "ok") return retryAfter(listed);
         const members = listed.value.members.map(peerOf);
         const peers = members.filter((member) => member.address !== address);
         const step = nextJoinStep(address, members, hasRequestedAddition);
         if (step.kind === "start") return { id: step.id, peers };
-        if (step.kind === "remove") {
-          await wait(await client.memberRemove({ ID: BigInt(step.id) }));
-          continue;
-        }
+        if (step.kind === "remove")
+          return retryAfter(await client.memberRemove({ ID: BigInt(step.id) }));
         hasRequestedAddition = true;
         const added = await client.memberAdd({ peerURLs, isLearner: true });
-        if (added.outcome === "ok") return { id: Number(added.value.member?.ID), peers };
-        await wait(added);
-      }
-      return null;
+        if (added.outcome !== "ok") return retryAfter(added);
+        return { id: Number(added.value.member?.ID), peers };
+      });
     },
     async ids() {
       const listed = await list();
+      throwIfRefused("list the members", listed);
       return listed.outcome === "ok" ? listed.value.members.map(({ ID }) => Number(ID)) : undefined;
     },
     async promote(id) {
-      await client.memberPromote({ ID: BigInt(id) });
+      throwIfRefused(`promote node ${id}`, await client.memberPromote({ ID: BigInt(id) }));
     },
     async remove(id) {
       const removed = await client.memberRemove({ ID: BigInt(id) });
       if (removed.outcome !== "ok" && removed.code !== "not found")
         throw new Error(formatCallFailure(removed));
     },
-    async leave(id, nextStep, timeoutMs) {
+    leave(id, nextStep, timeoutMs) {
       const deadlineMs = performance.now() + timeoutMs;
-      for (;;) {
+      return retry<"forget" | "keep">(async () => {
         const listed = await list();
         const step = listed.outcome === "ok" ? nextStep(listed.value.members.map(peerOf)) : null;
         if (step === "forget" || step === "keep") return step;
@@ -130,11 +117,20 @@ export function connectToMembers(
         const result = step === null ? listed : await client.memberRemove({ ID: BigInt(id) });
         if (result.outcome === "ok") return "forget";
         if (performance.now() > deadlineMs) throw new Error(formatCallFailure(result));
-        await wait(result);
-      }
+        return retryAfter(result);
+      });
     },
     close,
   };
+}
+
+function retryAfter(result: Outcome<unknown>): Retry {
+  return new Retry(result.outcome === "ok" ? null : formatCallFailure(result));
+}
+
+function throwIfRefused(operation: string, result: Outcome<unknown>): void {
+  if (result.outcome !== "ok" && isPermanentRefusal(result))
+    throw new Error(`cannot ${operation}: ${formatCallFailure(result)}`);
 }
 
 function peerOf({ ID, peerURLs }: Member): NodeConfig["peers"][number] {
