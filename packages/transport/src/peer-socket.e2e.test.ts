@@ -84,7 +84,7 @@ describe.each([
 });
 
 /** Closes a stream whose peer has stopped reading, after writing more than the kernel buffers. */
-async function closeStalledStream() {
+async function closeStalledStream(stopped?: AbortSignal) {
   const bytes = 16 * 1024 * 1024;
   const server = createSecureServer({ ...credentials, settings: { initialWindowSize: 4 * bytes } });
   onTestFinished(() => void server.close());
@@ -103,7 +103,7 @@ async function closeStalledStream() {
     `${LIVE}:${await listenOnLoopback(proxy)}`,
     "direct",
     { onAlive: () => stream.ping(), onRoundTrip, onFrame: ignore, onEnd: ignore },
-    { secure: (target) => (socket = secure(target)) },
+    { secure: (target) => (socket = secure(target)), stopped },
   );
   await expect.poll(() => onRoundTrip).toHaveBeenCalled();
   far.cork();
@@ -118,6 +118,16 @@ async function closeStalledStream() {
 test("a closed stream frees its socket although the peer reads nothing", async () => {
   const { socket } = await closeStalledStream();
   vi.runAllTimers();
+  expect(socket.destroyed).toBe(true);
+});
+
+test("a closed stream keeps its socket for 2 seconds, but not once its node stops", async () => {
+  const controller = new AbortController();
+  const { socket } = await closeStalledStream(controller.signal);
+  vi.advanceTimersByTime(1900);
+  expect(socket.destroyed).toBe(false);
+  controller.abort();
+  vi.advanceTimersByTime(50);
   expect(socket.destroyed).toBe(true);
 });
 

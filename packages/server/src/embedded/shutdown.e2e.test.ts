@@ -1,9 +1,11 @@
-/** Tests that `stop()` ends and unlocks the data directory, whatever the clients do. */
+/** Tests that `stop()` ends, unlocks the data directory and lets the process exit, whatever the clients do. */
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { connect, constants } from "node:http2";
 import { createConnection } from "node:net";
 import { duplexPair } from "node:stream";
 import { setImmediate } from "node:timers/promises";
+import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { defineStateMachine } from "@raftarium/state-machine";
 import { singleNodeOptions } from "../testing/embedded.ts";
@@ -72,3 +74,33 @@ test.each([1, 2, 3, 4])(
     await expectStopAndRestart();
   },
 );
+
+test("no health check, backup, subscription or leader task keeps the process alive after stop()", async () => {
+  const program = `
+    import { get } from "node:http";
+    import { defineStateMachine } from "@raftarium/state-machine";
+    import { startCluster } from "./index.ts";
+    const stateMachine = defineStateMachine({ name: "empty", initial: () => ({}), apply() {} });
+    // A timer with this timeout would outlast the test.
+    const cluster = await startCluster({ nodes: 2, stateMachine, timing: { requestTimeoutMs: 600_000 } });
+    const node = await cluster.leader();
+    const check = (path) => new Promise((resolve) =>
+      get("http://" + node.address + path, { agent: false }, (response) => resolve(response.resume().statusCode))
+        .on("error", resolve));
+    node.whileLeader(() => new Promise(() => {}));
+    const answers = node.subscribe();
+    await answers.next();
+    console.log(await check("/health"));
+    await cluster.crash(3 - node.id);
+    const pending = [check("/readyz"), answers.next(), node.propose(1), node.backup(process.argv[1])];
+    await Promise.allSettled([...pending, check("/livez").then(() => node.stop())]);
+    await cluster.stop();`;
+  const args = [
+    "--input-type=module",
+    "--eval",
+    program,
+    `${singleNodeOptions().dataDir}/backup.db`,
+  ];
+  const options = { cwd: import.meta.dirname, timeout: 120_000 };
+  expect((await promisify(execFile)(process.execPath, args, options)).stdout).toBe("200\n");
+});
