@@ -33,7 +33,6 @@ test.each([
       cluster: "c",
       hosts,
       security,
-      manualBootstrap: false,
       port: 7101,
       control: true,
       token: "shown-by-who-may-watch",

@@ -216,9 +216,10 @@ export function init(args: readonly string[], commandName: string): Promise<numb
     }
     const directory = resolve(command.args[0] ?? ".");
     // A name of its own keeps the nodes out of any other cluster at the same addresses.
-    const common = { cluster: `cluster-${randomBytes(4).toString("hex")}`, port, manualBootstrap };
+    const common = { cluster: `cluster-${randomBytes(4).toString("hex")}`, port };
     const generate = async (): Promise<string> => {
-      if (hosts === undefined) return initLocal(directory, common, commandName);
+      if (hosts === undefined)
+        return initLocal(directory, { ...common, manualBootstrap }, commandName);
       const token = randomBytes(16).toString("hex");
       const security: Security = insecure ? "insecure" : tls ? "own" : "issued";
       const options = { ...common, hosts: parseHosts(hosts, port), security, control, token };

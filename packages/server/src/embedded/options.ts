@@ -48,8 +48,9 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
   const lacksPeers = settings["peers"] === undefined;
   // A restored node also starts without `peers` later, but it never founds a cluster that way.
   const mayOmitPeers = (): boolean => restoreFrom !== null || isFoundedAlone(dataDir, listen);
+  const alone = { peers, bootstrap: settings["bootstrap"] ?? false };
   const joining =
-    contacts === null ? (lacksPeers && mayOmitPeers() ? { peers } : {}) : { join: true, peers };
+    contacts === null ? (lacksPeers && mayOmitPeers() ? alone : {}) : { join: true, peers };
   const loaded = validateConfig({ ...settings, ...joining, cluster, stateMachine: path }, SOURCE);
   const { config, warnings } = checkCertificates(loaded);
   const log = createEmbeddedLog(logger, config);

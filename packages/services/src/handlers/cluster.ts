@@ -27,7 +27,7 @@ import type { ReadPath } from "../rpc/reads.ts";
 import type { WritePath } from "../rpc/writes.ts";
 
 type Member = MessageInitShape<typeof MemberSchema>;
-type MemberHost = Pick<ServiceHost, "isAddress" | "isSecure" | "clientUrlsOf">;
+type MemberHost = Pick<ServiceHost, "isAddress" | "isSecure" | "clientUrlsOf" | "foundsByDefault">;
 
 export function clusterService(
   node: MembershipApi,
@@ -209,7 +209,7 @@ function unusedId(configuration: Configuration): NodeId {
 /**
  * Plans the change that adds a node as a learner, or directly as a voter.
  *
- * @throws RpcError if the id or the address is invalid or in use
+ * @throws RpcError if the id or the address is invalid or in use, or if this node must stay alone
  */
 function planAddition(
   configuration: Configuration,
@@ -231,6 +231,12 @@ function planAddition(
     throw failed(Status.FAILED_PRECONDITION, text);
   }
   assertAddressFree(configuration, nodeId, address);
+  if (host.foundsByDefault === true) {
+    const text =
+      `cannot add a member: expected node ${voters.join()} to have bootstrap: false, found no such setting, ` +
+      "so it would found a second, empty cluster if it lost its data; set bootstrap: false in its configuration, and restart it";
+    throw failed(Status.FAILED_PRECONDITION, text);
+  }
   if (isLearner) return { change: { kind: "add-learner", nodeId, address } };
   const next = [...voters, nodeId];
   const all = { ...addresses, [nodeId]: address };
