@@ -1,6 +1,6 @@
 /** Tests the command that founds several local nodes, and the refusal that prints it. */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readFounders } from "@raftarium/server/data-dir/founders";
@@ -48,6 +48,28 @@ test("no directory is bootstrapped if one of them has a member's data", async ()
   }
   await expect(bootstrapFiles(files)).rejects.toThrow("found a member's data");
   expect(readFounders(settings[0]!.dataDir)).toEqual({});
+});
+
+test.each([
+  ["peers", { peers: [{ id: 3, address: "127.0.0.1:3" }] }],
+  ["cluster", { cluster: "other" }],
+  ["stateMachine", { stateMachine: import.meta.filename }],
+  ["id", { id: 1 }],
+])("no directory is bootstrapped if one file has an unsuitable %s", async (key, changes) => {
+  const { settings, files } = createFiles();
+  writeFileSync(
+    files[2]!,
+    JSON.stringify({ ...settings[2], ...changes, log: { level: "silent" } }),
+  );
+  await expect(bootstrapFiles(files)).rejects.toThrow(new RegExp(`node3.yaml:\n  ${key}: .*node1`));
+  expect(existsSync(settings[0]!.dataDir)).toBe(false);
+});
+
+test("the founders' files may list their peers in any order", async () => {
+  const { settings, files } = createFiles();
+  const peers = settings[2]!.peers.toReversed();
+  writeFileSync(files[2]!, JSON.stringify({ ...settings[2], peers, log: { level: "silent" } }));
+  expect(await bootstrapFiles(files)).toContain("Each node can start now");
 });
 
 test("the refusal names the files of all voters only if they are local and belong together", () => {

@@ -1,23 +1,114 @@
-/** Founds several local nodes with one command, and prints that command when a node refuses to start. */
+/** Founds or restores several local nodes with one command, and prints that command after a refusal. */
+import { statSync } from "node:fs";
 import { join, relative } from "node:path";
-import { isDeepStrictEqual } from "node:util";
-import { isLoopback, splitAddress } from "@raftarium/server/base/address";
-import { createLog } from "@raftarium/server/base/logger";
+import { CommanderError } from "commander";
+import { createLog, type Log } from "@raftarium/server/base/logger";
 import { bootstrapAll } from "@raftarium/server/commands/bootstrap";
-import { loadConfig, rejectCopiedFile, type NodeConfig } from "@raftarium/server/config/load";
+import { restoreAll, type RestoreOptions } from "@raftarium/server/commands/restore";
+import { MissingBumpError } from "@raftarium/server/commands/restore-start";
+import {
+  listDisagreements,
+  listLocalFounders,
+  requireOneCluster,
+  type FounderFile,
+} from "@raftarium/server/config/founder-files";
+import { loadConfig, rejectCopiedFile } from "@raftarium/server/config/load";
+import { hasFounders } from "@raftarium/server/data-dir/founders";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
-import { shellQuote } from "@raftarium/system/command-line";
+import { printLine } from "@raftarium/system";
+import { EXIT_USAGE, shellQuote } from "@raftarium/system/command-line";
 import { suggestCommand } from "@raftarium/system/suggestion";
+import { createOperator } from "./operator.ts";
+import type { NodeOptions } from "./options.ts";
 
-/** Implements `--bootstrap FILE...`, and returns the report to print. */
-export function bootstrapFiles(files: readonly string[]): Promise<string> {
-  const configs = files.map((file) => {
+/** Loads and validates the files, and logs their warnings. */
+export function loadFounderFiles(files: readonly string[]): FounderFile[] {
+  return files.map((file) => {
     const { config, warnings } = checkCertificates(loadConfig(file));
     rejectCopiedFile(file, config);
     for (const warning of warnings) createLog(config.log.level, config.id).warn(warning);
-    return config;
+    return { file, config };
   });
-  return bootstrapAll(configs);
+}
+
+/** Implements `--bootstrap FILE...`, and returns the report to print. */
+export async function bootstrapFiles(files: readonly string[]): Promise<string> {
+  const nodes = loadFounderFiles(files);
+  requireOneCluster(nodes);
+  return bootstrapAll(nodes.map(({ config }) => config));
+}
+
+/** Restores the first node, and those of the other files in `--config`. Returns the report to print. */
+export async function restoreFiles(
+  first: FounderFile,
+  args: NodeOptions,
+  log: Log,
+): Promise<string> {
+  const nodes = [first, ...loadFounderFiles(args.configFiles.slice(1))];
+  requireOneCluster(nodes);
+  refuseSkippedNodes(nodes, args);
+  const options: RestoreOptions = {
+    bump: args.revisionBump,
+    keepsRevisions: args.unsafeKeepRevisions,
+    operator: createOperator(args.acceptDataLoss),
+  };
+  try {
+    return await restoreAll(nodes, args.restore!, log, options);
+  } catch (error) {
+    if (!(error instanceof MissingBumpError)) throw error;
+    const remote = first.config.peers.filter(({ id }) => !hasNode(nodes, id));
+    const commands = [args.configFiles, ...remote.map(({ id }) => [guessFile(first, id)])].map(
+      (files) => formatRestoreCommand(files, { ...args, revisionBump: error.bump }),
+    );
+    return refuseCommand(
+      `${error.message}\nRun each node's command on its host, within a day. A later restore needs a new number.\n${commands.join("\n")}`,
+    );
+  }
+}
+
+/** Refuses to omit a founder on this host, which could otherwise serve an empty store. */
+function refuseSkippedNodes(nodes: readonly FounderFile[], args: NodeOptions): void {
+  const first = nodes[0]!;
+  // The `peers` of a joining node are no founders, and the restore itself refuses such a node.
+  if (nodes.some(({ config }) => config.join)) return;
+  const local = listLocalFounders(first.config);
+  const skipped = local.filter((id) => !hasNode(nodes, id));
+  const isFounded = (id: number): boolean => {
+    const found = findFounder(first, id);
+    return found !== null && hasFounders(found.config.dataDir);
+  };
+  // This unsafe mode may restore one node at a time, unless another one is ready to start without it.
+  const isAllowed = args.unsafeKeepRevisions ? !skipped.some(isFounded) : skipped.length === 0;
+  if (isAllowed) return;
+  const files = [...args.configFiles, ...skipped.map((id) => guessFile(first, id))];
+  refuseCommand(
+    `cannot restore: expected the file of every node at a loopback address, got none for node ${skipped.join(", ")}, ` +
+      "which could then serve an empty store. If a majority of the old nodes still has its data, " +
+      "replace the lost member instead (docs/guides/membership.md). To restore the whole cluster, run:\n" +
+      formatRestoreCommand(files, args),
+  );
+}
+
+function hasNode(nodes: readonly FounderFile[], id: number): boolean {
+  return nodes.some(({ config }) => config.id === id);
+}
+
+function refuseCommand(message: string): never {
+  printLine(process.stderr, message);
+  throw new CommanderError(EXIT_USAGE, "raftarium.incompleteRestore", message);
+}
+
+function formatRestoreCommand(files: readonly string[], args: NodeOptions): string {
+  const words = [
+    `${nodeCommandName()} --restore`.replace("raftarium node --", "raftarium "),
+    shellQuote(args.restore!),
+    "--config",
+    ...files.map(shellQuote),
+    ...(args.acceptDataLoss ? ["--accept-data-loss"] : []),
+    ...(args.unsafeKeepRevisions ? ["--unsafe-keep-revisions"] : []),
+    ...(args.revisionBump === undefined ? [] : [`--bump-revision ${args.revisionBump}`]),
+  ];
+  return `  ${words.join(" ")}`;
 }
 
 /** Returns the instruction that founds the cluster of the node in `file`. */
@@ -28,36 +119,33 @@ export function describeFounding(file: string): string {
   return `Only if the cluster is new, found it ${where}. ${suggestCommand(nodeCommandName(), args)}`;
 }
 
-/** Returns the command that restores each node of the cluster in `file`. */
-export function describeRestores(
-  file: string,
-  { id, peers }: NodeConfig,
-  backup: string,
-  bump: number,
-): string {
-  const files =
-    findLocalFounders(file) ?? peers.map((peer) => (peer.id === id ? file : `NODE${peer.id}.yaml`));
-  const program = `${nodeCommandName()} --restore`.replace("raftarium node --", "raftarium ");
-  const commands = files.map(
-    (each) =>
-      `  ${program} ${shellQuote(backup)} --config ${shellQuote(each)} --bump-revision ${bump}`,
-  );
-  return `Run each node's command on its host, within a day. A later restore needs a new number.\n${commands.join("\n")}`;
-}
-
 /** Returns the files of all voters if they run on this host, and their names differ only in the id. */
 function findLocalFounders(file: string): readonly string[] | null {
+  const own = tryToLoad(file);
+  if (own === null) return null;
+  const files = listLocalFounders(own.config).flatMap((id) =>
+    id === own.config.id ? file : (findFounder(own, id)?.file ?? []),
+  );
+  return files.length === own.config.peers.length ? files : null;
+}
+
+/** Returns the path of another founder's file, or a placeholder. */
+function guessFile(own: FounderFile, id: number): string {
+  return findFounder(own, id)?.file ?? `NODE${id}.yaml`;
+}
+
+/** Returns another founder of the same cluster, if the name of its file differs only in the id. */
+function findFounder(own: FounderFile, id: number): FounderFile | null {
+  const lastId = new RegExp(`(.*)${own.config.id}`, "s");
+  const found = tryToLoad(own.file.replace(lastId, (_, head) => `${head}${id}`));
+  if (found?.config.id !== id || found.config.join) return null;
+  return listDisagreements(found.config, own).length === 0 ? found : null;
+}
+
+function tryToLoad(file: string): FounderFile | null {
   try {
-    const { config } = loadConfig(file);
-    if (!config.peers.every(({ address }) => isLoopback(splitAddress(address).host))) return null;
-    const lastId = new RegExp(`(.*)${config.id}`, "s");
-    const files = config.peers.map(({ id }) => file.replace(lastId, (_, head) => `${head}${id}`));
-    const isVoter = (other: NodeConfig, at: number): boolean =>
-      other.id === config.peers[at]!.id &&
-      !other.join &&
-      other.cluster === config.cluster &&
-      isDeepStrictEqual(other.peers, config.peers);
-    return files.every((each, at) => isVoter(loadConfig(each).config, at)) ? files : null;
+    // A pipe would wait for more input.
+    return statSync(file).isFile() ? { file, config: loadConfig(file).config } : null;
   } catch {
     // A guessed file is missing or invalid.
     return null;

@@ -1,10 +1,7 @@
 /** Implements the modes of `raftarium node`. Each imports on demand what a running node does not need. */
-import { CommanderError } from "commander";
 import { printLine } from "@raftarium/system";
-import { EXIT_USAGE } from "@raftarium/system/command-line";
 import { loadJwtKeys } from "@raftarium/server/auth/jwt-keys";
 import { createLog, type Log } from "@raftarium/server/base/logger";
-import { MissingBumpError } from "@raftarium/server/commands/restore-start";
 import { warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import {
   ConfigError,
@@ -48,7 +45,10 @@ export async function checkNode(args: NodeOptions): Promise<void> {
     const { checkRestore } = await import("@raftarium/server/commands/restore");
     const { createOperator } = await import("./operator.ts");
     const founder = { ...loaded.config, ...(pod && { join: false }) };
-    printLine(process.stdout, await checkRestore(founder, args.restore, createOperator()));
+    const { loadFounderFiles } = await import("./founding.ts");
+    const others = loadFounderFiles(args.configFiles.slice(1));
+    const nodes = [{ file: args.config, config: founder }, ...others];
+    printLine(process.stdout, await checkRestore(nodes, args.restore, createOperator()));
   }
   printLine(process.stdout, describeConfig(args.config, loaded));
 }
@@ -67,7 +67,7 @@ export async function foundNodes(files: readonly string[]): Promise<void> {
   printLine(process.stdout, await bootstrapFiles(files));
 }
 
-/** Bootstraps one node of a new cluster, or restores it from a snapshot. */
+/** Bootstraps one node of a new cluster, or restores nodes from a snapshot. */
 export async function foundNode(args: NodeOptions): Promise<void> {
   const { pod, config, log } = await setUp(args);
   const prepare = (founder: NodeConfig): Promise<string> => prepareFounder(founder, args, log);
@@ -81,17 +81,8 @@ async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): 
     const { bootstrap } = await import("@raftarium/server/commands/bootstrap");
     return bootstrap(config, log);
   }
-  const { restore } = await import("@raftarium/server/commands/restore");
-  const { createOperator } = await import("./operator.ts");
-  const operator = createOperator(args.acceptDataLoss);
-  const options = { bump: args.revisionBump, keepsRevisions: args.unsafeKeepRevisions, operator };
-  return restore(config, args.config, args.restore, log, options).catch(async (error: unknown) => {
-    if (!(error instanceof MissingBumpError)) throw error;
-    const { describeRestores } = await import("./founding.ts");
-    const commands = describeRestores(args.config, config, args.restore!, error.bump);
-    printLine(process.stderr, `${error.message}\n${commands}`);
-    throw new CommanderError(EXIT_USAGE, "raftarium.missingBump", error.message);
-  });
+  const { restoreFiles } = await import("./founding.ts");
+  return restoreFiles({ file: args.config, config }, args, log);
 }
 
 /** Resolves once the node has started. */
@@ -102,8 +93,12 @@ export async function startNode(args: NodeOptions): Promise<void> {
     log.warn("trusting every address in peers; omit --force-move at the next start");
   const { config: configFile, playground = false, keepRunning = false, previousStarts } = args;
   const podSettings = pod && { ...flags, ...(await pod.resolvePodSettings(config, log)) };
+  // A pod's settings always include `bootstrap`, so only the file shows whether that is the default.
+  const { foundsByDefault } = config;
   await startProcess({
-    config: podSettings === null ? config : loadConfig(configFile, podSettings).config,
+    config: podSettings
+      ? { ...loadConfig(configFile, podSettings).config, foundsByDefault }
+      : config,
     configFile,
     playground,
     // A playground's node exits when the playground closes its standard input.

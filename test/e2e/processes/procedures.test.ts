@@ -109,10 +109,8 @@ test("a node recovered from quorum loss grows into a cluster of three, whose bac
     name: `restored-${id}`,
     peers: restored,
   }));
-  for (const file of files) {
-    const flags = ["--bump-revision", `${10 ** 15}`];
-    await cluster.raftarium("restore", "backup.db", "--config", cluster.configure(file), ...flags);
-  }
+  const paths = files.map((file) => cluster.configure(file));
+  await cluster.raftarium("restore", "backup.db", "--config", ...paths);
   for (const file of files) await cluster.start(file);
   await cluster.expectServing(restored);
   for (const [key, value] of [...beforeDisaster, ...beforeBackup])

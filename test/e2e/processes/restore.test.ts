@@ -147,22 +147,56 @@ test("restore --check verifies the backup and writes nothing, and --recover is r
   expect(existsSync(join(folder, "new"))).toBe(false);
 });
 
-test("a restore of several nodes prints each node's command, and changes nothing without it", async () => {
-  const { folder, start, save, run } = await openFolder();
-  await (await start("old")).waitForLeader();
-  await save();
-  const peers = [1, 2].map((id) => ({ id, address: `127.0.0.1:${id}` }));
-  for (const { id, address: listen } of peers) {
-    const config = { cluster: "new", id, listen, peers, dataDir: `new-${id}` };
-    writeFileSync(join(folder, `node${id}.json`), JSON.stringify(config));
+/** Saves a backup, and writes the files of two nodes. Nothing dials their addresses. */
+async function openTwoNodes(host: string) {
+  const opened = await openFolder();
+  await (await opened.start("old")).waitForLeader();
+  await opened.save();
+  const peers = [1, 2].map((id) => ({ id, address: `${host}:${id}` }));
+  for (const { id } of peers) {
+    const config = { cluster: "new", id, listen: `127.0.0.1:${id}`, peers, dataDir: `new-${id}` };
+    writeFileSync(join(opened.folder, `node${id}.json`), JSON.stringify(config));
   }
-  const { code, output } = await run(["restore", "backup.db", "--config", "node1.json"]);
-  expect([code, existsSync(join(folder, "new-1"))]).toEqual([64, false]);
-  const commands = [
-    ...output.matchAll(/raftarium (restore .* node(\d)\.json --bump-revision \d+)$/gm),
-  ];
-  expect(commands.map(([, , id]) => id)).toEqual(["1", "2"]);
-  expect(await run(commands[1]![1]!.split(" "))).toMatchObject({ code: 0 });
+  async function expectRefusal(...flags: string[]): Promise<string[]> {
+    const before = readdirSync(opened.folder);
+    const { code, output } = await opened.run([
+      "restore",
+      "backup.db",
+      "--config",
+      "node1.json",
+      ...flags,
+    ]);
+    expect([code, readdirSync(opened.folder)]).toEqual([64, before]);
+    return [...output.matchAll(/raftarium (restore .*)$/gm)].map((match) => match[1]!);
+  }
+  return { ...opened, expectRefusal };
+}
+
+test("a restore needs the file of every local node, and prints the command that has them", async () => {
+  const { run, expectRefusal } = await openTwoNodes("127.0.0.1");
+  const line = "restore backup.db --config node1.json node2.json";
+  expect(await expectRefusal("--bump-revision", "7")).toEqual([`${line} --bump-revision 7`]);
+  expect(await run(line.split(" "))).toEqual({
+    code: 0,
+    output: expect.stringMatching(/^node 1 .*\nnode 2 .*Start the nodes/s),
+  });
+});
+
+test("--unsafe-keep-revisions restores one local node at a time, unless another one is founded", async () => {
+  const { run } = await openTwoNodes("127.0.0.1");
+  await run(["node", "--bootstrap", "node1.json"]);
+  const line = "restore backup.db --unsafe-keep-revisions --config node1.json";
+  expect(await run(line.replace("node1", "node2").split(" "))).toMatchObject({ code: 64 });
+  expect(await run(line.split(" "))).toMatchObject({ code: 0 });
+});
+
+test("a restore on several hosts prints each host's command, and changes nothing without it", async () => {
+  const { run, expectRefusal } = await openTwoNodes("host.invalid");
+  const commands = await expectRefusal();
+  expect(commands).toEqual(
+    [1, 2].map((id) => expect.stringMatching(`--config node${id}.json --bump-revision \\d+$`)),
+  );
+  expect(await run(commands[1]!.split(" "))).toMatchObject({ code: 0 });
 });
 
 function connect(address: string) {

@@ -1,7 +1,8 @@
 /** The marker files `restoring` and `recovering`, which keep a node from starting on a partial result. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { exists, syncDirectory } from "./durable-file.ts";
+import { readSmallText } from "@raftarium/system/bounded-files";
+import { exists, syncDirectory, writeDurably } from "./durable-file.ts";
 
 export const MARKERS = { restore: "restoring", recovery: "recovering" } as const;
 export type MarkedCommand = keyof typeof MARKERS;
@@ -9,6 +10,19 @@ export type MarkedCommand = keyof typeof MARKERS;
 export function markUnfinished(dataDir: string, command: MarkedCommand): void {
   writeFileSync(join(dataDir, MARKERS[command]), "", { flush: true });
   syncDirectory(dataDir);
+}
+
+/** Marks the directory, and records the index at which the restore that writes it begins. */
+export function markRestoring(dataDir: string, index: number): void {
+  writeDurably(join(dataDir, MARKERS.restore), `${index}\n`);
+}
+
+/** Returns the index of the unfinished restore that has begun to write all these directories, or null. */
+export function readRestoringIndex(dataDirs: readonly string[]): number | null {
+  const [first = 0, ...others] = dataDirs.map((dataDir) =>
+    isUnfinished(dataDir, "restore") ? Number(readSmallText(join(dataDir, MARKERS.restore))) : 0,
+  );
+  return first > 0 && others.every((index) => index === first) ? first : null;
 }
 
 export function markFinished(dataDir: string, command: MarkedCommand): void {

@@ -43,7 +43,7 @@ test.each(INDEXES)(
   async (index, expected) => {
     const dataDir = temporaryPath();
     await protectStoredState(
-      { cluster: "demo", dataDir } as never,
+      [{ cluster: "demo", dataDir } as never],
       hosted as never,
       { index, term: 1, timeMs: 0 },
       { confirm: () => Promise.resolve(true), warn: () => undefined },

@@ -1,30 +1,58 @@
 /**
- * The files beside the data directory NAME, which outlive that directory. They keep a repeated
- * restore of several nodes from repeating an earlier one.
+ * The files that keep a restore from repeating a number which the clock has not chosen. They lie
+ * beside a node's data directory and beside its configuration file, so they outlive a change of either.
  */
+import { realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { readNumberFile, writeDurably } from "../base/durable-file.ts";
+import type { FounderFile } from "../config/founder-files.ts";
 
 /**
- * `.NAME.last-restore` has the number that the next `--bump-revision` must exceed, and
- * `.NAME.last-cluster-id` has the cluster id of the last `--unsafe-keep-revisions`.
+ * `last-restore` has the number that the next restore must exceed, and `last-cluster-id` has the
+ * cluster id of the last `--unsafe-keep-revisions`.
  */
-type RestoreFile = "last-restore" | "last-cluster-id";
+type RestoreRecord = "last-restore" | "last-cluster-id";
 
-/** Returns 0 if the file does not exist. */
-export function readLastRestore(dataDir: string, file: RestoreFile): number {
-  return readNumberFile(locateFile(dataDir, file), "delete that file") ?? 0;
+/** Returns the numbers in all files that exist. */
+export function readLastRestores(nodes: readonly FounderFile[], record: RestoreRecord): number[] {
+  const files = nodes.flatMap((node) => {
+    const dataDir = resolve(node.config.dataDir);
+    // Version 0.17.0 named the file after the directory.
+    return [
+      ...locateFiles(node, record),
+      join(dirname(dataDir), `.${basename(dataDir)}.${record}`),
+    ];
+  });
+  return files.flatMap((file) => readNumberFile(file, "delete that file") ?? []);
 }
 
-export function recordLastRestore(dataDir: string, file: RestoreFile, usedNumber: number): void {
-  try {
-    writeDurably(locateFile(dataDir, file), `${usedNumber}\n`);
-  } catch {
-    // The restore has succeeded, and the parent of a mounted volume is often read-only.
+/** Only warns if no file can be written, because a container often has no writable place but its volume. */
+export function recordLastRestore(
+  node: FounderFile,
+  record: RestoreRecord,
+  usedNumber: number,
+  warn: (message: string) => void,
+): void {
+  const files = locateFiles(node, record);
+  const errors: string[] = [];
+  for (const file of files) {
+    try {
+      writeDurably(file, `${usedNumber}\n`);
+    } catch (error) {
+      errors.push((error as Error).message);
+    }
   }
+  if (errors.length < files.length) return;
+  warn(
+    `cannot record this restore of node ${node.config.id} (${errors.join("; ")}), so nothing will ` +
+      "refuse the same command later, although its revisions would repeat",
+  );
 }
 
-function locateFile(dataDir: string, file: RestoreFile): string {
-  const path = resolve(dataDir);
-  return join(dirname(path), `.${basename(path)}.${file}`);
+function locateFiles({ file, config }: FounderFile, record: RestoreRecord): string[] {
+  const paths = [resolve(config.dataDir)];
+  // An embedded node has no file, and a pipe is in no directory.
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) paths.push(realpathSync(file));
+  const name = `.raftarium-node-${config.id}.${record}`;
+  return [...new Set(paths.map((path) => join(dirname(path), name)))];
 }

@@ -16,17 +16,22 @@ export interface Operator {
   readonly warn: (message: string) => void;
 }
 
-/** Resolves once the state may be replaced. Rejects unless the operator agrees, or if no copy can be written. */
+/**
+ * Resolves once the state may be replaced. Rejects unless the operator agrees, or if no copy can be written.
+ *
+ * @param configs the nodes that are restored through this state machine
+ */
 export async function protectStoredState(
-  config: NodeConfig,
+  configs: readonly NodeConfig[],
   { machine, replica, name }: Omit<HostedCustom, "node">,
   start: RestoreStart,
   { confirm, warn }: Operator,
 ): Promise<void> {
   const storedIndex = replica.startIndex;
   if (storedIndex === 0) return;
-  // An unfinished restore of this directory wrote the state, and no command has changed it since.
-  if (storedIndex === readRestoredIndex(config.dataDir)) return;
+  // An unfinished restore of these directories wrote the state, and no command has changed it since.
+  if (configs.some(({ dataDir }) => storedIndex === readRestoredIndex(dataDir))) return;
+  const config = configs[0]!;
   const state = `the state that ${config.stateMachine} has stored on disk, up to index ${storedIndex}`;
   const question = `This restore replaces ${state}.
 A node that uses the same files loses its writes since the backup, even if its dataDir differs.

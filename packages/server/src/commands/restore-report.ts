@@ -1,4 +1,4 @@
-/** Formats the output of a restore: the new node, what it could not keep, and the next steps. */
+/** Formats the output of a restore: the new nodes, what it could not keep, and the next steps. */
 import { resolve } from "node:path";
 import type { NodeConfig } from "../config/load.ts";
 import type { BackupMetadata } from "../data-dir/backup-file.ts";
@@ -9,7 +9,7 @@ const WITHOUT_INDEX = `This backup is from a release before 0.7.0, so the term a
 lower than before.`;
 
 export function formatRestoreReport(
-  config: NodeConfig,
+  configs: readonly NodeConfig[],
   metadata: BackupMetadata,
   { index, term }: RestoreStart,
   keepsRevisions: boolean,
@@ -18,20 +18,24 @@ export function formatRestoreReport(
   const isKv = metadata.stateMachine === "kv";
   const raised = `${index}, raised from ${revision}; earlier revisions are compacted`;
   return [
-    `node ${config.id} of cluster ${config.cluster}, in ${resolve(config.dataDir)}`,
+    ...configs.map(
+      ({ id, cluster, dataDir }) => `node ${id} of cluster ${cluster}, in ${resolve(dataDir)}`,
+    ),
     `  from      a snapshot of cluster ${source}, taken ${takenAt}`,
     ...(isKv ? [`  revision  ${keepsRevisions ? revision : raised}`] : []),
     `  index     ${index}, in term ${term}`,
     "",
     ...(isKv && keepsRevisions ? [KEPT_REVISIONS, ""] : []),
     ...(!isKv && metadata.index === undefined ? [WITHOUT_INDEX, ""] : []),
-    nextSteps(config),
+    nextSteps(configs),
   ].join("\n");
 }
 
-function nextSteps({ id, peers }: NodeConfig): string {
-  const others = peers.filter((peer) => peer.id !== id).map((peer) => peer.id);
-  if (others.length === 0) return "Start the node as usual.";
+function nextSteps(configs: readonly NodeConfig[]): string {
+  const others = configs[0]!.peers
+    .map((peer) => peer.id)
+    .filter((id) => configs.every((config) => config.id !== id));
+  if (others.length === 0) return `Start the ${configs.length === 1 ? "node" : "nodes"} as usual.`;
   const nodes = others.length === 1 ? `node ${others[0]}` : `nodes ${others.join(", ")}`;
   return `A restore creates a new cluster without the writes since the backup, so this node cannot rejoin the old one.
 

@@ -11,13 +11,12 @@ const TAKEN_AT = "2026-02-01T00:00:00Z";
 const TAKEN_US = 31 * 86_400e6;
 const HOUR_US = 3600e6;
 
-function startOf(afterUs: number, saved = {}, options: StartOptions = {}, nodeCount = 1) {
+function startOf(afterUs: number, saved = {}, options: StartOptions = {}, isPartial = false) {
   const metadata = { cluster: "old", stateMachine: "kv", takenAt: TAKEN_AT } as const;
   const nowMs = Date.parse(TAKEN_AT) + afterUs / 1000;
   return restoreStartOf(
     { ...metadata, index: 7, revision: 5, ...saved },
-    options,
-    nodeCount,
+    { ...options, isPartial },
     nowMs,
   );
 }
@@ -49,23 +48,37 @@ test("--bump-revision only raises the number, up to a limit", () => {
   expect(() => startOf(0, {}, { bump: 2 ** 52 })).toThrow(`at most ${2 ** 52 - 5}`);
 });
 
-test("several nodes need the proposed bump, with which they agree for a day", () => {
+test("several hosts need the proposed bump, with which they agree for a day", () => {
   const bump = TAKEN_US - 5;
   for (const options of [{}, { bump: 1e9 }])
-    expect(() => startOf(0, {}, options, 3)).toThrow(expect.objectContaining({ bump }));
+    expect(() => startOf(0, {}, options, true)).toThrow(expect.objectContaining({ bump }));
   for (const hours of [0, 23])
-    expect(startOf(hours * HOUR_US, {}, { bump }, 3).index).toBe(TAKEN_US);
-  expect(() => startOf(25 * HOUR_US, {}, { bump }, 3)).toThrow(MissingBumpError);
-  expect(startOf(HOUR_US, {}, { keepsRevisions: true }, 3).index).toBe(1e9 + 7);
+    expect(startOf(hours * HOUR_US, {}, { bump }, true).index).toBe(TAKEN_US);
+  expect(() => startOf(25 * HOUR_US, {}, { bump }, true)).toThrow(MissingBumpError);
+  expect(startOf(HOUR_US, {}, { keepsRevisions: true }, true).index).toBe(1e9 + 7);
 });
 
 test("a bump that was proposed before the node's last restore is refused, also for a newer backup", () => {
   const bump = TAKEN_US - 5;
-  const { usedNumber: lastUsedNumber = 0 } = startOf(1e6, {}, { bump }, 3);
+  const { usedNumber: lastUsedNumber = 0 } = startOf(1e6, {}, { bump }, true);
   for (const revision of [5, 500]) {
-    expect(() => startOf(HOUR_US, { revision }, { bump, lastUsedNumber }, 3)).toThrow(
+    expect(() => startOf(HOUR_US, { revision }, { bump, lastUsedNumber }, true)).toThrow(
       expect.objectContaining({ bump: TAKEN_US + HOUR_US - revision }),
     );
+  }
+});
+
+test("a used bump is accepted only to repeat the interrupted restore that has recorded it", () => {
+  const options = { bump: TAKEN_US - 5, lastUsedNumber: TAKEN_US };
+  expect(startOf(0, {}, { ...options, unfinishedIndex: TAKEN_US }, true).index).toBe(TAKEN_US);
+  expect(() => startOf(0, {}, { ...options, unfinishedIndex: 7 }, true)).toThrow(MissingBumpError);
+});
+
+test("a restore of all nodes begins above a number that a bump has chosen before", () => {
+  const { usedNumber: lastUsedNumber = 0 } = startOf(0, {}, { bump: 1e15 });
+  for (const bump of [1e15, undefined]) {
+    const index = 1e15 + 5 + 1e9;
+    expect(startOf(0, {}, { bump, lastUsedNumber })).toMatchObject({ index, usedNumber: index });
   }
 });
 

@@ -22,8 +22,12 @@ export interface RevisionOptions {
 }
 
 export interface StartOptions extends RevisionOptions {
-  /** The `usedNumber` of the last restore of this node, which only a common bump could repeat. */
+  /** True if other commands restore the remaining founders, and must arrive at the same start. */
+  readonly isPartial?: boolean;
+  /** The highest `usedNumber` of the earlier restores of these nodes. */
   readonly lastUsedNumber?: number;
+  /** The index of an interrupted restore of these directories, with which none of them has started. */
+  readonly unfinishedIndex?: number | null;
 }
 
 export interface RestoreStart {
@@ -31,7 +35,7 @@ export interface RestoreStart {
   readonly index: number;
   readonly term: number;
   readonly timeMs: number;
-  /** With a common bump, the highest number that may have been chosen for this restore. */
+  /** Unless the clock has decided, the highest number that may have been chosen for this restore. */
   readonly usedNumber?: number;
 }
 
@@ -42,7 +46,9 @@ export class MissingBumpError extends Error {
 
   constructor(given: number | undefined, bump: number) {
     const found = given === undefined ? "none" : `${given}, with which revisions could repeat`;
-    super(`cannot restore several nodes: expected the same --bump-revision for each, got ${found}`);
+    super(
+      `cannot restore a part of a cluster: expected the same --bump-revision on each host, got ${found}`,
+    );
     this.bump = bump;
   }
 }
@@ -70,16 +76,16 @@ export function firstNumberAfterRecovery(highest: number, nowMs: number): number
 }
 
 /**
- * For several nodes, the result does not depend on the clock, so that all of them agree on it.
+ * For a partial restore, the result does not depend on the clock, so that all hosts agree on it.
  *
- * @throws MissingBumpError if there are several nodes, and the bump is missing or too low
+ * @throws MissingBumpError if the restore is partial, and the bump is missing or too low
  */
 export function restoreStartOf(
   metadata: BackupMetadata,
-  { bump, keepsRevisions = false, lastUsedNumber = 0 }: StartOptions,
-  nodeCount: number,
+  options: StartOptions,
   nowMs: number = Date.now(),
 ): RestoreStart {
+  const { bump, keepsRevisions = false, isPartial = false, lastUsedNumber = 0 } = options;
   const takenAtMs = Date.parse(metadata.takenAt);
   // A backup without an index may come from a cluster that was itself restored.
   const { index = microsecondsAt(takenAtMs), revision, term = 0, timeMs = 0 } = metadata;
@@ -90,13 +96,18 @@ export function restoreStartOf(
     throw new Error(`expected --bump-revision to be at most ${NUMBER_MAX - base}, got ${bump}`);
   const bumped = base + (bump ?? 0);
   const startAt = (first: number) => ({ index: first, term: term + SKIPPED_TERMS, timeMs });
-  if (nodeCount === 1) return startAt(Math.max(bumped, unusedAt(nowMs)));
-  if (keepsRevisions) return startAt(highest + SKIPPED_NUMBERS);
   const unused = unusedAt(nowMs);
-  if (bumped > lastUsedNumber && bumped >= unusedAt(nowMs - BUMP_LIFETIME_MS))
-    return { ...startAt(bumped), usedNumber: Math.max(bumped, unused) };
-  const proposed = unused > lastUsedNumber ? unused : lastUsedNumber + SKIPPED_NUMBERS;
-  throw new MissingBumpError(bump, proposed - base);
+  const aboveUsed = (first: number): number =>
+    first > lastUsedNumber ? first : lastUsedNumber + SKIPPED_NUMBERS;
+  if (!isPartial) {
+    const first = aboveUsed(Math.max(bumped, unused));
+    return { ...startAt(first), ...(first > unused && { usedNumber: first }) };
+  }
+  if (keepsRevisions) return startAt(highest + SKIPPED_NUMBERS);
+  const isUnused = bumped > lastUsedNumber || bumped === options.unfinishedIndex;
+  if (isUnused && bumped >= unusedAt(nowMs - BUMP_LIFETIME_MS))
+    return { ...startAt(bumped), usedNumber: Math.max(bumped, unused, lastUsedNumber) };
+  throw new MissingBumpError(bump, aboveUsed(unused) - base);
 }
 
 /** Returns 0 for an invalid date, and stays within 53 bits for a date that is centuries ahead. */

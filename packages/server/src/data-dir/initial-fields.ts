@@ -5,11 +5,12 @@
 import { resolve } from "node:path";
 import { isOutOfSpace } from "@raftarium/disk";
 import type { Replica } from "@raftarium/state-machine/replica";
+import type { LoadedStateMachine } from "../runtime/state-machine-loader.ts";
 import { listInitialFields, type DefinedReplica } from "@raftarium/state-machine";
-import { z } from "zod";
 import { readJsonFile, writeDurably } from "../base/durable-file.ts";
+import { INITIAL_FIELDS, type InitialFields } from "./backup-file.ts";
 
-const RECORD = z.record(z.string(), z.array(z.string()));
+const FILE = "initial-fields";
 const NAMED_FIELDS_MAX = 5;
 
 /**
@@ -21,11 +22,48 @@ const NAMED_FIELDS_MAX = 5;
 export function superviseInitialFields(
   dataDir: string,
   hasData: boolean,
-  { specs }: DefinedReplica,
+  defined: DefinedReplica,
   replica: Replica,
 ): void {
-  const file = resolve(dataDir, "initial-fields");
-  const record = (hasData ? readJsonFile(file, RECORD) : null) ?? {};
+  const file = resolve(dataDir, FILE);
+  const record = (hasData ? readJsonFile(file, INITIAL_FIELDS) : null) ?? {};
+  const change = describeChangedFields(record, defined);
+  if (change !== null) {
+    throw new Error(
+      `cannot start: ${change} The data directory is intact. If its state already suits this code, ` +
+        `delete ${file}. In development, you can instead delete the dataDir of every node`,
+    );
+  }
+  const recordCurrent = (): void => {
+    const version = replica.versions.current();
+    if (version in record) return;
+    record[version] = listInitialFields(defined.specs.get(version)!);
+    try {
+      writeInitialFields(dataDir, record);
+    } catch (error) {
+      // A node must start on a full disk. A later start writes the record.
+      if (!isOutOfSpace(error)) throw error;
+    }
+  };
+  replica.listeners.add({ onSwitched: recordCurrent, onRestored: recordCurrent });
+}
+
+export function writeInitialFields(dataDir: string, record: InitialFields): void {
+  writeDurably(resolve(dataDir, FILE), `${JSON.stringify(record)}\n`);
+}
+
+/** Returns the record for a backup of the present state, or null if the state machine is no definition. */
+export function listCurrentFields(hosted: LoadedStateMachine["hosted"]): InitialFields | null {
+  if (hosted.kind === "kv" || !hosted.isDefined) return null;
+  const version = hosted.replica.versions.current();
+  return { [version]: listInitialFields((hosted.machine as DefinedReplica).specs.get(version)!) };
+}
+
+/** Explains how the definitions differ from the record, and the remedy. Returns null if they do not. */
+export function describeChangedFields(
+  record: InitialFields,
+  { specs }: DefinedReplica,
+): string | null {
   for (const [version, spec] of specs) {
     const recorded = record[version];
     if (recorded === undefined) continue;
@@ -35,25 +73,13 @@ export function superviseInitialFields(
       ...describeExcess("removes", recorded, fields),
     ];
     if (changes.length === 0) continue;
-    throw new Error(
-      `cannot start: expected initial() of version ${version} to keep its fields, found that it ` +
-        `${changes.join(" and ")}. The stored state does not follow initial(), so undo the change, and ` +
-        "make it in a new version with migrate (docs/guides/upgrade-a-state-machine.md). The data " +
-        `directory is intact. If its state already suits this code, delete ${file}. In development, you can instead delete the dataDir of every node`,
+    return (
+      `expected initial() of version ${version} to keep its fields, found that it ` +
+      `${changes.join(" and ")}. The stored state does not follow initial(), so undo the change, and ` +
+      "make it in a new version with migrate (docs/guides/upgrade-a-state-machine.md)."
     );
   }
-  const recordCurrent = (): void => {
-    const version = replica.versions.current();
-    if (version in record) return;
-    record[version] = listInitialFields(specs.get(version)!);
-    try {
-      writeDurably(file, `${JSON.stringify(record)}\n`);
-    } catch (error) {
-      // A node must start on a full disk. A later start writes the record.
-      if (!isOutOfSpace(error)) throw error;
-    }
-  };
-  replica.listeners.add({ onSwitched: recordCurrent, onRestored: recordCurrent });
+  return null;
 }
 
 function describeExcess(verb: string, fields: string[], others: string[]): string[] {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createLog } from "../base/logger.ts";
 import { validateConfig } from "../config/load.ts";
-import { initializeDataDirectory } from "./initialize.ts";
+import { initializeDataDirectories } from "./initialize.ts";
 import { openDataDirectory } from "./open.ts";
 
 function createConfig() {
@@ -47,10 +47,10 @@ test("a failed initialization removes only the node's files, and leaves its mark
   const create = (name: string): void => writeFileSync(join(config.dataDir, name), "1\n");
   create("addresses");
   const initialize = () =>
-    initializeDataDirectory(
-      config,
+    initializeDataDirectories(
+      [config],
       log,
-      () => Promise.resolve(write),
+      () => Promise.resolve({ index: 1, write, onWritten() {} }),
       () => {},
     );
   const write = async (): Promise<void> => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { checkPowerLosses, checkShortTransfers } from "@raftarium/disk/testing";
 import { freePorts } from "@raftarium/supervisor";
 import { expect, test } from "vitest";
-import { COMMAND_SCENARIOS } from "../testing/command-scenarios.ts";
+import { COMMAND_SCENARIOS, RESTORE_OF_SEVERAL } from "../testing/command-scenarios.ts";
 import { createFollowerScenario, createSingleNodeScenario } from "../testing/node-scenarios.ts";
 
 test("a node keeps its identity, writes and snapshots after a power loss at any moment", async () => {
@@ -30,3 +30,7 @@ test.each(COMMAND_SCENARIOS)(
     await checkShortTransfers(scenario);
   },
 );
+
+test("an interrupted restore of several nodes leaves none to serve an empty store, and can be repeated", async () => {
+  expect(await checkPowerLosses(RESTORE_OF_SEVERAL)).toBeGreaterThan(20);
+});

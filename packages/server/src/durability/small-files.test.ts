@@ -145,7 +145,7 @@ const SCENARIOS: [string, DiskScenario<never>][] = [
       };
       const config = { cluster: "demo", dataDir: join(root, "data") };
       const start = { index: 1, term: 1, timeMs: 0 };
-      await protectStoredState(config as never, HOSTED as never, start, operator);
+      await protectStoredState([config as never], HOSTED as never, start, operator);
       return /its copy: (.+)/.exec(warning)![1]!;
     }),
   ],

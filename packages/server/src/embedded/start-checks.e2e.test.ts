@@ -1,5 +1,5 @@
 /** Tests the state machines that a start refuses, and the restarts that the logged clock makes safe. */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
@@ -66,6 +66,45 @@ test("a directory of an earlier release gets the record of its fields at its fir
   rmSync(file);
   await (await startNode(options)).stop();
   expect(existsSync(file)).toBe(true);
+});
+
+test("a restore checks the fields of initial() as a restart does", async () => {
+  const previous = shop({ count: 0 });
+  const old = singleNodeOptions();
+  const restoreFrom = join(old.dataDir, "shop.db");
+  await using first = await startNode({ ...old, stateMachine: previous });
+  await first.propose(null);
+  await first.backup(restoreFrom);
+  const options = { ...singleNodeOptions(), restoreFrom };
+  const stats = { count: 0, revenue: 0 };
+  await expect(startNode({ ...options, stateMachine: shop(stats) })).rejects.toThrow(
+    /^cannot restore .* version 1 .* it adds stats.revenue\./,
+  );
+  expect(readdirSync(options.dataDir)).toEqual([]);
+  const migrate = (state: object): object => ({ ...state, stats });
+  const stateMachine = shop(stats, { version: 2, previous, migrate });
+  await using second = await startNode({ ...options, stateMachine });
+  expect(await second.query()).toHaveLength(1);
+});
+
+test("a node that would found a cluster by default neither gets nor keeps another member", async () => {
+  const options = singleNodeOptions();
+  const { peers: _peers, ...own } = singleNodeOptions();
+  const remedy = "set bootstrap: false";
+  await using first = await startNode(options);
+  await expect(startNode({ ...own, id: 2, join: first.address })).rejects.toThrow(remedy);
+  expect(first.status().members).toHaveLength(1);
+  await first.stop();
+
+  await using second = await startNode({ ...options, bootstrap: false });
+  await second.addLearner({ id: 2, address: "127.0.0.2:1" });
+  await second.stop();
+  await expect(startNode(options)).rejects.toThrow(new RegExp(`other members \\(2\\).*${remedy}`));
+
+  await using third = await startNode({ ...options, bootstrap: false });
+  await third.removeMember(2);
+  await third.stop();
+  await (await startNode(options)).stop();
 });
 
 test("a byte-level machine without stateHash is refused, and closed", async () => {

@@ -6,6 +6,7 @@ import { createCryptography } from "../auth/cryptography.ts";
 import { isAddress } from "../base/address.ts";
 import { NODE_LOOP, nowUs } from "../base/clock.ts";
 import { backupOf, type BackupMetadata } from "../data-dir/backup-file.ts";
+import { listCurrentFields } from "../data-dir/initial-fields.ts";
 import { keepBackup } from "../data-dir/divergence-files.ts";
 import type { ConnectionGate } from "../rpc/gate-hooks.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
@@ -84,6 +85,7 @@ function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMe
   const { appliedIndex, term } = hosted.node.basicStatus();
   // A state on disk or a repaired state can be ahead of the applied entries.
   const storedIndex = kind === "custom" ? hosted.replica.verifier.storedIndex : 0;
+  const initialFields = listCurrentFields(hosted);
   return {
     cluster,
     stateMachine: kind,
@@ -92,6 +94,7 @@ function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMe
     index: Math.max(appliedIndex, storedIndex),
     term,
     ...(kind === "custom" && { timeMs: hosted.replica.state.timeMs }),
+    ...(initialFields !== null && { initialFields }),
     takenAt: new Date().toISOString(),
   };
 }

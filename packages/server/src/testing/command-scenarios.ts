@@ -6,12 +6,14 @@ import type { DiskScenario } from "@raftarium/disk/testing";
 import { callUnary } from "@raftarium/grpc";
 import { bytesOf, createKv, encodePut } from "@raftarium/kv";
 import { KV } from "@raftarium/protocol/etcd";
+import type { SnapshotMetadata } from "@raftarium/node";
 import { expect, vi } from "vitest";
 import { hasStartedBefore } from "../base/incarnation.ts";
 import { createLog } from "../base/logger.ts";
-import { bootstrap } from "../commands/bootstrap.ts";
+import { bootstrap, bootstrapAll } from "../commands/bootstrap.ts";
 import { recover } from "../commands/recover.ts";
-import { restore } from "../commands/restore.ts";
+import { restore, restoreAll } from "../commands/restore.ts";
+import type { FounderFile } from "../config/founder-files.ts";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { backupOf, saveBackup } from "../data-dir/backup-file.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
@@ -55,14 +57,16 @@ async function runUntilExit(command: () => Promise<string>): Promise<void> {
   });
 }
 
+async function saveOldBackup(root: string, value: Uint8Array): Promise<void> {
+  const machine = createKv();
+  machine.apply(encodePut(KEY, value), 1);
+  const metadata = { cluster: "old", stateMachine: "kv", revision: 2, takenAt: "today" } as const;
+  const chunks = [...backupOf(metadata, machine.snapshot())].map(({ bytes }) => bytes);
+  await saveBackup(join(root, "old"), chunks);
+}
+
 const restoring: DiskScenario = {
-  async prepare(root) {
-    const machine = createKv();
-    machine.apply(encodePut(KEY, VALUE), 1);
-    const metadata = { cluster: "old", stateMachine: "kv", revision: 2, takenAt: "today" } as const;
-    const chunks = [...backupOf(metadata, machine.snapshot())].map(({ bytes }) => bytes);
-    await saveBackup(join(root, "old"), chunks);
-  },
+  prepare: (root) => saveOldBackup(root, VALUE),
   async run(root, acknowledge) {
     await restore(configIn(root), "node.json", join(root, "old.backup"), log);
     acknowledge(true);
@@ -122,6 +126,58 @@ const recovering: DiskScenario = {
   },
   tolerates: isAdvisory,
   isRepeatable: false,
+};
+
+const foundersIn = (root: string): FounderFile[] =>
+  [1, 2].map((id) => ({
+    file: "",
+    config: configIn(root, {
+      ...TWO_NODES,
+      id,
+      dataDir: join(root, `data${id}`),
+    }),
+  }));
+
+/** Returns the snapshot with which a node would start, or what it would do instead. */
+async function predictStart({
+  config,
+}: FounderFile): Promise<SnapshotMetadata | "empty" | "refuses"> {
+  try {
+    const data = await openDataDirectory(config, log, null);
+    await data.close();
+    return data.storage.recovered.snapshot ?? "empty";
+  } catch (error) {
+    expect(String(error)).toContain("repeat the restore");
+    return "refuses";
+  }
+}
+
+/** The directories are founded, as after `raftarium init`, so a node without a marker would start. */
+export const RESTORE_OF_SEVERAL: DiskScenario = {
+  async prepare(root) {
+    await saveOldBackup(root, KEY);
+    await bootstrapAll(
+      foundersIn(root).map(({ config }) => config),
+      log,
+    );
+  },
+  async run(root, acknowledge) {
+    await restoreAll(foundersIn(root), join(root, "old.backup"), log);
+    acknowledge(true);
+  },
+  async verify(root, acknowledged) {
+    const nodes = foundersIn(root);
+    const starts = await Promise.all(nodes.map(predictStart));
+    const isWritten = nodes.some(({ config }) => existsSync(join(config.dataDir, "incarnation")));
+    if (isWritten) expect(starts).not.toContain("empty");
+    const finished = starts.filter((start) => typeof start === "object");
+    if (acknowledged.length > 0) expect(finished).toHaveLength(nodes.length);
+    if (finished.length < nodes.length) await restoreAll(nodes, join(root, "old.backup"), log);
+    const [first, second] = await Promise.all(nodes.map(predictStart));
+    expect(first).toMatchObject({ configuration: { voters: [1, 2] } });
+    // A finished node may have run meanwhile, so the repetition must keep its start.
+    for (const start of [second, ...finished]) expect(start).toEqual(first);
+  },
 };
 
 export const COMMAND_SCENARIOS: readonly (readonly [string, DiskScenario])[] = [
