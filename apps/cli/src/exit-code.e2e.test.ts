@@ -63,7 +63,7 @@ test.each(Object.entries(WRITES))(
 test.each([
   ["get k", "Range"],
   ["get --raw k", "Range"],
-  ["query", "Query"],
+  ["query q", "Query"],
   ["lease list", "LeaseLeases"],
   ["lease timetolive 1", "LeaseTimeToLive"],
   ["member list", "MemberList"],

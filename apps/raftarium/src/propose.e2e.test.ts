@@ -32,7 +32,7 @@ test("a definition takes propose and query, which the errors of put and get name
   expect(await run(endpoints, 'propose {"add":2}')).toMatchObject({ exitCode: 0, output: "2\n" });
   for (const line of ['propose {"add":-3}', 'propose --once {"add":-3}'])
     expect(await run(endpoints, line)).toMatchObject(failureWith("rejected: the total must not"));
-  expect(await run(endpoints, "query")).toMatchObject({ exitCode: 0, output: "2\n" });
+  expect(await run(endpoints, "query ")).toMatchObject({ exitCode: 0, output: "2\n" });
   expect(await run(endpoints, "query total")).toMatchObject(failureWith("expected JSON"));
   for (const line of ["put a 1", "get a"])
     expect(await run(endpoints, line)).toMatchObject(failureWith("use propose and query"));

@@ -4,10 +4,13 @@
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
-import { INPUT_WAIT_MS, type CliIo } from "../io.ts";
+import type { CliIo } from "../io.ts";
 import { utf8Of } from "../text.ts";
 import { parseCompare, parseOperation } from "./parser.ts";
 import { TxnSyntaxError } from "./tokenizer.ts";
+
+/** The time for which an open pipe is given to deliver input that is not expected. */
+const INPUT_WAIT_MS = 250;
 
 export interface Transaction {
   readonly compare: MessageInitShape<typeof CompareSchema>[];
