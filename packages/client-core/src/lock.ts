@@ -133,8 +133,9 @@ class Waiter<S extends Signal> {
     const controller = createController();
     const stopListening = onAbort([this.#options.signal, closed, lost], () => controller.abort());
     const timeoutMs = Math.max(1, this.#deadlineMs - timers.nowMs());
+    const { ttlSeconds: _ttlSeconds, speed: _speed, ...settings } = this.#options;
     try {
-      return yield* send({ ...this.#options, timeoutMs, signal: controller.signal });
+      return yield* send({ ...settings, timeoutMs, signal: controller.signal });
     } finally {
       stopListening();
     }

@@ -1,13 +1,16 @@
-/** Tests strings in requests, and the rejection of malformed requests. */
+/** Tests strings in requests, and the rejection of malformed requests and unknown options. */
 import { create } from "@bufbuild/protobuf";
 import { createRouterTransport } from "@connectrpc/connect";
 import { bytesOf } from "@raftarium/bytes";
-import { KV } from "@raftarium/protocol/etcd";
+import { KV, Lease } from "@raftarium/protocol/etcd";
+import { SessionService } from "@raftarium/protocol/machine";
 import { KeyValueSchema } from "@raftarium/protocol/mvcc";
-import { expect, test, vi } from "vitest";
+import { assert, expect, test, vi } from "vitest";
 import { createRaftClient, type RaftClient } from "./client.ts";
+import { connectNodes, connectPlayground } from "./connect.ts";
 import { campaign, holdLease, lock } from "./lease.ts";
 import { prefixEnd } from "./requests.ts";
+import { openSession } from "./session.ts";
 import { watch } from "./watch.ts";
 
 function connect() {
@@ -69,6 +72,25 @@ test.each<[string, (client: RaftClient) => Promise<unknown>]>([
     ({ txn }) => txn(untyped({ compare: [{ range_end: "b" }] })),
   ],
   ["got leaseId", ({ put }) => put(untyped({ ...RECEIVED, leaseId: 7n }))],
+  ["got timeoutMs; it belongs in the options", ({ put }) => put(untyped({ timeoutMs: 1 }))],
+  ["got lease; it belongs in the request", ({ put }) => put({}, untyped({ lease: 7n }))],
+  [
+    "pass rangeEnd: prefixEnd(key)",
+    ({ deleteRange }) => deleteRange({}, untyped({ prefix: true })),
+  ],
+  [
+    "got user; it belongs in the options of connectNodes",
+    ({ range }) => range({}, untyped({ user: {} })),
+  ],
+  ["options: expected an object, got 5000", ({ txn }) => txn({}, untyped(5000))],
+  ["got an AbortSignal", ({ txn }) => txn({}, untyped(new AbortController().signal))],
+  ["got timeout", ({ call }) => call(KV.method.txn, {}, "write", untyped({ timeout: 1 }))],
+  ["got timeout", async (client) => (await client.status(untyped({ timeout: 1 })))[0]!.outcome],
+  ["got timeout", (client) => client.moveLeader(1n, untyped({ timeout: 1 }))],
+  ["holdLease, lock or campaign", (client) => openSession(client, untyped({ ttlSeconds: 1 }))],
+  ["only ttlSeconds, speed", (client) => holdLease(client, untyped({ ttl: 300 }))],
+  ["got ttl", (client) => lock(client, "job", untyped({ ttl: 300 }))],
+  ["got ttl", (client) => campaign(client, "job", "me", untyped({ ttl: 300 }))],
   ["name: expected a string", (client) => lock(client, untyped(undefined))],
   ["value: expected a string", (client) => campaign(client, "job", untyped(1))],
   [
@@ -83,6 +105,34 @@ test.each<[string, (client: RaftClient) => Promise<unknown>]>([
     message: expect.stringContaining(message) as string,
   });
   expect(ready).not.toHaveBeenCalled();
+});
+
+test.each<[string, () => unknown]>([
+  ["got timeout", () => connectNodes(["127.0.0.1:1"], untyped({ timeout: 1 }))],
+  ["belongs in the option tls", () => connectNodes(["127.0.0.1:1"], untyped({ certFile: "a" }))],
+  ["tls: expected only", () => connectNodes(["127.0.0.1:1"], { tls: untyped({ ca: "a" }) })],
+  ["user: expected an object", () => connectNodes(["127.0.0.1:1"], { user: untyped("ann:a") })],
+  ["got headers", () => connectPlayground("http://127.0.0.1:1", untyped({ headers: {} }))],
+  ["options of connectNodes", () => createRaftClient(untyped({ endpoints: [], tls: {} }))],
+  ["got timeout", () => connect().client.findLeader(untyped({ timeout: 1 }))],
+])("a function without an outcome throws for an unknown option: %s", async (message, act) => {
+  await expect(async () => act()).rejects.toThrow(message);
+});
+
+test("an unknown option leaves a session open and a lease held", async () => {
+  const transport = createRouterTransport(({ service }) => {
+    service(SessionService, { openSession: () => ({ session: 1n }) });
+    service(Lease, { leaseGrant: () => ({ ID: 1n, TTL: 600n }), leaseRevoke: () => ({}) });
+  });
+  const client = createRaftClient({ endpoints: [{ name: "a", transport }] });
+  const [session, lease] = [await openSession(client), await holdLease(client)];
+  assert(session.outcome === "ok" && lease.outcome === "ok");
+  const invalid = { code: "invalid argument", attempts: 0 };
+  expect(await session.value.put({}, untyped(5000))).toMatchObject(invalid);
+  expect(await session.value.close(untyped(5000))).toMatchObject(invalid);
+  expect(await lease.value.revoke(untyped({ timeout: 1 }))).toMatchObject(invalid);
+  expect(lease.value.lost.aborted).toBe(false);
+  await lease.value.revoke();
 });
 
 test.each([

@@ -1,8 +1,9 @@
-/** Validates a request before it is sent, and encodes the strings in its bytes fields as UTF-8. */
+/** Validates requests and options, and encodes the strings in a request's bytes fields as UTF-8. */
 import { ScalarType } from "@bufbuild/protobuf";
 import type { DescField, DescMessage, DescOneof, MessageInitShape } from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { bytesOf, prefixEnd as endOfBytes } from "@raftarium/bytes";
+import { CALL_OPTIONS, INTERNAL_OPTIONS, describeMisplaced } from "./option-names.ts";
 import type { Failure } from "./outcome.ts";
 
 /** Bytes, or a string that is sent as UTF-8. */
@@ -83,27 +84,57 @@ export function toMessage<I extends DescMessage>(
   return message as MessageInitShape<I>;
 }
 
+/** Dropping a misspelled field, such as `compares`, would change the request's meaning. */
+function rejectUnknownFields(schema: DescMessage, given: Fields, path: string): void {
+  const names = namesOf(schema);
+  const name = findUnknown(withoutReceivedFields(schema, given), names);
+  if (name === undefined) return;
+  const expected = `only the fields ${names.join(", ")}`;
+  throw new InvalidRequestError(path, expected, name, describeMisplaced(name));
+}
+
 /**
- * Dropping a misspelled field, such as `compares`, would change the request's meaning.
- *
+ * @param request the type of the request that the options accompany, in which a name may belong.
  * @throws InvalidRequestError
  */
-export function rejectUnknownFields(
-  schema: DescMessage,
-  given: object,
-  path: string,
-  names: readonly string[] = namesOf(schema),
+export function rejectUnknownOptions(
+  given: unknown,
+  names: readonly string[],
+  path = "options",
+  request?: DescMessage,
 ): void {
-  for (const [name, value] of Object.entries(withoutReceivedFields(schema, given as Fields))) {
-    if (value !== undefined && !names.includes(name))
-      throw new InvalidRequestError(path, `only the fields ${names.join(", ")}`, value, name);
+  if (given === undefined) return;
+  if (typeof given !== "object" || given === null)
+    throw new InvalidRequestError(path, "an object", given);
+  if (given instanceof AbortSignal)
+    throw new InvalidRequestError(path, "an object such as { signal }", given, "an AbortSignal");
+  const name = findUnknown(given, names, request === undefined ? [] : INTERNAL_OPTIONS);
+  if (name === undefined) return;
+  const found = describeMisplaced(name, request && namesOf(request));
+  throw new InvalidRequestError(path, `only ${names.join(", ")}`, name, found);
+}
+
+/** Returns the outcome of a call with invalid options, or null if they are valid. */
+export function failureOfOptions(given: unknown, request?: DescMessage): Failure | null {
+  try {
+    rejectUnknownOptions(given, CALL_OPTIONS, "options", request);
+    return null;
+  } catch (error) {
+    return failureOfInvalid(error);
   }
+}
+
+function findUnknown(given: object, ...known: (readonly string[])[]): string | undefined {
+  return Object.keys(given).find(
+    (name) => (given as Fields)[name] !== undefined && !known.some((names) => names.includes(name)),
+  );
 }
 
 const namesOf = ({ members }: DescMessage): string[] => members.map(({ localName }) => localName);
 
 /** A received message may serve as a request of another type, as in `put({ ...kv, value })`. */
-function withoutReceivedFields({ file }: DescMessage, fields: Fields): Fields {
+export function withoutReceivedFields({ file }: DescMessage, given: object): Fields {
+  const fields = given as Fields;
   if (fields["$typeName"] === undefined) return fields;
   const received = [file, ...file.dependencies]
     .flatMap(({ messages }) => messages)

@@ -145,7 +145,8 @@ export function acceptsPeers(config: NodeConfig): boolean {
 export function clientFilesOf({ tls }: Pick<NodeConfig, "tls">): TlsFiles | undefined {
   if (tls === undefined) return undefined;
   const isForClients = allowsUsage(certificateOf(new CertificateFiles(tls)), CLIENT_AUTH);
-  return isForClients ? tls : { trustedCaFile: tls.trustedCaFile };
+  const { trustedCaFile, certFile, keyFile } = tls;
+  return isForClients ? { trustedCaFile, certFile, keyFile } : { trustedCaFile };
 }
 
 /** Returns a function that connects to a node as its client, and not as its peer. */
