@@ -8,7 +8,7 @@ import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { showNotice } from "../state/ui.ts";
+import { holdNotice, showNotice } from "../state/ui.ts";
 
 const QUESTION =
   "Start over with an empty cluster? All keys, logs, faults and settings are reset, except Elections.";
@@ -53,8 +53,7 @@ export async function startProcessesOver(
   if (commands.startOver === undefined) return;
   const question = `${QUESTION} With --data-dir, the old data is kept in a folder there.`;
   if (!confirm(question + programsWarning(view))) return;
-  showNotice("Starting over…");
-  const result = await commands.startOver();
+  const result = await commands.startOver().finally(holdNotice("Starting over…"));
   if (result.isRefused === true) return showNotice(result.message);
   // If an edited node fails either call, the new cluster still exists and stores the setting.
   await Promise.all(keptElections(view).map((action) => commands.act(action)));
