@@ -6,7 +6,7 @@ import { nodeCountOf } from "@raftarium/simulator";
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { PRINTED_RUN, readBack } from "./read-back.ts";
-import { OUTPUT_VARIATIONS, type PrintedEvent } from "./variations.ts";
+import { CLOCKS, OUTPUT_VARIATIONS, splitByNode, type PrintedEvent } from "./variations.ts";
 
 export const SECONDS_PER_SEED = 5;
 const MUTANT_SECONDS = 20;
@@ -27,7 +27,7 @@ function alarmIn(runs: readonly Run[], mayLackEvidence: boolean): string | null 
 
 /**
  * Returns the false alarms of `see` for one seed of the correct implementation. The output is
- * checked as printed and in each of the named variations.
+ * checked as printed and in each of the named variations, also as one file for each node.
  */
 export function falseAlarms(seed: number, variations: readonly string[]): readonly string[] {
   const lines: string[] = [];
@@ -42,13 +42,25 @@ export function falseAlarms(seed: number, variations: readonly string[]): readon
   // A member that the simulator never starts has no state, which a pass needs.
   const hasAbsentMember = hasUnstartedPeer(events);
   const varied = variations.flatMap((name) => {
-    const reader = createReader();
-    for (const event of OUTPUT_VARIATIONS[name]!(events)) reader.read(`${JSON.stringify(event)}\n`);
-    reader.end();
-    const alarm = alarmIn(reader.runs(), hasAbsentMember || WITHOUT_EVIDENCE.has(name));
-    return alarm === null ? [] : [`if ${name}, ${alarm}`];
+    const printed = OUTPUT_VARIATIONS[name]!(events);
+    const inputs = Object.entries(CLOCKS).map(
+      ([clocks, clock]) =>
+        [`${name} in files with ${clocks} clocks`, splitByNode(printed, clock)] as const,
+    );
+    return [[name, [printed]] as const, ...inputs].flatMap(([condition, files]) => {
+      const alarm = alarmIn(readFiles(files), hasAbsentMember || WITHOUT_EVIDENCE.has(name));
+      return alarm === null ? [] : [`if ${condition}, ${alarm}`];
+    });
   });
   return [alarmIn(runs, hasAbsentMember) ?? [], varied].flat();
+}
+
+function readFiles(files: readonly (readonly PrintedEvent[])[]): readonly Run[] {
+  const reader = createReader({ sources: files.length });
+  for (const [source, events] of files.entries())
+    for (const event of events) reader.read(`${JSON.stringify(event)}\n`, source);
+  reader.end();
+  return reader.runs();
 }
 
 function hasUnstartedPeer(events: readonly PrintedEvent[]): boolean {

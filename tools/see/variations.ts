@@ -162,6 +162,7 @@ const raftpbMessages: OutputVariation = (events) =>
   });
 
 export const OUTPUT_VARIATIONS: Readonly<Record<string, OutputVariation>> = {
+  "everything is printed": (events) => events,
   "states follow the messages that they cause": delayStates(({ raft }) => raft === "got"),
   "one state covers all changes since the last send": delayStates(({ raft }) => raft === "send"),
   "one state shows both an election and the log changes before it": electionsShowEarlierChanges,
@@ -178,3 +179,24 @@ export const OUTPUT_VARIATIONS: Readonly<Record<string, OutputVariation>> = {
   "there are no timestamps": (events) => events.map(({ us: _, ...event }) => event),
   "messages have the struct of etcd-io/raft": raftpbMessages,
 };
+
+/** Returns the timestamp that a node prints at a true time. */
+type Clock = (us: number, node: number) => number | undefined;
+
+export const CLOCKS: Readonly<Record<string, Clock>> = {
+  shared: (us) => us,
+  offset: (us, node) => us + (node % 3) ** 8 * 4000,
+  drifting: (us, node) => us * (0.99 + (node % 3) / 100),
+  absent: () => undefined,
+};
+
+/** Returns one file for each node. */
+export function splitByNode(
+  events: readonly PrintedEvent[],
+  clock: Clock,
+): readonly (readonly PrintedEvent[])[] {
+  const own = events.filter(({ raft }) => raft !== "run");
+  const timed = own.map((event) => ({ ...event, us: clock(Number(event["us"]), event.node) }));
+  const nodeIds = [...new Set(own.map(({ node }) => node))];
+  return nodeIds.map((nodeId) => timed.filter(({ node }) => node === nodeId));
+}

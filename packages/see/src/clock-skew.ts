@@ -13,22 +13,12 @@ export interface LinkTimestamp {
 
 /** Returns the lowest apparent latency from one source to another, which skew can make negative. */
 function minLatencyUs(from: readonly LinkTimestamp[], to: readonly LinkTimestamp[]): number | null {
-  const sent = new Map<string, number[]>();
-  for (const { link, isSent, us } of from) {
-    if (!isSent) continue;
-    const known = sent.get(link);
-    if (known === undefined) sent.set(link, [us]);
-    else known.push(us);
-  }
+  // A receiver may have got any copy of a message, so the latency counts from the first one.
+  const sent = new Map<string, number>();
+  for (const { link, isSent, us } of from) if (isSent && !sent.has(link)) sent.set(link, us);
   let least: number | null = null;
-  const taken = new Map<string, number>();
   for (const { link, isSent, us } of to) {
-    if (isSent) continue;
-    const at = taken.get(link) ?? 0;
-    taken.set(link, at + 1);
-    // If a message was lost, later receive events are paired with earlier send events. This can
-    // only overestimate the latency.
-    const sentUs = sent.get(link)?.[at];
+    const sentUs = isSent ? undefined : sent.get(link);
     if (sentUs !== undefined) least = Math.min(least ?? Infinity, us - sentUs);
   }
   return least;
@@ -43,10 +33,10 @@ function offsetBetween(
   other: readonly LinkTimestamp[],
 ): number | null {
   const [there, back] = [minLatencyUs(one, other), minLatencyUs(other, one)];
-  if (there !== null && back !== null) return Math.round((back - there) / 2);
-  if (there !== null) return there < 0 ? -there : 0;
-  if (back !== null) return back < 0 ? back : 0;
-  return null;
+  if (there === null && back === null) return null;
+  // Clocks by which no message arrives before it was sent need no correction.
+  if ((there ?? 0) >= 0 && (back ?? 0) >= 0) return 0;
+  return there !== null && back !== null ? Math.round((back - there) / 2) : (back ?? -there!);
 }
 
 /** Returns, for each source, the offset that aligns its clock with that of the first source. */

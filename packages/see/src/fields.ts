@@ -25,6 +25,12 @@ export function integerOf(value: unknown): number | null {
   return Number.isSafeInteger(Number(value)) ? Number(value) : null;
 }
 
+/** Returns a timestamp in whole microseconds. */
+export function parseMicroseconds(value: unknown): number | null {
+  const us = nodeNameOf(value) === null ? Number.NaN : Math.round(Number(value));
+  return Number.isSafeInteger(us) ? us : null;
+}
+
 /** Returns a boolean given as JSON, as text in any case, or as 0 or 1. */
 export function booleanOf(value: unknown): boolean | null {
   if (typeof value === "boolean") return value;

@@ -1,7 +1,8 @@
-/** Tests the merging of one source per node when the nodes' clocks are skewed. */
+/** Tests the merging of one source per node, and that no accusation depends on the nodes' clocks. */
 import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { createReader, type RaftLogReader } from "./reader.ts";
+import type { Run } from "./run.ts";
 import { PrintedCluster } from "./testing/cluster.ts";
 
 /** Splits the output into one source per node, each with its own clock offset. */
@@ -25,6 +26,29 @@ function feed(reader: RaftLogReader, texts: readonly string[]): void {
     if (from + 50 >= (texts[source]?.length ?? 0)) reader.end(source);
   }
 }
+
+function readFiles(texts: readonly string[], onViolation?: () => void): Run {
+  const reader = createReader({
+    sources: texts.length,
+    onObservation: ({ body }) => body.kind === "invariant-violated" && onViolation?.(),
+  });
+  feed(reader, texts);
+  return reader.runs()[0]!;
+}
+
+/** Returns the findings for one file per node. Each violation must be published once. */
+function findingsOf(cluster: PrintedCluster, shiftsUs: readonly number[]): readonly string[] {
+  let published = 0;
+  const { findings, skipped } = readFiles(split(cluster, shiftsUs), () => (published += 1));
+  expect(skipped).toEqual([]);
+  expect(published).toBe(findings.filter(({ kind }) => kind === "promise").length);
+  return findings.map(({ kind, name }) => `${kind}: ${name}`);
+}
+
+const SHARED = [0, 0, 0];
+/** JSON prints these timestamps as null. */
+const ABSENT = [Number.NaN, Number.NaN, Number.NaN];
+const LATE = [0, 5_000_000, 5_000_000];
 
 test.each([
   [0, 0, 0],
@@ -73,4 +97,92 @@ test.each([
   feed(reader, texts);
   expect(reader.runs()).toMatchObject([{ findings: [], skipped: [] }]);
   expect(received).toEqual([0, 1, 0, 1, 0, 1, 0, 1]);
+});
+
+/** The scenarios of a correct cluster whose events look wrong in another order. */
+const CORRECT_RUNS: Readonly<Record<string, (cluster: PrintedCluster) => void>> = {
+  "a commit"(cluster) {
+    cluster.state(0, { role: "Leader", term: 1, vote: 0, log: [[1, "x"]] });
+    cluster.state(1, { term: 1, log: [[1, "x"]] });
+    cluster.state(0, { commit: 1 });
+  },
+  "a commit that stops before an entry of its own term"(cluster) {
+    const log = [
+      [1, "x"],
+      [2, "y"],
+    ] as const;
+    for (const node of [0, 1, 2]) cluster.state(node, { term: 1, log: log.slice(0, 1) });
+    cluster.state(0, { role: "Leader", term: 2, vote: 0, log });
+    cluster.state(1, { term: 2, log });
+    cluster.state(0, { commit: 1 });
+  },
+  "a follower's loss of an entry that a majority keeps"(cluster) {
+    cluster.state(1, { role: "Leader", term: 1, vote: 1, log: [[1, "x"]] });
+    cluster.state(2, { term: 1, log: [[1, "x"]] });
+    cluster.state(1, { commit: 1 });
+    cluster.state(0, { term: 1, log: [[1, "x"]], commit: 1 });
+    cluster.start(0, 3, { term: 1 });
+  },
+  "a leader that is stored in votedFor"(cluster) {
+    cluster.state(0, { role: "Candidate", term: 1, vote: 0 });
+    cluster.state(1, { role: "Leader", term: 1, vote: 1 });
+    cluster.state(0, { role: "Follower", vote: 1 });
+  },
+};
+
+test.each(Object.entries(CORRECT_RUNS))("%s is no violation under any clocks", (_, play) => {
+  const cluster = new PrintedCluster();
+  cluster.wait(10_000_000);
+  play(cluster);
+  expect(findingsOf(cluster, SHARED)).toEqual([]);
+  expect(findingsOf(cluster, ABSENT)).toEqual([]);
+  // Without messages, nothing reveals that these clocks disagree.
+  const kinds = findingsOf(cluster, LATE).map((finding) => finding.split(":")[0]);
+  expect(new Set(kinds)).toEqual(new Set(["trouble"]));
+});
+
+test.each([
+  { isOrdered: true, shiftsUs: SHARED, kinds: ["promise"] },
+  { isOrdered: true, shiftsUs: LATE, kinds: ["promise"] },
+  { isOrdered: true, shiftsUs: ABSENT, kinds: ["promise"] },
+  { isOrdered: false, shiftsUs: SHARED, kinds: ["trouble"] },
+  { isOrdered: false, shiftsUs: ABSENT, kinds: [] },
+])("only a message proves that a commit preceded the copies: %j", (row) => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  cluster.state(0, { log: [[1, "x"]] });
+  const request = { Term: 1, PrevLogIndex: 0, PrevLogTerm: 0, Entries: [{}], LeaderCommit: 0 };
+  // If an identical request precedes the commit, the follower may have received that one.
+  if (!row.isOrdered) cluster.send(0, 1, request, false);
+  cluster.state(0, { commit: 1 });
+  cluster.send(0, 1, request);
+  cluster.state(1, { log: [[1, "x"]] });
+  const expected = row.kinds.map((kind) => `${kind}: commit without a majority`);
+  expect(findingsOf(cluster, row.shiftsUs)).toEqual(expected);
+});
+
+test.each([
+  { reader: 0, value: 1, kind: "promise" },
+  { reader: 1, value: 1, kind: "trouble" },
+  { reader: 1, value: 3, kind: "promise" },
+])("a wrong read is a violation only if it is wrong in every order: %j", (row) => {
+  const cluster = new PrintedCluster();
+  for (const value of [1, 2]) {
+    cluster.print("call", 0, { client: "a", op: "put", key: "x", value });
+    cluster.print("return", 0, { client: "a" });
+  }
+  cluster.print("call", row.reader, { client: "b", op: "get", key: "x" });
+  cluster.print("return", row.reader, { client: "b", value: row.value });
+  expect(findingsOf(cluster, SHARED)).toEqual([`${row.kind}: linearizability`]);
+});
+
+test("a violation is inconclusive if it may depend on the order of one node's files", () => {
+  const cluster = new PrintedCluster(1);
+  for (const term of [1, 2]) cluster.state(0, { term });
+  const lines = split(cluster, [Number.NaN])[0]!.split(/(?<=\n)/);
+  const run = readFiles([lines.toSpliced(2, 1).join(""), lines[2]!]);
+  expect(run).toMatchObject({
+    findings: [],
+    skipped: [{ reason: expect.stringMatching("several files") }],
+  });
 });

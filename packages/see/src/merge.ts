@@ -1,17 +1,22 @@
 /**
  * Merges the lines of several sources, usually one per node, into one sequence. Lines are ordered
- * by timestamp, corrected by causality: a message is never received before it was sent.
+ * by timestamp, corrected by causality: a message is never received before it was sent. That
+ * sequence is only one of those that the files allow, so each line also gets a vector clock.
  */
 import { dropOldest } from "@raftarium/observer";
 import { clockOffsets, type LinkTimestamp } from "./clock-skew.ts";
-import { isJsonObject, splitLine, type JsonObject } from "./events.ts";
-import { byNormalizedName, integerOf, nodeNameOf } from "./fields.ts";
+import { splitLine, type JsonObject } from "./events.ts";
+import { nodeNameOf, parseMicroseconds } from "./fields.ts";
 import { parseTimestamp } from "./libraries/timestamp.ts";
 import { readEtcdLine } from "./libraries/etcd-log.ts";
 import { LIBRARY_LINE_LENGTH_MAX } from "./libraries/library-logs.ts";
 import { isAddress } from "./membership.ts";
+import { formatValues } from "./rpc/in-flight.ts";
+import { parseMessage } from "./rpc/messages.ts";
+import type { InputPosition } from "./skips.ts";
+import type { ProgramVocabulary } from "./vocabulary.ts";
 
-export interface MergedLine {
+export interface MergedLine extends Pick<InputPosition, "past"> {
   readonly line: string;
   readonly source: number;
   /** Line number within the source, starting at 1. */
@@ -25,6 +30,20 @@ interface BufferedLine {
   readonly number: number;
   readonly us: number;
   readonly events: readonly JsonObject[];
+  /** Parsed when the line is next in its source, because earlier lines may define its names. */
+  messages?: readonly LineMessage[];
+}
+
+interface LineMessage extends LinkTimestamp {
+  readonly sender: string;
+  readonly receiver: string;
+}
+
+/** The identical messages from one node to another. */
+interface Link {
+  /** The vector clock of the first copy. A receiver may have got any copy. */
+  readonly past: readonly number[];
+  inFlightCount: number;
 }
 
 interface Source {
@@ -35,6 +54,7 @@ interface Source {
   lastUs: number;
   shiftUs: number;
   isOver: boolean;
+  past: readonly number[];
 }
 
 const LINKS_MAX = 100_000;
@@ -45,8 +65,8 @@ const SKEW_SAMPLE_LINES = 5000;
 export class LineMerger {
   readonly #onLine: (merged: MergedLine) => void;
   readonly #sources: readonly Source[];
-  /** Number of messages in flight, by link key. */
-  readonly #inFlight = new Map<string, number>();
+  readonly #vocabulary: ProgramVocabulary;
+  readonly #links = new Map<string, Link>();
   /** Nodes that have printed a `send` event. */
   readonly #senders = new Set<string>();
   /** Nodes that have sent to an address of no known node, so that their sends cannot be matched. */
@@ -57,9 +77,11 @@ export class LineMerger {
   /** False while lines are still being buffered to estimate clock skew. */
   #isMerging = false;
 
-  constructor(count: number, onLine: (merged: MergedLine) => void) {
+  constructor(count: number, vocabulary: ProgramVocabulary, onLine: (merged: MergedLine) => void) {
+    this.#vocabulary = vocabulary;
+    const past = Array.from({ length: count }, () => 0);
     this.#onLine = onLine;
-    const blank = { from: 0, count: 0, lastUs: 0, shiftUs: 0, isOver: false };
+    const blank = { from: 0, count: 0, lastUs: 0, shiftUs: 0, isOver: false, past };
     this.#sources = Array.from({ length: count }, () => ({ ...blank, waiting: [] }));
   }
 
@@ -80,8 +102,8 @@ export class LineMerger {
     const own = splitLine(line).events;
     const events =
       own.length > 0 ? own : (readEtcdLine(line.slice(0, LIBRARY_LINE_LENGTH_MAX)) ?? []);
-    for (const event of own) this.#learnNames(event);
-    const printedUs = integerOf(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
+    for (const event of own) this.#learnNames(this.#vocabulary.event(event));
+    const printedUs = parseMicroseconds(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
     source.lastUs = printedUs ?? source.lastUs;
     source.waiting.push({ line, number: source.count, us: source.lastUs, events });
     this.#drain();
@@ -97,6 +119,7 @@ export class LineMerger {
     const name = nodeNameOf(node);
     if (name === null || this.#nodes.size >= NAMES_MAX) return;
     this.#nodes.set(name, name);
+    if (raft === "send") this.#senders.add(name);
     if (raft === "start") this.#nodes.set(nodeNameOf(address) ?? name, name);
   }
 
@@ -106,19 +129,26 @@ export class LineMerger {
     return this.#nodes.get(name) ?? name;
   }
 
-  /** Returns a key for the sender, receiver and term of a message, such as "a>b 3". */
-  #linkOf({ raft, node, to, from, message }: JsonObject): string | null {
-    if (!isJsonObject(message) || (raft !== "send" && raft !== "got")) return null;
-    const [source, target] = raft === "send" ? [node, to] : [from, node];
-    const term = integerOf(byNormalizedName(message).get("term")) ?? 0;
-    return `${this.#resolve(source)}>${this.#resolve(target)} ${term}`;
+  #parseMessages({ us, events }: BufferedLine): readonly LineMessage[] {
+    return events.flatMap((event) => {
+      const { raft, node, to, from, message: printed } = this.#vocabulary.event(event);
+      const isSent = raft === "send";
+      const message = isSent || raft === "got" ? parseMessage(printed, this.#vocabulary) : null;
+      if (message === null || "reason" in message) return [];
+      const sender = this.#resolve(isSent ? node : from);
+      const receiver = this.#resolve(isSent ? to : node);
+      return {
+        link: `${sender}>${receiver} ${formatValues(message)}`,
+        isSent,
+        us,
+        sender,
+        receiver,
+      };
+    });
   }
 
-  #linkTimestampsOf({ us, events }: BufferedLine): readonly LinkTimestamp[] {
-    return events.flatMap((event) => {
-      const link = this.#linkOf(event);
-      return link === null ? [] : [{ link, isSent: event["raft"] === "send", us }];
-    });
+  #nextMessages(source: Source): readonly LineMessage[] {
+    return (headOf(source).messages ??= this.#parseMessages(headOf(source)));
   }
 
   #drain(): void {
@@ -129,17 +159,17 @@ export class LineMerger {
         return;
       this.#isMerging = true;
       const shifts = clockOffsets(
-        this.#sources.map(({ waiting }) => waiting.flatMap((line) => this.#linkTimestampsOf(line))),
+        this.#sources.map(({ waiting }) => waiting.flatMap((line) => this.#parseMessages(line))),
       );
       for (const [at, source] of this.#sources.entries()) source.shiftUs = shifts[at] ?? 0;
     }
     while (this.#sources.every((source) => source.isOver || !isEmpty(source))) {
       const ready = this.#sources.filter((source) => !isEmpty(source));
       if (ready.length === 0) return;
-      const unblocked = ready.filter((source) => !this.#isTooEarly(headOf(source)));
-      const next = (unblocked.length > 0 ? unblocked : ready).reduce((first, other) =>
-        atUs(other) < atUs(first) ? other : first,
-      );
+      const delays = ready.map((source) => this.#delayOf(source));
+      const next = ready
+        .filter((_, at) => delays[at] === Math.min(...delays))
+        .reduce((first, other) => (atUs(other) < atUs(first) ? other : first));
       // Adjust the source's clock offset in two cases: its clock is behind the merged time, or its
       // clock is ahead but causality requires its line to come first.
       const isForced = ready.some((other) => atUs(other) < atUs(next));
@@ -150,40 +180,44 @@ export class LineMerger {
     }
   }
 
-  #isTooEarly({ events }: BufferedLine): boolean {
-    return events.some((event) => {
-      const link = event["raft"] === "got" ? this.#linkOf(event) : null;
-      const from = this.#resolve(event["from"]);
-      const isPrinted =
-        link !== null && this.#senders.has(from) && !this.#unmatchedSenders.has(from);
-      return isPrinted && (this.#inFlight.get(link) ?? 0) === 0;
-    });
+  /**
+   * Ranks how much a source's next line should wait: 2 if it receives a message that has not been
+   * sent yet, 1 if all copies so far have arrived, so that it may be a duplicate, and otherwise 0.
+   */
+  #delayOf(source: Source): number {
+    return this.#nextMessages(source).reduce((delay, { link, isSent, sender }) => {
+      if (isSent || !this.#senders.has(sender) || this.#unmatchedSenders.has(sender)) return delay;
+      const count = this.#links.get(link)?.inFlightCount;
+      return Math.max(delay, count === undefined ? 2 : Number(count === 0));
+    }, 0);
   }
 
   #emit(source: Source): void {
-    const { line, number, us, events } = headOf(source);
-    for (const event of events) this.#trackMessage(event);
+    const { line, number, us } = headOf(source);
+    const at = this.#sources.indexOf(source);
+    source.past = source.past.with(at, number);
+    for (const message of this.#nextMessages(source)) this.#trackMessage(message, source);
     this.#nowUs = Math.max(this.#nowUs, us + source.shiftUs);
     source.from += 1;
     if (source.from > 1000) {
       source.waiting.splice(0, source.from);
       source.from = 0;
     }
-    const at = this.#sources.indexOf(source);
-    this.#onLine({ line, source: at, number, shiftUs: source.shiftUs });
+    this.#onLine({ line, source: at, number, shiftUs: source.shiftUs, past: source.past });
   }
 
-  #trackMessage(event: JsonObject): void {
-    const link = this.#linkOf(event);
-    if (link === null) return;
-    const isSent = event["raft"] === "send";
-    const [node, to] = [this.#resolve(event["node"]), this.#resolve(event["to"])];
-    if (isSent) this.#senders.add(node);
-    if (isSent && isAddress(to) && !this.#nodes.has(to)) this.#unmatchedSenders.add(node);
-    const open = (this.#inFlight.get(link) ?? 0) + (isSent ? 1 : -1);
-    if (open > 0) this.#inFlight.set(link, open);
-    else this.#inFlight.delete(link);
-    dropOldest(this.#inFlight, LINKS_MAX);
+  #trackMessage({ link: key, isSent, sender, receiver }: LineMessage, source: Source): void {
+    const link = this.#links.get(key);
+    if (isSent) {
+      this.#senders.add(sender);
+      if (isAddress(receiver) && !this.#nodes.has(receiver)) this.#unmatchedSenders.add(sender);
+      if (link === undefined) this.#links.set(key, { past: source.past, inFlightCount: 1 });
+      else link.inFlightCount += 1;
+      dropOldest(this.#links, LINKS_MAX);
+    } else if (link !== undefined) {
+      link.inFlightCount = Math.max(0, link.inFlightCount - 1);
+      source.past = source.past.map((line, at) => Math.max(line, link.past[at]!));
+    }
   }
 }
 

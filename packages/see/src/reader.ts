@@ -6,7 +6,7 @@
  */
 import { dropOldest, type Observation } from "@raftarium/observer";
 import { splitLine, type JsonObject } from "./events.ts";
-import { nodeNameOf } from "./fields.ts";
+import { nodeNameOf, parseMicroseconds } from "./fields.ts";
 import { instanceKey } from "./runs/run-separation.ts";
 import { SKIP_REASONS, withSkippedLine, type InputPosition, type SkipReason } from "./skips.ts";
 import { ProgramVocabulary, type NameMappings } from "./vocabulary.ts";
@@ -68,6 +68,8 @@ const OPEN_RUNS_MAX = 64;
 const OUTCOMES_MAX = 10_000;
 
 const SKIPPABLE = /"raft": ?"(?:state|send|got)"/;
+/** Matches U+FFFD, which the JSON encoder of Go prints as an escape. */
+const REPLACEMENT = /\ufffd|\\ufffd/i;
 
 class TextReader implements RaftLogReader {
   readonly #options: Partial<ReaderOptions>;
@@ -110,7 +112,7 @@ class TextReader implements RaftLogReader {
    * last run if none follows.
    */
   #unassigned: readonly SkippedLines[] = [];
-  #position: InputPosition = { order: 0, line: 0, source: 0, text: "" };
+  #position: InputPosition = { order: 0, line: 0, source: 0, text: "", past: [] };
   #shiftUs = 0;
   #hasFailedTest = false;
 
@@ -120,12 +122,19 @@ class TextReader implements RaftLogReader {
     this.#vocabulary.add(options.names);
     const traced = new EtcdTraceParser();
     this.#libraryParsers = Array.from({ length: sources }, () => new LibraryLogParser(traced));
-    this.#merger = new LineMerger(sources, (merged) => this.#takeMerged(merged));
+    this.#merger = new LineMerger(sources, this.#vocabulary, (merged) => this.#takeMerged(merged));
     this.#splitters = this.#libraryParsers.map(
       (_, source) =>
         new LineSplitter((line) => {
           if (sources > 1) this.#merger.add(source, line);
-          else this.#takeMerged({ line, source, number: this.#position.line + 1, shiftUs: 0 });
+          else
+            this.#takeMerged({
+              line,
+              source,
+              number: this.#position.line + 1,
+              shiftUs: 0,
+              past: [],
+            });
         }),
     );
   }
@@ -151,8 +160,8 @@ class TextReader implements RaftLogReader {
     this.#open = [];
   }
 
-  #takeMerged({ line, source, number, shiftUs }: MergedLine): void {
-    this.#position = { order: this.#position.order + 1, line: number, source, text: line };
+  #takeMerged({ line, source, number, shiftUs, past }: MergedLine): void {
+    this.#position = { order: this.#position.order + 1, line: number, source, text: line, past };
     this.#shiftUs = shiftUs;
     if (!this.#goTestJson.consume(line)) this.#takeLine(line);
   }
@@ -200,7 +209,7 @@ class TextReader implements RaftLogReader {
     if (marker !== null && !isEnd) this.#takeMarker(marker);
     for (const event of events) {
       // A decoder replaces all invalid bytes alike, so different names or commands may look equal.
-      const isGarbled = line.includes("\ufffd") && JSON.stringify(event).includes("\ufffd");
+      const isGarbled = REPLACEMENT.test(line) && JSON.stringify(event).includes("\ufffd");
       if (isGarbled) this.#skip(SKIP_REASONS.notUtf8);
       else this.#takeEvent(this.#vocabulary.event(event));
     }
@@ -252,13 +261,7 @@ class TextReader implements RaftLogReader {
       this.#runByInstance.set(key, run);
       dropOldest(this.#runByInstance, INSTANCES_MAX);
     }
-    const printedUs =
-      typeof us === "number" || nodeNameOf(us) !== null ? Math.round(Number(us)) : Number.NaN;
-    run.takeEvent(
-      event,
-      this.#position,
-      Number.isSafeInteger(printedUs) ? printedUs + this.#shiftUs : null,
-    );
+    run.takeEvent(event, this.#position, parseMicroseconds(us), this.#shiftUs);
   }
 
   /**

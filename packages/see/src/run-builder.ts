@@ -1,6 +1,6 @@
 /** Builds one run during reading: passes its events to the checks, and collects the results. */
 import { INVARIANTS, type Invariant } from "@raftarium/checker";
-import { spansToText } from "@raftarium/narration";
+import { richText, spansToText } from "@raftarium/narration";
 import type { Observation } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { DroppedData } from "./checks/dropped-data.ts";
@@ -12,6 +12,7 @@ import { createNodeFormatter } from "./explain/format.ts";
 import { nodeNameOf } from "./fields.ts";
 import { NodeNames } from "./node-names.ts";
 import { nodeMentionedInLine } from "./node-mentions.ts";
+import type { Proof } from "./rules/absences.ts";
 import { RunChecks, type FindingReport } from "./run-checks.ts";
 import { RunSeparation, type Ambiguity } from "./runs/run-separation.ts";
 import type { Finding, Run, SkippedLines } from "./run.ts";
@@ -44,6 +45,7 @@ const LINE_US = 1000;
 /** Further findings of a kind are dropped, since one bug can cause many violations. */
 const FINDINGS_MAX = 50;
 const FOLLOW_UP = "This may be a consequence of an earlier violation.";
+const BY_CLOCKS = richText` This is only a suspicion: it depends on the timestamps of different files, and no message proves that order.`;
 
 type MutableRun = { -readonly [Key in keyof Omit<Run, "findings" | "nodes">]: Run[Key] };
 
@@ -54,7 +56,8 @@ interface RecordedFinding {
   readonly isStall: boolean;
   /** The reason to withhold a violation that depends on a doubtful log, or null. */
   readonly logDoubt: Ambiguity | null;
-  readonly isRefuted: () => boolean;
+  /** Set while later lines can weaken or refute the finding. */
+  readonly proof: (() => Proof) | null;
 }
 
 export class RunBuilder {
@@ -65,6 +68,7 @@ export class RunBuilder {
   readonly #separation: RunSeparation;
   readonly #doubts = new InstrumentationWarnings();
   readonly #downtimes = new DowntimeTracker();
+  readonly #isMerged: boolean;
   readonly #dropped: DroppedData;
   readonly #onObservation: RunBuilderOptions["onObservation"];
   /** Null if the run is closed or is not analyzed. */
@@ -86,6 +90,7 @@ export class RunBuilder {
     const { id, name, position, vocabulary, isMerged, hasParallelTests, onObservation } = options;
     this.isNamed = name !== "";
     this.#onObservation = onObservation;
+    this.#isMerged = isMerged;
     this.#position = position;
     this.#separation = new RunSeparation(vocabulary, hasParallelTests);
     this.#dropped = new DroppedData(vocabulary);
@@ -154,15 +159,17 @@ export class RunBuilder {
     if (this.#snapshot !== null) return this.#snapshot;
     const isOneTest = this.isNamed && !this.#isOutcomeShared;
     const mixed = this.#distrust ?? this.#separation.ambiguity(isOneTest, this.outcome);
-    const hasViolation = this.#findings.some(
-      ({ finding, isRefuted }) => finding.kind === "promise" && !isRefuted(),
-    );
+    // With several files, the lines that refute a finding usually come later.
+    const current = this.#findings
+      .filter(({ proof }) => proof === null || !this.#isMerged)
+      .flatMap(settle);
+    const hasViolation = current.some(({ finding }) => finding.kind === "promise");
     const doubt = this.#doubts.first(hasViolation, mixed !== null);
     const ambiguity = this.#distrust ?? doubt ?? mixed;
     const untilOrder = (this.#distrust ?? doubt) === null ? (mixed?.position.order ?? Infinity) : 0;
     // Liveness problems only serve to explain a failure, so they are dropped if the test passed.
-    const relevant = this.#findings
-      .filter(({ order, isRefuted }) => order < untilOrder && !isRefuted())
+    const relevant = current
+      .filter(({ order }) => order < untilOrder)
       .filter(({ finding }) => finding.kind === "promise" || this.outcome !== "passed");
     const findings = relevant.filter(({ logDoubt }) => logDoubt === null);
     const withheld = relevant.find(({ logDoubt }) => logDoubt !== null)?.logDoubt ?? null;
@@ -194,8 +201,12 @@ export class RunBuilder {
     return this.#snapshot;
   }
 
-  /** @param printedUs the event's timestamp, or null if it has none. */
-  takeEvent(event: JsonObject, position: InputPosition, printedUs: number | null): void {
+  /**
+   * @param ownUs the event's timestamp, or null if it has none.
+   * @param shiftUs the correction for the clock of its source.
+   */
+  takeEvent(event: JsonObject, position: InputPosition, ownUs: number | null, shiftUs = 0): void {
+    const printedUs = ownUs === null ? null : ownUs + shiftUs;
     if (this.isOver) {
       if (event["raft"] === "tick" || this.#isAbandoned) return;
       const isLive = this.#separation.isLiveAfterEnd(event, printedUs ?? 0);
@@ -216,7 +227,9 @@ export class RunBuilder {
     // A replaced instance may keep running for a while, but it is no longer part of the cluster.
     if (event["library"] !== true && !this.#separation.take(event, position, this.#nowUs)) return;
     if (!this.#dropped.take(event, position)) return;
-    const skip = this.#checks.take(event, this.#nowUs, printedUs ?? this.#nowUs);
+    const isClockPlausible = ownUs !== null && shiftUs === 0;
+    const moment = { position, us: printedUs ?? this.#nowUs, isClockPlausible };
+    const skip = this.#checks.take(event, this.#nowUs, moment);
     if (skip !== null) return this.recordSkipped(skip, position);
     const { raft, node, crashed } = event;
     if (raft === "stop" && crashed === true)
@@ -307,13 +320,12 @@ export class RunBuilder {
     if (dropped !== null) this.recordSkipped(dropped.skip, dropped.position);
     Object.assign(this.#draft, this.#checks?.missingOutput());
     this.#draft.downtimes = this.#downtimes.downtimes;
+    this.#findings = this.#findings.flatMap(settle);
     this.#snapshot = null;
+    for (const finding of this.run().findings) this.#publishViolation(finding);
     if (isUnexplained(this.run())) this.#draft.ending += this.#checks?.describeScope() ?? "";
     this.#change(position).isOver = true;
     this.#checks = null;
-    this.#findings = this.#findings
-      .filter(({ isRefuted }) => !isRefuted())
-      .map((recorded) => ({ ...recorded, isRefuted: never }));
   }
 
   #change(position: InputPosition): MutableRun {
@@ -329,7 +341,7 @@ export class RunBuilder {
   }
 
   #report({
-    isRefuted = never,
+    proof,
     isIndirect = false,
     isStall = false,
     dependsOnLog = false,
@@ -337,13 +349,19 @@ export class RunBuilder {
     source = null,
     ...report
   }: FindingReport): void {
-    const { kind, name } = report;
+    const { kind } = report;
     const logDoubt = dependsOnLog && kind === "promise" ? this.#doubts.logEnd : null;
     if (this.#findings.length >= FINDINGS_MAX) {
-      this.#findings = this.#findings.filter((recorded) => !recorded.isRefuted());
+      this.#findings = this.#findings.filter(
+        (other, at) =>
+          (other.proof?.() ?? "proven") === "proven" ||
+          (at < FINDINGS_MAX && other.proof?.() === "suggested"),
+      );
     }
+    // Findings that may yet be withdrawn must not displace final ones.
     const count = this.#findings.filter(
-      (other) => other.finding.kind === kind && other.logDoubt === logDoubt,
+      (other) =>
+        other.finding.kind === kind && other.logDoubt === logDoubt && other.proof?.() === proof?.(),
     ).length;
     if (count >= FINDINGS_MAX) return;
     const { line, order } = this.#position;
@@ -355,18 +373,27 @@ export class RunBuilder {
     );
     const finding = { atUs: effect?.finding.atUs ?? this.#nowUs, line, source, ...report };
     const place = effect === undefined ? this.#findings.length : this.#findings.indexOf(effect);
-    this.#findings.splice(place, 0, { finding, order, isRefuted, isIndirect, isStall, logDoubt });
-    if (logDoubt !== null || this.#doubts.first(true, false) !== null) return;
-    if (kind !== "promise" || this.#separation.ambiguity(this.isNamed, "failed") !== null) return;
+    const recorded = { finding, order, proof: proof ?? null, isIndirect, isStall, logDoubt };
+    this.#findings.splice(place, 0, recorded);
+  }
+
+  #publishViolation({ kind, name, atUs, sentence }: Finding): void {
+    if (kind !== "promise") return;
     const invariant = name in INVARIANTS ? (name as Invariant) : "rules of Figure 2";
-    const stamp = { nodeId: 0, incarnation: 0, sequence: 0, timeUs: this.#nowUs };
-    const explanation = spansToText(finding.sentence);
+    const stamp = { nodeId: 0, incarnation: 0, sequence: 0, timeUs: atUs };
+    const explanation = spansToText(sentence);
     this.#publish({ ...stamp, body: { kind: "invariant-violated", invariant, explanation } });
   }
 }
 
-function never(): boolean {
-  return false;
+/** Returns what the lines read so far leave of a finding: the finding, a suspicion or nothing. */
+function settle(recorded: RecordedFinding): readonly RecordedFinding[] {
+  const { finding } = recorded;
+  const proof = recorded.proof?.() ?? "proven";
+  if (proof === "refuted") return [];
+  if (proof === "proven") return [{ ...recorded, proof: null }];
+  const sentence = [...finding.sentence, ...BY_CLOCKS];
+  return [{ ...recorded, proof: null, finding: { ...finding, kind: "trouble", sentence } }];
 }
 
 /** Marks the violations that the first one may have caused, unless both have the same cause. */

@@ -21,6 +21,7 @@ import { ProgressRecorder } from "./liveness/recorder.ts";
 import { findingOfStall } from "./liveness/stall.ts";
 import type { NodeNames } from "./node-names.ts";
 import type { NodeState } from "./node-state.ts";
+import { Absences, type Moment } from "./rules/absences.ts";
 import { ClusterHistory } from "./rules/history.ts";
 import { RuleChecker } from "./rules/rule-checker.ts";
 import type { BrokenRule } from "./rules/rule.ts";
@@ -31,7 +32,7 @@ import type { ProgramVocabulary } from "./vocabulary.ts";
 
 /** A finding without its position. `atUs` defaults to the time of the current event. */
 export type FindingReport = Omit<Finding, "atUs" | "line" | "source"> &
-  Pick<BrokenRule, "isRefuted" | "sinceUs" | "source" | "dependsOnLog"> & {
+  Pick<BrokenRule, "proof" | "sinceUs" | "source" | "dependsOnLog"> & {
     readonly atUs?: number;
     /** True if a node that follows all rules can show this violation after another's mistake. */
     readonly isIndirect?: boolean;
@@ -47,9 +48,6 @@ export interface RunChecksOptions {
   readonly onObservation: (observation: Observation) => void;
   readonly onReport: (report: FindingReport) => void;
 }
-
-/** Without messages, the skew between the clocks of several files cannot be corrected. */
-const UNCORRECTED_SKEW_US = 1_000_000;
 
 /** Violations whose proof does not depend on any other line of the output. */
 const SELF_EVIDENT = new Set(["two-leaders", "term-back"]);
@@ -92,10 +90,10 @@ export class RunChecks {
   #violations: Violation[] = [];
   #event: JsonObject = {};
   #hasLoweredCommit = false;
-  #hasMessages = false;
   #isLibrary = false;
   #nowUs = 0;
-  #printedUs = 0;
+  /** The moment of the current event, which `take` sets. */
+  #moment!: Moment;
 
   constructor(options: RunChecksOptions) {
     this.#options = options;
@@ -114,11 +112,11 @@ export class RunChecks {
       timeline,
       membership: translator.membership,
       history: new ClusterHistory(translator.nodes),
+      absences: new Absences(names, () => this.#moment),
+      isMerged,
       nowUs: () => this.#nowUs,
       isTraced: () => this.isTraced,
-      printedUs: () => this.#printedUs,
       mayUnderstateCommit: () => translator.conventions.mayUnderstateCommit,
-      skewUs: () => (isMerged && !this.#hasMessages ? UNCORRECTED_SKEW_US : 0),
     });
   }
 
@@ -152,13 +150,14 @@ export class RunChecks {
   }
 
   /** Checks an event. Returns the reason for skipping it, or null if it was used. */
-  take(event: JsonObject, nowUs: number, printedUs: number): SkipReason | null {
+  take(event: JsonObject, nowUs: number, moment: Moment): SkipReason | null {
     this.#event = event;
     this.#nowUs = nowUs;
-    this.#printedUs = printedUs;
+    this.#moment = moment;
     this.#isLibrary ||= event["library"] === true;
     const { raft } = event;
-    if (raft === "call" || raft === "return") return this.#clients.take(event, nowUs);
+    if (raft === "call" || raft === "return")
+      return this.#clients.take(event, nowUs, moment.position.source);
     if (raft === "error") return SKIP_REASONS.helperError;
     if (raft === "shared") return SKIP_REASONS.sharedFile;
     this.#hasLoweredCommit = false;
@@ -270,7 +269,6 @@ export class RunChecks {
   #step(step: NodeStep): void {
     this.#missing.take(step, this.#translator.membership.voters);
     this.#progress.takeStep(step, this.#event, this.#nowUs);
-    this.#hasMessages ||= step.kind === "received";
     this.#hasLoweredCommit =
       step.kind === "changed" && step.node.commitIndex < step.before.commitIndex;
     const broken = this.#rules.take(step);

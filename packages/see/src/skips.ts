@@ -8,6 +8,8 @@ export interface InputPosition {
   readonly line: number;
   readonly source: number;
   readonly text: string;
+  /** The line's vector clock: for each source, the last line that provably does not follow it. */
+  readonly past: readonly number[];
 }
 
 export interface SkipReason {
@@ -37,6 +39,11 @@ export const SKIP_REASONS = {
     advice:
       "Print UTF-8, or convert the file, as in iconv -f latin1 -t utf-8. Encode binary data as base64.",
     loses: "state",
+  },
+  splitNode: {
+    reason: "one node's events in several files, whose order is unknown",
+    advice: "Join the files of each node in the order in which they were written.",
+    loses: "nothing",
   },
   helperError: {
     reason: "an event that the helper could not encode",

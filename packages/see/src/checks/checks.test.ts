@@ -100,3 +100,13 @@ test("a Raft whose leaders append no-op entries may keep them from its service",
   for (const index of [2, 4]) cluster.print("applied", 0, { index });
   expect(findings(cluster)).toEqual([]);
 });
+
+test.each([
+  ["\ufffd", 1],
+  [String.raw`\ufffd`, 1],
+  [String.raw`\\ufffd`, 0],
+])("the command %s is skipped %i times as a replacement of invalid bytes", (command, count) => {
+  const cluster = new PrintedCluster();
+  cluster.lines.push(`{"raft":"applied","node":0,"index":1,"command":"${command}"}`);
+  expect(cluster.runs[0]?.skipped).toHaveLength(count);
+});

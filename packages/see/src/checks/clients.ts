@@ -9,6 +9,7 @@ import { richText } from "@raftarium/narration";
 import type { ViolationExplanation } from "../explain/causes.ts";
 import type { JsonObject } from "../events.ts";
 import { nodeNameOf, canonicalCommandText } from "../fields.ts";
+import type { Proof } from "../rules/absences.ts";
 import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 
 /** Limit on the history's length. Checking a longer history could take minutes. */
@@ -23,7 +24,11 @@ interface PendingCall {
   readonly client: number;
   readonly fields: JsonObject;
   readonly call: number;
+  /** The source that has the call, or null if another has its response. */
+  readonly source: number | null;
 }
+
+type PrintedOperation = Operation & Pick<PendingCall, "source">;
 
 function valueOf(value: unknown): string | null {
   return value === null || value === undefined ? null : canonicalCommandText(value);
@@ -60,18 +65,18 @@ export class ClientHistory {
   readonly #clients = new Map<string, number>();
   /** Pending calls, keyed by client name and by the call id that concurrent calls carry. */
   readonly #open = new Map<string, PendingCall>();
-  readonly #done: Operation[] = [];
+  readonly #done: PrintedOperation[] = [];
   /** False once an event was skipped. The missing operation could explain any response. */
   #isComplete = true;
 
   /** Records a `call` or `return` event. Returns the reason for skipping it, or null. */
-  take(event: JsonObject, atUs: number): SkipReason | null {
-    const skip = this.#take(event, atUs);
+  take(event: JsonObject, atUs: number, source: number): SkipReason | null {
+    const skip = this.#take(event, atUs, source);
     this.#isComplete &&= skip === null;
     return skip;
   }
 
-  #take(event: JsonObject, atUs: number): SkipReason | null {
+  #take(event: JsonObject, atUs: number, source: number): SkipReason | null {
     const name = nodeNameOf(event["client"]);
     if (name === null) return SKIP_REASONS.noClient;
     if (this.#done.length + this.#open.size >= HISTORY_OPERATIONS_MAX)
@@ -81,36 +86,42 @@ export class ClientHistory {
       const client = this.#clients.get(name) ?? this.#clients.size + 1;
       this.#clients.set(name, client);
       this.#finish(this.#open.get(key), {}, null);
-      this.#open.set(key, { client, fields: event, call: atUs });
+      this.#open.set(key, { client, fields: event, call: atUs, source });
       return actionOf(event) === null ? SKIP_REASONS.unknownCall : null;
     }
     const pending = this.#open.get(key);
     if (pending === undefined) return SKIP_REASONS.unmatchedReturn;
     this.#open.delete(key);
-    this.#finish(pending, event, atUs);
+    this.#finish(pending.source === source ? pending : { ...pending, source: null }, event, atUs);
     return null;
   }
 
   #finish(pending: PendingCall | undefined, response: JsonObject, returnedUs: number | null): void {
     if (pending === undefined) return;
-    const { client, fields, call } = pending;
+    const { client, fields, call, source } = pending;
     const action = actionOf({ ...fields, ...response, op: fields["op"], key: fields["key"] });
     const printed = response["outcome"] ?? "ok";
     const isKnown = returnedUs !== null && (printed === "ok" || printed === "fail");
     const outcome = isKnown ? printed : "unknown";
-    if (action !== null) this.#done.push({ client, action, call, return: returnedUs, outcome });
+    if (action !== null)
+      this.#done.push({ client, action, call, return: returnedUs, outcome, source });
   }
 
   /** Returns the violation, the reason why the check is inconclusive, or null if it finds nothing. */
-  check(): (ViolationExplanation & { readonly atUs: number }) | SkipReason | null {
+  check():
+    | (ViolationExplanation & { readonly atUs: number; readonly proof: () => Proof })
+    | SkipReason
+    | null {
     for (const pending of this.#open.values()) this.#finish(pending, {}, null);
     this.#open.clear();
     if (this.#done.length === 0 || !this.#isComplete) return null;
     const { verdict, sentence, window } = checkLinearizable(this.#done, { budget: BUDGET });
     if (verdict !== "illegal") return verdict === "unknown" ? SKIP_REASONS.longHistory : null;
     const atUs = Math.max(...window.map((operation) => operation.return ?? operation.call));
+    const proof = this.#isIllegalInEveryOrder() ? "proven" : "suggested";
     return {
       atUs,
+      proof: () => proof,
       sentence: richText`${sentence}.`,
       steps: window.map(({ client, action, call }) => ({
         atUs: call,
@@ -122,6 +133,20 @@ export class ClientHistory {
         "Does the leader serve a read before confirming its leadership, or acknowledge a write before it is committed?",
       lessonId: "a-stale-read",
     };
+  }
+
+  /** Orders only the operations of one source at a time, and lets all others overlap them. */
+  #isIllegalInEveryOrder(): boolean {
+    const sources = new Set(this.#done.map(({ source }) => source));
+    if (sources.size === 1 && !sources.has(null)) return true;
+    return [...sources].some((ordered) => {
+      const history = this.#done.map((each) =>
+        each.source === ordered && ordered !== null
+          ? each
+          : { ...each, call: 0, return: each.return && Number.MAX_SAFE_INTEGER },
+      );
+      return checkLinearizable(history, { budget: BUDGET }).verdict === "illegal";
+    });
   }
 
   #nodeNameOf(client: number): string {

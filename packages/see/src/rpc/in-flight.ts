@@ -31,10 +31,15 @@ const LOSS_TIMEOUT_FACTOR = 8;
 const LOSS_TIMEOUT_US_MIN = 50_000;
 
 /** Treats absent values as defaults, because only one side of a link may omit them. */
-function keyOf({ source, target, message }: AddressedMessage): string {
+export function formatValues(message: PrintedMessage): string {
   const { term, success, index, logTerm, entryCount, leaderCommit, matchIndex } = message;
-  const values = [term, success, index, logTerm, entryCount, leaderCommit, matchIndex];
-  return `${source}>${target} ${values.map(Number).join(" ")}`;
+  return [term, success, index, logTerm, entryCount, leaderCommit, matchIndex]
+    .map(Number)
+    .join(" ");
+}
+
+function keyOf({ source, target, message }: AddressedMessage): string {
+  return `${source}>${target} ${formatValues(message)}`;
 }
 
 export class InFlightMessages {

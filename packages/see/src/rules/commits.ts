@@ -5,32 +5,18 @@ import { LIKELY_CAUSES } from "../explain/causes.ts";
 import { entriesStoredStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import type { FindingStep } from "../run.ts";
+import type { Proof } from "./absences.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
 import type { ReceiveStep, StateChangeStep, NodeStep } from "../step.ts";
 import { leaderElectedSteps, mergeStepsByTime } from "./steps.ts";
 
-/** A commit that was reported, and may yet be refuted by lines that arrive out of order. */
-interface ReportedCommit {
-  readonly index: LogIndex;
-  readonly term: Term;
-  readonly printedUs: number;
-  readonly lacking: Set<NodeId>;
-}
-
 export interface CommitContext extends RuleContext {
-  /** The current event's own timestamp, which is lower than `nowUs` if it was read late. */
-  readonly printedUs: () => number;
-  /** How far the clocks of two nodes may differ without being corrected. */
-  readonly skewUs: () => number;
   /** Returns true if the program's real commit index may be one higher than the parsed value. */
   readonly mayUnderstateCommit: () => boolean;
 }
 
-const REPORTED_MAX = 100;
-
 export class CommitRules implements RuleCheck {
   readonly #context: CommitContext;
-  readonly #reported: ReportedCommit[] = [];
   /** The highest leaderCommit that each node has received. */
   readonly #learned = new Map<NodeId, LogIndex>();
   /** The last reply to AppendEntries that has arrived from each node. */
@@ -49,16 +35,10 @@ export class CommitRules implements RuleCheck {
         this.#replies.set(step.peer.nodeId, { ...step, atUs: this.#context.nowUs() });
     }
     if (step.kind !== "changed") return null;
-    const { history, printedUs, skewUs } = this.#context;
-    for (const commit of this.#reported) {
-      const isEarlier = printedUs() - skewUs() < commit.printedUs;
-      if (isEarlier && node.log.mayContain(commit.index, commit.term))
-        commit.lacking.delete(node.nodeId);
-    }
     const term = node.log.termAt(node.commitIndex);
     const known = Math.max(step.before.commitIndex, node.log.firstIndex - 1);
     if (node.commitIndex <= known || term === 0) return null;
-    const isNew = node.commitIndex > history.commitIndex;
+    const isNew = node.commitIndex > this.#context.history.commitIndex;
     const broken = isNew ? this.#checkMajority(node, term) : null;
     return broken ?? (node.commitIndex > learned ? this.#checkTerm(step, term) : null);
   }
@@ -66,27 +46,29 @@ export class CommitRules implements RuleCheck {
   #checkMajority(node: NodeState, term: Term): BrokenRule | null {
     const { history, membership, naming } = this.#context;
     const { nodeId, commitIndex: index } = node;
-    const neverHad = (other: NodeId): boolean => history.neverHad(other, index, term);
-    if (!membership.hasNoMajorityWithout(neverHad)) return null;
-    const lacking = new Set(membership.voters.filter(neverHad));
-    const holders = membership.voters.filter((other) => !lacking.has(other));
-    if (this.#reported.length < REPORTED_MAX) {
-      this.#reported.push({ index, term, printedUs: this.#context.printedUs(), lacking });
-    }
+    const proof = this.#claimNoMajority(index, term);
+    if (proof === null) return null;
+    const holders = membership.voters.filter((other) => !history.neverHad(other, index, term));
     const only =
       holders.length === 1 && holders[0] === nodeId
         ? "it has"
         : `${naming.nodes(holders)} ${holders.length === 1 ? "has" : "have"}`;
-    const reported = lacking.size;
     return {
       ...describeRule("commit without a majority"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(node.term)}, which only ${only}: ${holders.length} of ${membership.size} nodes is not a majority.`,
       steps: mergeStepsByTime(this.#stepsOf(node, membership.voters), this.#replySteps(node)),
       ...(node.role === "follower" ? LIKELY_CAUSES.beyondAppend : LIKELY_CAUSES.majority),
-      isRefuted: () =>
-        lacking.size < reported && !membership.hasNoMajorityWithout((other) => lacking.has(other)),
+      proof,
     };
+  }
+
+  #claimNoMajority(index: LogIndex, term: Term): (() => Proof) | null {
+    const { absences, history, membership } = this.#context;
+    return absences.claim(
+      (other) => history.neverHad(other, index, term),
+      (lacks) => membership.hasNoMajorityWithout(lacks),
+    );
   }
 
   #checkTerm({ node, before }: StateChangeStep, term: Term): BrokenRule | null {
@@ -99,8 +81,8 @@ export class CommitRules implements RuleCheck {
     // a majority has an entry of its own term.
     let own = index + 1;
     while (own <= log.lastIndex && log.termAt(own) !== node.term) own += 1;
-    const neverHad = (other: NodeId): boolean => history.neverHad(other, own, node.term);
-    if (own <= log.lastIndex && !membership.hasNoMajorityWithout(neverHad)) return null;
+    const proof = own <= log.lastIndex ? this.#claimNoMajority(own, node.term) : undefined;
+    if (proof === null) return null;
     const holders = membership.voters.filter((other) => !history.neverHad(other, index, term));
     return {
       ...describeRule("commit of an earlier term"),
@@ -108,6 +90,7 @@ export class CommitRules implements RuleCheck {
       sentence: richText`${naming.Node(nodeId)} leads ${plainTerm(node.term)} and commits index ${index}, an entry of the earlier ${plainTerm(term)}, by counting replicas. No entry of its own term is on a majority yet, so the count does not prove that the entry is safe (Figure 8).`,
       steps: this.#stepsOf(node, holders),
       ...LIKELY_CAUSES.earlierTerm,
+      ...(proof && { proof }),
     };
   }
 

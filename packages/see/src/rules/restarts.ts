@@ -41,7 +41,9 @@ class Obligations {
    * The highest index that the node committed as a leader with a majority that needed its own copy.
    */
   countedIndex: LogIndex = 0;
-  /** The `votedFor` value that the node's output reported, by term. */
+  /** The last term that the node printed before it was stopped. */
+  printedTerm: Term = 0;
+  /** The `votedFor` value that the node printed before it was stopped, by term. */
   readonly printedVotes = new Map<Term, NodeId>();
   /** The acknowledgments of the latest term that have not been received yet, oldest first. */
   undelivered: Acknowledgment[] = [];
@@ -68,7 +70,7 @@ export class RestartRules implements RuleCheck {
           ? null
           : (this.#checkHardState(node, previous) ?? this.#checkLog(node, previous));
       this.#byNode.delete(node.nodeId);
-      this.#recordVote(node);
+      this.#recordHardState(node);
       return broken;
     }
     return null;
@@ -80,7 +82,9 @@ export class RestartRules implements RuleCheck {
     return obligations;
   }
 
-  #recordVote({ nodeId, term, votedFor }: NodeState): void {
+  #recordHardState({ nodeId, term, votedFor, isStopped }: NodeState): void {
+    if (isStopped) return;
+    this.#of(nodeId).printedTerm = term;
     const { printedVotes } = this.#of(nodeId);
     if (votedFor !== null) printedVotes.set(term, votedFor);
     dropOldest(printedVotes, REMEMBERED_TERMS_MAX);
@@ -88,14 +92,16 @@ export class RestartRules implements RuleCheck {
 
   #changed({ node, before, removed, compaction }: StateChangeStep): void {
     const obligations = this.#of(node.nodeId);
-    this.#recordVote(node);
+    this.#recordHardState(node);
     if (node.role === "leader" && node.commitIndex > before.commitIndex && !node.isStopped) {
       const { nodeId, commitIndex: index, log } = node;
-      const { history, membership } = this.#context;
+      const { history, membership, isMerged } = this.#context;
       const isExcluded = (other: NodeId): boolean =>
         other === nodeId || history.neverHad(other, index, log.termAt(index));
       obligations.ledCommitIndex = index;
-      if (membership.hasNoMajorityWithout(isExcluded)) obligations.countedIndex = index;
+      // Another file may yet show a copy that preceded this commit.
+      if (!isMerged && membership.hasNoMajorityWithout(isExcluded))
+        obligations.countedIndex = index;
     }
     // A node need not keep entries that a later leader has replaced.
     const isReplaced = compaction?.isLocal === false;
@@ -150,11 +156,11 @@ export class RestartRules implements RuleCheck {
   #checkHardState(node: NodeState, previous: NodeState): BrokenRule | null {
     const { naming } = this.#context;
     const { nodeId, term } = node;
-    const { term: sent, vote, printedVotes } = this.#of(nodeId);
+    const { term: sent, vote, printedTerm, printedVotes } = this.#of(nodeId);
     const name = naming.Node(nodeId);
     if (!node.isTermKnown) return null;
-    if (sent !== null && term < Math.min(sent.term, previous.term)) {
-      const was = plainTerm(Math.min(sent.term, previous.term));
+    if (sent !== null && term < Math.min(sent.term, printedTerm)) {
+      const was = plainTerm(Math.min(sent.term, printedTerm));
       const words = richText`${name} sends ${naming.node(sent.peerId)} a message in ${plainTerm(sent.term)}.`;
       const sentence = richText`${name} was in ${was}, but restarts in ${plainTerm(term)}.`;
       return {
@@ -202,7 +208,7 @@ export class RestartRules implements RuleCheck {
 
   /** Detects a node that has lost entries that it committed as a leader, or that a majority needs. */
   #checkCommitted(node: NodeState, previous: NodeState): BrokenRule | null {
-    const { history, membership, naming, timeline } = this.#context;
+    const { absences, history, membership, naming, timeline } = this.#context;
     const { nodeId, log } = node;
     const { ledCommitIndex, countedIndex } = this.#of(nodeId);
     const isOwn = hasLost(node, previous, ledCommitIndex);
@@ -211,10 +217,11 @@ export class RestartRules implements RuleCheck {
     const lacks = (other: NodeId): boolean => other === nodeId || history.lacks(other, index, term);
     if (!hasLost(node, previous, index)) return null;
     // A leader may commit on the followers' copies while its own write is in flight (thesis 10.2.1).
-    const isProven =
-      membership.hasNoMajorityWithout(lacks) ||
-      hasLost(node, previous, countedIndex) ||
-      (isOwn && log.lastIndex === 0);
+    const isEvident = hasLost(node, previous, countedIndex) || (isOwn && log.lastIndex === 0);
+    const proof = isEvident
+      ? null
+      : absences.claim(lacks, (each) => membership.hasNoMajorityWithout(each));
+    const isProven = isEvident || proof !== null;
     if (!isProven && !isOwn) return null;
     const commit = timeline.commitOf(index);
     const found =
@@ -230,6 +237,7 @@ export class RestartRules implements RuleCheck {
       ...LIKELY_CAUSES.logNotPersisted,
       source: sourceLinesOfState(previous, "log"),
       isSuspicion: !isProven,
+      ...(proof && { proof }),
     };
   }
 }

@@ -32,6 +32,7 @@ export class RuleChecker {
   take(step: NodeStep): BrokenRule | null {
     const broken = this.#checks.flatMap((check) => check.take(step) ?? []);
     this.#context.history.take(step, this.#context.nowUs());
+    this.#context.absences.take(step.node.nodeId);
     // A stopped instance may keep running for a while, but it is no longer part of the cluster.
     if (step.node.isStopped) return null;
     return broken.find(({ isSuspicion }) => isSuspicion !== true) ?? broken[0] ?? null;

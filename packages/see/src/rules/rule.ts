@@ -4,6 +4,7 @@ import type { RunTimeline } from "../explain/timeline.ts";
 import type { Membership } from "../membership.ts";
 import type { Finding } from "../run.ts";
 import type { NodeStep } from "../step.ts";
+import type { Absences, Proof } from "./absences.ts";
 import type { ClusterHistory } from "./history.ts";
 import { RULE_STATEMENTS, type RuleName } from "./statements.ts";
 
@@ -11,7 +12,10 @@ export interface RuleContext {
   readonly naming: NodeFormatter;
   readonly membership: Membership;
   readonly history: ClusterHistory;
+  readonly absences: Absences;
   readonly timeline: RunTimeline;
+  /** True if the events come from several files. */
+  readonly isMerged: boolean;
   /** The time of the current event on the run's clock, which never goes back. */
   readonly nowUs: () => number;
   /** Returns true if the lab tracer prints every state, so that no election can be missing. */
@@ -27,8 +31,8 @@ export interface BrokenRule extends Omit<Finding, "atUs" | "line" | "kind" | "so
   readonly isSuspicion?: boolean;
   /** True if the proof reads a printed log. The default follows from the rule's name. */
   readonly dependsOnLog?: boolean;
-  /** Returns true if output that was read later has disproved the finding. */
-  readonly isRefuted?: () => boolean;
+  /** Set if output that is read later can weaken or refute the finding. */
+  readonly proof?: () => Proof;
 }
 
 export interface RuleCheck {

@@ -81,7 +81,20 @@ export class VoteRules implements RuleCheck {
       election.printed.set(nodeId, { candidateId: votedFor, atUs, incarnation });
     }
     if (step.kind === "started") return null;
-    return (isNewVote ? this.#voted(step, election, first) : null) ?? this.#elected(step, election);
+    const broken = isNewVote ? this.#voted(step, election, first) : null;
+    return broken === null ? this.#elected(step, election) : this.#unlessLeader(step.node, broken);
+  }
+
+  /** Withdraws a finding about a printed vote if another file shows that it names the leader. */
+  #unlessLeader({ nodeId, term, votedFor }: NodeState, broken: BrokenRule): BrokenRule | null {
+    if (votedFor === null || votedFor === nodeId) return broken;
+    const { absences, history } = this.#context;
+    const { granted } = this.#electionOf(term);
+    const proof = absences.claim(
+      (other) => other === votedFor && !history.hasLed(other, term),
+      (lacks) => granted.has(`${nodeId}>${votedFor}`) || lacks(votedFor),
+    );
+    return proof && { ...broken, proof };
   }
 
   #electionOf(term: Term): Election {
@@ -252,14 +265,15 @@ export class VoteRules implements RuleCheck {
    * describes the log that the sender has extended since, which the voter rightly compares.
    */
   #isLateRequest({ candidateId, term, request }: Ballot, endAtCandidacy: LogEnd): boolean {
-    const sender = this.#context.history.nodeOf(candidateId);
+    // Another file's latest state may be older than the request.
+    const sender = this.#context.isMerged ? undefined : this.#context.history.nodeOf(candidateId);
     if (sender?.role === "candidate" && sender.term === term) return false;
     return !isUpToDate(endAtCandidacy, candidateEnd(undefined, request) ?? endAtCandidacy);
   }
 
   #elected({ node, before }: StateChangeStep, election: Election): BrokenRule | null {
     const { nodeId, role, term } = node;
-    const { history, membership, naming, timeline } = this.#context;
+    const { absences, history, membership, naming, timeline } = this.#context;
     const isElected = role === "leader" && (before.role !== role || before.term !== term);
     // Judge only elections whose messages were printed. Otherwise votes may just be missing.
     if (!isElected || !this.#printsReplies) return null;
@@ -273,7 +287,8 @@ export class VoteRules implements RuleCheck {
       const isAsked = voter.inbox.pendingFrom(nodeId).some(({ summary }) => summary.term === term);
       return !isAsked && !election.support.has(`${voterId}>${nodeId}`);
     };
-    if (!membership.hasNoMajorityWithout(hasNotVoted)) return null;
+    const proof = absences.claim(hasNotVoted, (lacks) => membership.hasNoMajorityWithout(lacks));
+    if (proof === null) return null;
     const others = membership.voters.filter(hasNotVoted);
     return {
       ...describeRule("election without a majority"),
@@ -281,6 +296,7 @@ export class VoteRules implements RuleCheck {
       sentence: richText`${naming.Node(nodeId)} becomes leader of ${plainTerm(term)} in a cluster of ${membership.size}, although ${naming.nodes(others)} did not vote for it in that term.`,
       steps: electionSteps(nodeId, term, timeline, naming).steps,
       ...LIKELY_CAUSES.voteCount,
+      proof,
     };
   }
 }

@@ -2,6 +2,7 @@
 import type { JsonObject } from "../events.ts";
 import { nodeNameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
+import { NODES_MAX } from "../node-names.ts";
 import { SKIP_REASONS, skipReasonOfWarning, type InputPosition } from "../skips.ts";
 import type { Ambiguity } from "./run-separation.ts";
 
@@ -16,6 +17,10 @@ export class InstrumentationWarnings {
   /** The members according to the first `start` event that lists them. */
   #cluster: string | null = null;
   #disagreement: InputPosition | null = null;
+  /** The source of each node's first event. */
+  readonly #sources = new Map<string | null, number>();
+  /** Set if a node has events in several sources. */
+  #split: Ambiguity | null = null;
   #hasMembershipChanges = false;
   #hasMessageToSelf = false;
 
@@ -26,6 +31,7 @@ export class InstrumentationWarnings {
 
   take(event: JsonObject, position: InputPosition): void {
     const { raft, node, peers, to, about, reason } = event;
+    if (raft === "start" || raft === "state") this.#takeSource(nodeNameOf(node), position);
     if (raft === "doubt") {
       const text = nodeNameOf(reason) ?? "the instrumentation doubts its own output";
       // Omit the excerpt of the line, because it would only repeat the reason.
@@ -41,6 +47,13 @@ export class InstrumentationWarnings {
     } else if (raft === "send") this.#hasMessageToSelf ||= nodeNameOf(to) === nodeNameOf(node);
     else if (raft === "start") this.#takeStart(nodeNameOf(node) ?? "", peers, position);
     else this.#hasMembershipChanges ||= Array.isArray(peers);
+  }
+
+  #takeSource(name: string | null, position: InputPosition): void {
+    if (this.#sources.size < NODES_MAX && !this.#sources.has(name))
+      this.#sources.set(name, position.source);
+    if ((this.#sources.get(name) ?? position.source) !== position.source)
+      this.#split ??= { skip: SKIP_REASONS.splitNode, position };
   }
 
   #takeStart(name: string, peers: unknown, position: InputPosition): void {
@@ -64,6 +77,7 @@ export class InstrumentationWarnings {
     if (position !== null && this.#hasMessageToSelf)
       return { skip: SKIP_REASONS.peersIncludeSelf, position };
     if (!hasViolation) return null;
-    return position === null ? this.#lock : { skip: SKIP_REASONS.peersDisagree, position };
+    if (position === null) return this.#lock ?? this.#split;
+    return { skip: SKIP_REASONS.peersDisagree, position };
   }
 }
