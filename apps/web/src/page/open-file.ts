@@ -3,8 +3,9 @@ import { decompressedStream } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
 import type { ObservationSource } from "../state/source.ts";
 
-/** Matches the start of a recording's first line. */
-const RECORDING_START = /^\s*\{"(raftarium|view|nodeId|chunks)"/;
+/** Matches the start of a recording's first line. A program's own log may begin with `nodeId` too. */
+const RECORDING_START =
+  /^\s*\{"(?:raftarium"|view"|chunks"|nodeId"(?=.*"incarnation":)(?=.*"body":))/;
 
 async function isRecording(file: File): Promise<boolean> {
   try {

@@ -216,13 +216,13 @@ function useLetters(finding: Finding | null, opened: RunDetails | null): void {
 }
 
 export function TracePanel() {
-  const [{ opened, finding: selected }, output] = useOutput();
+  const [{ opened, finding: selected, problem }, output] = useOutput();
   const body = useRef<HTMLDivElement>(null);
   const finding = opened === null ? null : (selected ?? mainFinding(opened.run));
   const [chosen, setChosen] = useState<ViewName | null>(null);
   const [wantsPrinted, setWantsPrinted] = useState(true);
   useLetters(finding, opened);
-  if (opened === null) return <p className="empty">Being read…</p>;
+  if (opened === null) return <p className="empty">{problem ?? "Being read…"}</p>;
   const showsPrinted = wantsPrinted && opened.printed.length > 0;
   // Without a chain of events, the explanation is shown above the whole trace instead.
   const hasChain = finding !== null && finding.steps.length > 0;
