@@ -177,6 +177,11 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await page.evaluate("localStorage.clear()");
   await page.goto(handedIn);
   await page.getByText("1 of 2 correct").waitFor();
+  expect(await page.getByLabel("Your name").count()).toBe(0);
+  await button("Use these answers as mine").press("Enter");
+  await page.getByLabel("Your name").waitFor();
+  await page.goto(handedIn);
+  await button("Use these answers in place of my 2 saved answers").waitFor();
   await page.goto(handedIn.slice(0, -20));
   await page.getByText("This link is damaged").waitFor();
 
@@ -187,6 +192,7 @@ test("a lecturer composes a set, and a student's link restores and grades the an
     `Cy\t${handedIn.split("&")[0]}`,
   ];
   await page.getByLabel("Hand-in links").fill(rows.join("\n"));
+  await page.getByRole("combobox", { name: "Names" }).selectOption("Column 1 (Ann)");
   await page.getByRole("row", { name: "Bo 1 of 2 Not correct Correct" }).waitFor();
   const [file] = await Promise.all([page.waitForEvent("download"), button("Download CSV").click()]);
   expect(readFileSync(await file.path(), "utf8")).toMatch(

@@ -12,12 +12,15 @@ interface Props {
   readonly win: ChallengeWin | null;
 }
 
+const READ_ONLY = "You are viewing the answers of a link, so nothing that you do here is saved.";
+
 /** Records an answer, and returns a note that says whether it counts. */
 async function record(position: number, answer: string): Promise<string> {
-  const { submission, conflictsWithSaved } = await recordAnswer(position, [answer]);
+  const { submission, place } = await recordAnswer(position, [answer]);
+  if (place === "link") return READ_ONLY;
   if (submission.answers[position]?.[0] !== answer) return "Your first answer still counts.";
-  return conflictsWithSaved
-    ? "Your answer is added to the link that you opened. This browser keeps its other answers."
+  return place === "address"
+    ? "Your answer is kept in this page's address."
     : "Your answer is saved.";
 }
 
@@ -26,20 +29,22 @@ export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) 
   const position = parameters.has("set") ? Number(parameters.get("exercise")) - 1 : null;
   const [hasClaimed, setClaimed] = useState(false);
   const [note, setNote] = useState("");
-  const [place, setPlace] = useState("");
+  const [heading, setHeading] = useState("");
   useEffect(() => {
     if (position === null) return;
-    openSet(new URLSearchParams(location.search)).then(({ submission: { answers } }) => {
+    openSet(new URLSearchParams(location.search)).then(({ submission: { answers }, place }) => {
+      if (place === "link") return setNote(READ_ONLY);
       const [earlier] = answers[position] ?? [];
-      setPlace(`Problem ${position + 1} of ${answers.length}. Your first answer counts.`);
+      setHeading(`Problem ${position + 1} of ${answers.length}. Your first answer counts.`);
       if (earlier === IMPOSSIBLE) setClaimed(true);
       if (earlier !== undefined)
         setNote(`You answered ${earlier === IMPOSSIBLE ? "“impossible”" : "with a run"}.`);
     }, showError);
   }, [position]);
+  const isAnswering = position !== null && note !== READ_ONLY;
   const claim = () => {
     if (hasClaimed) return;
-    if (position !== null && !confirm("Answer “impossible”? Your first answer counts.")) return;
+    if (isAnswering && !confirm("Answer “impossible”? Your first answer counts.")) return;
     setClaimed(true);
     if (position !== null) record(position, IMPOSSIBLE).then(setNote, showError);
   };
@@ -58,7 +63,7 @@ export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) 
           (feasibility.kind === "impossible"
             ? feasibility.reason
             : "The goal can be reached.")}{" "}
-        {note || place}
+        {note || heading}
       </p>
       <p className="action-row">
         {exercise.mayBeImpossible === true && win === null ? (
@@ -71,7 +76,7 @@ export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) 
             className={note === "" ? "button" : "button primary"}
             href={setPageLink({ item: "0" })}
           >
-            {note === "" ? "All problems" : "Continue or hand in"}
+            {note !== "" && isAnswering ? "Continue or hand in" : "All problems"}
           </a>
         )}
       </p>

@@ -12,10 +12,12 @@ import { compress } from "../sources/simulation-url.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { encodeExercise, encodeSolution } from "./links.ts";
 import {
+  adoptAnswers,
   changeSubmission,
   checkSetSize,
   decodeItem,
   encodeSet,
+  encodeSubmission,
   gradeAnswers,
   IMPOSSIBLE,
   openSet,
@@ -44,27 +46,40 @@ describe("saved answers", () => {
     return openSet(new URLSearchParams(location.search));
   }
 
-  test.each([
-    ["an older link", { name: "Ann", answers: [["a"], null] }],
-    ["a link with other answers", { name: "Ann", answers: [["c"], ["b"]] }],
-    ["a classmate's link with the same answers", { ...own, name: "Bo" }],
-  ])("changes in %s stay in the link", async (_, linked) => {
-    await visitSet("Week 1");
-    await changeSubmission(() => own);
-    expect(await visitSet("Week 1", linked)).toMatchObject({ conflictsWithSaved: true });
-    await recordAnswer(1, ["d"]);
-    const { submission } = await changeSubmission((before) => ({ ...before, name: "Cy" }));
-    expect((await openSet(new URLSearchParams(location.search))).submission).toEqual(submission);
-    expect((await visitSet("Week 1")).submission).toEqual(own);
+  const linked = { name: "Bo", answers: [["a"], null] };
+
+  test("a link's answers are read-only, even if they extend the saved ones", async () => {
+    await visitSet("Week 1", linked);
+    await changeSubmission((before) => ({ ...before, name: "Cy" }));
+    expect(await recordAnswer(1, ["d"])).toMatchObject({ place: "link", submission: linked });
+    expect((await visitSet("Week 1")).submission).toEqual({ name: "", answers: [null, null] });
   });
 
-  test("work that continues from a link is saved if it replaces nothing", async () => {
-    await visitSet("Week 1", { name: "A", answers: [["a"], null] });
+  test("adoption replaces only the saved answers that the student was told about", async () => {
+    const { saved: stale } = await visitSet("Week 1");
+    await changeSubmission(() => own);
+    await visitSet("Week 1", linked);
+    expect(await adoptAnswers(stale)).toMatchObject({ place: "link", saved: own });
+    expect(await adoptAnswers(own)).toMatchObject({ place: "browser", submission: linked });
     await Promise.all([
       ...["An", "Ann"].map((name) => changeSubmission((before) => ({ ...before, name }))),
       recordAnswer(1, ["b"]),
     ]);
+    expect(location.search).not.toContain("answers");
     expect((await visitSet("Week 1")).submission).toEqual(own);
+  });
+
+  test("without storage, adopted answers are editable in the address, but not in the hand-in link", async () => {
+    vi.stubGlobal("localStorage", undefined);
+    await adoptAnswers((await visitSet("Week 1", linked)).saved);
+    const { submission } = await recordAnswer(1, ["b"]);
+    expect(submission.answers).toEqual(own.answers);
+    expect(await openSet(new URLSearchParams(location.search))).toMatchObject({
+      place: "address",
+      submission,
+    });
+    const { searchParams } = new URL(await encodeSubmission(submission));
+    expect(await openSet(searchParams)).toMatchObject({ place: "link", submission });
   });
 
   test("a set keeps its answers under a new title", async () => {

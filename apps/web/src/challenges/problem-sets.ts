@@ -51,8 +51,13 @@ export interface SetWithItems extends ProblemSet {
 
 export interface OpenAnswers {
   readonly submission: Submission;
-  /** True if the answers come from a link, and saving them would replace those in this browser. */
-  readonly conflictsWithSaved: boolean;
+  /**
+   * Where the answers are kept. Those of a `link` are read-only, because it may be a classmate's.
+   * The `address` takes the place of the `browser` if its storage is blocked or full.
+   */
+  readonly place: "browser" | "address" | "link";
+  /** The answers that this browser has saved. */
+  readonly saved: Submission;
 }
 
 export type OpenSet = SetWithItems & OpenAnswers;
@@ -141,66 +146,74 @@ async function findReleasedAnswers({ title, queries }: ProblemSet): Promise<stri
   return found;
 }
 
-async function openAnswers(set: ProblemSet, linked: string | null): Promise<OpenAnswers> {
+async function openAnswers(set: ProblemSet, parameters: URLSearchParams): Promise<OpenAnswers> {
   const text = readLocalStorage(storageKeyOf(set)) ?? (await findReleasedAnswers(set));
   const saved =
     text === null
       ? { name: "", answers: set.queries.map(() => null) }
       : await decodeSubmission(text, set);
-  if (linked === null) return { submission: saved, conflictsWithSaved: false };
-  const submission = await decodeSubmission(linked, set);
-  const isKept = (answer: Answer | null, at: number): boolean =>
-    answer === null || JSON.stringify(answer) === JSON.stringify(submission.answers[at]);
-  const isOtherName = saved.name !== "" && saved.name !== submission.name;
-  return { submission, conflictsWithSaved: isOtherName || !saved.answers.every(isKept) };
+  const linked = parameters.get("answers");
+  if (linked === null) return { submission: saved, place: "browser", saved };
+  const place = parameters.has("unsaved") ? "address" : "link";
+  return { submission: await decodeSubmission(linked, set), place, saved };
 }
 
 /** Opens a set with the answers in its link, or else with those saved in this browser. */
 export async function openSet(parameters: URLSearchParams): Promise<OpenSet> {
   checkLinkLength(parameters.toString());
   const set = await decodeSet(parameters.get("set") ?? "");
-  return { ...set, ...(await openAnswers(set, parameters.get("answers"))) };
+  return { ...set, ...(await openAnswers(set, parameters)) };
 }
 
 /** Returns the address of another page of the open set. */
 export function setPageLink(page: Readonly<Record<string, string>> = {}): string {
   const kept = [...new URLSearchParams(location.search)].filter(([name]) =>
-    ["set", "answers", "theme"].includes(name),
+    ["set", "answers", "unsaved", "theme"].includes(name),
   );
   return linkTo(new URLSearchParams([...kept, ...Object.entries(page)]).toString());
 }
 
 export function encodeSubmission(submission: Submission): Promise<string> {
-  return withParameter(
-    setPageLink(),
-    "answers",
-    submission,
-    "Solve the exercises with fewer actions.",
-  );
+  const url = new URL(setPageLink());
+  url.searchParams.delete("unsaved");
+  return withParameter(url.href, "answers", submission, "Solve the exercises with fewer actions.");
+}
+
+/** Reads the open set's answers again, because another tab may have added some. */
+async function reopenAnswers(): Promise<ProblemSet & OpenAnswers> {
+  const parameters = new URLSearchParams(location.search);
+  const set = await readParameter(parameters.get("set") ?? "", readSet);
+  return { ...set, ...(await openAnswers(set, parameters)) };
 }
 
 /**
- * Changes the answers to the open set, and saves them in this browser unless that would replace
- * others. They enter the address only if it already has answers or if storage is blocked, so that a
- * lecturer who tries a set does not pass them on.
+ * Saves answers in this browser. They enter the address only if that fails or has failed, so that
+ * a lecturer who tries a set does not pass them on.
  */
-async function saveChange(change: (before: Submission) => Submission): Promise<OpenAnswers> {
-  const parameters = new URLSearchParams(location.search);
-  const set = await readParameter(parameters.get("set") ?? "", readSet);
-  // Read the saved answers again, because another tab may have added some.
-  const { submission: before, conflictsWithSaved } = await openAnswers(
-    set,
-    parameters.get("answers"),
-  );
-  const submission = change(before);
+async function save(open: ProblemSet & OpenAnswers, submission: Submission): Promise<OpenAnswers> {
   const text = new URL(await encodeSubmission(submission)).searchParams.get("answers")!;
-  const isSaved = !conflictsWithSaved && writeLocalStorage(storageKeyOf(set), text);
-  if (!isSaved || parameters.has("answers")) {
-    const url = new URL(location.href);
-    url.searchParams.set("answers", text);
-    history.replaceState(null, "", url);
+  const isSaved = open.place !== "address" && writeLocalStorage(storageKeyOf(open), text);
+  const url = new URL(location.href);
+  for (const [name, value] of Object.entries({ answers: text, unsaved: "1" })) {
+    if (isSaved) url.searchParams.delete(name);
+    else url.searchParams.set(name, value);
   }
-  return { submission, conflictsWithSaved };
+  if (url.href !== location.href) history.replaceState(null, "", url);
+  return isSaved
+    ? { submission, place: "browser", saved: submission }
+    : { submission, place: "address", saved: open.saved };
+}
+
+async function saveChange(change: (before: Submission) => Submission): Promise<OpenAnswers> {
+  const open = await reopenAnswers();
+  return open.place === "link" ? open : save(open, change(open.submission));
+}
+
+/** Saves a link's answers as this browser's own, unless that would replace others than `replaced`. */
+export async function adoptAnswers(replaced: Submission): Promise<OpenAnswers> {
+  const open = await reopenAnswers();
+  const isExpected = JSON.stringify(open.saved) === JSON.stringify(replaced);
+  return isExpected ? save(open, open.submission) : open;
 }
 
 let lastChange: Promise<unknown> = Promise.resolve();

@@ -5,7 +5,7 @@ import { downloadFile } from "../share/save.ts";
 import { useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { formatGradesCsv, gradeHandIn, problemPositionsOf, type GradedHandIn } from "./hand-ins.ts";
-import { readPastedRows, type PastedRows } from "./pasted-rows.ts";
+import { readPastedRows, type PastedRows, type TableChoices } from "./pasted-rows.ts";
 import { linkTo, type SetWithItems } from "../challenges/problem-sets.ts";
 
 /** The page decodes the links of a batch while the worker replays its first ones. */
@@ -36,10 +36,11 @@ function GradeTable({ rows }: { readonly rows: readonly GradedHandIn[] }) {
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, linkName, query, grades, setCode, error }, row) => (
+          {rows.map(({ name, context, linkName, query, grades, setCode, error }, row) => (
             <tr key={row}>
               <th scope="row">
                 {name || `Row ${row + 1}`}
+                {name === "" ? <p className="explanation">{context}</p> : null}
                 {name.includes(linkName) ? null : (
                   <p className="explanation">Name in link: {linkName}</p>
                 )}
@@ -76,20 +77,39 @@ function summaryOf(rows: readonly GradedHandIn[]): string {
   return `${graded.length} of ${rows.length} graded.${warning}`;
 }
 
-interface HeaderChoiceProps extends PastedRows {
-  readonly onChoose: (line: string) => void;
+interface ChoiceProps extends PastedRows {
+  readonly onChoose: (choices: TableChoices) => void;
 }
 
-/** Shows the rows that are not graded, because a student without a link can look like a header. */
-function HeaderChoice({ headerLine, headerChoices, titles, onChoose }: HeaderChoiceProps) {
+function NameChoice({ headerLine, columns, nameColumns, onChoose }: ChoiceProps) {
+  const offered = columns.flatMap((title, at) => (title === "" ? [] : [[at]]));
+  // Several titles may be known to hold a part of the name.
+  if (nameColumns.length > 1) offered.unshift([...nameColumns]);
+  const choose = (value: string) =>
+    onChoose({ headerLine, nameColumns: JSON.parse(value) as number[] });
+  return (
+    <Field label="Names" note="A row without a name in this column gets the name in its link.">
+      <select value={JSON.stringify(nameColumns)} onChange={({ target }) => choose(target.value)}>
+        <option value="[]">From the links</option>
+        {offered.map((positions) => (
+          <option key={positions.join()} value={JSON.stringify(positions)}>
+            {positions.map((at) => `Column ${at + 1} (${columns[at]})`).join(" and ")}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+}
+
+/** Shows the row that is not graded, because a student without a link can look like a header. */
+function HeaderChoice({ headerLine, headerChoices, onChoose }: ChoiceProps) {
   const note =
     headerLine === ""
-      ? "Every row counts as a student. If one has the titles of the columns, choose it."
+      ? "If a line has the titles of a table's columns, choose it."
       : "This row is not graded. If it is a student, choose “None”.";
-  const skipped = titles.map((title) => ` “${title.trim()}” is skipped as a title above it.`);
   return (
-    <Field label="Header row" note={note + skipped.join("")}>
-      <select value={headerLine} onChange={({ target }) => onChoose(target.value)}>
+    <Field label="Header row" note={note}>
+      <select value={headerLine} onChange={({ target }) => onChoose({ headerLine: target.value })}>
         <option value="">None</option>
         {headerChoices.map((line) => (
           <option key={line} value={line}>
@@ -101,7 +121,7 @@ function HeaderChoice({ headerLine, headerChoices, titles, onChoose }: HeaderCho
   );
 }
 
-function Grades({ header, handIns }: PastedRows) {
+function Grades({ header, handIns, ignored }: PastedRows) {
   const { simulation } = useServices();
   const [rows, setRows] = useState<readonly GradedHandIn[]>([]);
   useEffect(() => {
@@ -138,6 +158,17 @@ function Grades({ header, handIns }: PastedRows) {
         </Button>
         <p role="status">{isDone ? summaryOf(rows) : progress}</p>
       </div>
+      {ignored.length === 0 ? null : (
+        <details>
+          <summary>
+            {ignored.length === 1
+              ? "1 line without a link was"
+              : `${ignored.length} lines without a link were`}{" "}
+            ignored
+          </summary>
+          <pre className="ignored-lines">{ignored.join("\n")}</pre>
+        </details>
+      )}
       {isDone ? <GradeTable rows={rows} /> : null}
     </>
   );
@@ -145,29 +176,34 @@ function Grades({ header, handIns }: PastedRows) {
 
 export function GradePage() {
   const [text, setText] = useState("");
-  const [chosenHeader, setChosenHeader] = useState<string>();
-  const pasted = useMemo(() => readPastedRows(text, chosenHeader), [text, chosenHeader]);
+  const [choices, setChoices] = useState<TableChoices>({});
+  const pasted = useMemo(() => readPastedRows(text, choices), [text, choices]);
   return (
     <section className="grade-page" aria-label="Grade a class">
       <h2>Grade a class</h2>
       <div className="card">
         <Field
           label="Hand-in links"
-          note="Paste one link on each line, with an optional name, or rows from a spreadsheet. They are graded in this browser."
+          note="Paste a list of links, mails, or rows from a spreadsheet. They are graded in this browser."
         >
           <textarea
             className="field"
             rows={6}
             spellCheck={false}
             value={text}
-            onChange={({ target }) => setText(target.value)}
+            onChange={({ target }) => {
+              setText(target.value);
+              // The same column of another text need not hold names.
+              setChoices(({ nameColumns: _, ...kept }) => kept);
+            }}
           />
         </Field>
         {pasted.headerChoices.length === 0 ? null : (
-          <HeaderChoice {...pasted} onChoose={setChosenHeader} />
+          <HeaderChoice {...pasted} onChoose={setChoices} />
         )}
+        {pasted.columns.some(Boolean) ? <NameChoice {...pasted} onChoose={setChoices} /> : null}
       </div>
-      <Grades key={`${pasted.headerLine}\n${text}`} {...pasted} />
+      <Grades key={JSON.stringify([choices, text])} {...pasted} />
     </section>
   );
 }

@@ -1,6 +1,7 @@
 /** Tests how pasted rows are read, and how their grades are written as CSV. */
 import { expect, test } from "vitest";
-import { formatGradesCsv } from "./hand-ins.ts";
+import { compress } from "../sources/simulation-url.ts";
+import { formatGradesCsv, gradeHandIn } from "./hand-ins.ts";
 import { readPastedRows } from "./pasted-rows.ts";
 
 const query = "set=a-_1&answers=b2-";
@@ -25,65 +26,65 @@ test.each([
   [`Lee, Ann;${link}`, "Lee, Ann"],
   [`"Ann\nLee"\t"${link}\n"`, "Ann Lee"],
   [`"Ann\t${link}`, '"Ann'],
-])("the row %j has the name %j, and does not affect the next row", (row, name) => {
+])("the row %j has the text %j, and does not affect the next row", (row, context) => {
   expect(readHandIns(`${row}\r\n"Bo"\t${link}\n`)).toMatchObject([
-    { name, query },
-    { name: "Bo", query },
+    { context, query },
+    { context: "Bo", query },
   ]);
 });
 
-test("a student without a link keeps a row, and each distinct link of a line gets one", () => {
-  const rows = readHandIns(`Ann\t\nhttps://example.org/ra\n${link} ${link}c`);
+test("in a table, a student without a link keeps a row, and each distinct link of a line gets one", () => {
+  const rows = readHandIns(`Ann\t\nBo\thttps://example.org/ra\nCy\t${link} ${link}c`);
   expect(rows.map((row) => row.query)).toEqual(["", "", query, `${query}c`]);
 });
 
-const namesAndQueries = (text: string) => readHandIns(text).map((row) => [row.name, row.query]);
-const [ann, bo] = [
-  ["Ann Lee", query],
-  ["Bo", `${query}c`],
-];
-
 test.each([
-  [`Ann Lee\n${link}\nBo:\n\n${link}c`, [ann, bo]],
-  [`${link}\nAnn Lee\n\n${link}c\nBo`, [ann, bo]],
-  [`Ann Lee\n${link}\nCy\nBo\n${link}c`, [ann, ["Cy", ""], bo]],
-  [`> Ann Lee\n> ${link}\nBo\t${link}c`, [ann, bo]],
-  [
-    `Cy\n${link}\n${link}c`,
-    [
-      ["Cy", ""],
-      ["", query],
-      ["", `${query}c`],
-    ],
-  ],
-])("a link on its own line gets the name beside it in %j", (text, rows) => {
-  expect(namesAndQueries(text)).toEqual(rows);
+  ["Timestamp,Email Address,Name,Comment,Link", "2027/01/04,a@example.org,Ann Lee,late", "Ann Lee"],
+  ["Username,First name,Surname,Link", "al7,Ann,Lee", "Ann, Lee"],
+  ["Timestamp,Name,Name [Score],Team name,Link", "2027/01/04,Ann Lee,-- / 0,Red", "Ann Lee"],
+  ["Timestamp,Email Address,Score,Link", "2027/01/04,a@example.org,0 / 5", ""],
+  ["", "04.01.2027 09:00,a@example.org,Ann Lee", ""],
+])("under the header %j, the row %j has the name %j", (header, cells, name) => {
+  expect(readHandIns(`${header}\n${cells},${link}`)).toMatchObject([{ name, query }]);
 });
 
-test.each([
-  [
-    "Timestamp,Email Address,Name,Comment,Your link\n",
-    "2027/01/04 9:00:00,a@example.org,Ann Lee,late",
-  ],
-  ["Username\tFirst name\tSurname\tLink\n", "al7\tAnn Lee\t"],
-  ["", "04.01.2027 09:00,a@example.org,Ann Lee"],
-])("the name in a form's export omits the other columns: %j", (header, cells) => {
-  const delimiter = cells.includes("\t") ? "\t" : ",";
-  expect(namesAndQueries(`${header}${cells}${delimiter}${link}`)).toEqual([ann]);
+test("the lecturer can choose the column with the names", () => {
+  const { handIns } = readPastedRows(`7\tAnn\t${link}`, { nameColumns: [1] });
+  expect(handIns).toMatchObject([{ name: "Ann" }]);
 });
 
-test.each([" ", "\n"])("wrapped links of every length stay whole after a name and %j", (gap) => {
-  const students = Array.from({ length: 160 }, (_, at) => [
-    at % 2 === 0 ? "Ann Lee" : "Bo",
-    `set=${"x-".repeat(30)}&answers=${"7y_".repeat(80).slice(0, 80 + at)}`,
-  ]);
-  const text = students
-    .map(([name, each]) => `${name}${gap}https://example.org/?${each}`)
-    .join("\n");
-  const wrapped = text.replaceAll(/.{76}(?=.)/g, "$&\r\n");
-  expect(namesAndQueries(wrapped)).toEqual(students);
-  expect(namesAndQueries(wrapped.replaceAll(/^(?=.)/gm, "> "))).toEqual(students);
-  expect(namesAndQueries(text)).toEqual(students);
+const wrap = (text: string, separator: string) => text.replaceAll(/.{75}(?=.)/g, `$&${separator}`);
+
+test.each<[string, (mail: string) => string]>([
+  ["plain", (mail) => mail],
+  ["wrapped", (mail) => wrap(mail, "\r\n")],
+  ["quoted", (mail) => wrap(mail, "\n").replaceAll(/^/gm, " > > ")],
+  ["indented", (mail) => wrap(mail, "\n").replaceAll(/^/gm, "    ")],
+  ["tab-indented", (mail) => wrap(mail, "\n").replaceAll(/^/gm, "\t")],
+  ["quoted-printable", (mail) => wrap(mail.replaceAll("=", "=3D"), "=\r\n")],
+])("%s mails get the names in their links, wherever a link ends", async (_, format) => {
+  const pack = (value: object) => compress(JSON.stringify(value));
+  const set = await pack({ title: "", queries: ["question=next-leader&logs=1.2_1_1"] });
+  const answers = await pack({ name: "Ann", answers: [null] });
+  const mails = Array.from({ length: 75 }, (_, length) => {
+    const address = `https://example.org/${"x".repeat(length)}?set=${set}&answers=${answers}`;
+    return format(`Hi, my name is below, with the link:\n${address}\nThanks,\nA. Lee`);
+  });
+  const { handIns, header } = readPastedRows(mails.join("\n\n"));
+  const simulation = { referee: () => Promise.reject(new Error("no exercise is graded")) };
+  const sets = new Map();
+  const rows = await Promise.all(handIns.map((row) => gradeHandIn(row, simulation, sets)));
+  expect(header).toEqual([]);
+  expect(rows).toMatchObject(
+    mails.map(() => ({ name: "Ann", query: `set=${set}&answers=${answers}` })),
+  );
+});
+
+test("the lines around a link are reported as ignored", () => {
+  expect(readPastedRows(`Hi, here it is:\n${link}\n\nAnn`)).toMatchObject({
+    handIns: [{ name: "", query }],
+    ignored: ["Hi, here it is:", "Ann"],
+  });
 });
 
 test.each([
@@ -94,7 +95,7 @@ test.each([
   ["007", "'007"],
   ["Ann;-A1", "Ann;'-A1"],
 ])("the name %j is the CSV cell %j", (name, cell) => {
-  const row = { name, linkName: name, query, cells: [], setCode: "123456", error: "" };
+  const row = { name, context: "", linkName: name, query, cells: [], setCode: "123456", error: "" };
   const csv = formatGradesCsv([{ ...row, grades: [true, false, null] }], []);
   expect(csv.split("\n")[1]).toBe(`${cell},1,3,1,0,,123456,${cell},`);
 });
@@ -139,14 +140,22 @@ test.each(["A,n/a,missing", "Name,CS101 link", "Student,Link,2026"])(
     const text = `${first}\nBo,20261234,${link}`;
     const [cells, bo] = [first.split(","), { query }];
     expect(readPastedRows(text).headerChoices).toEqual([first]);
-    expect(readPastedRows(text, first)).toMatchObject({ header: cells, handIns: [bo] });
-    expect(readPastedRows(text, "")).toMatchObject({ header: [], handIns: [{ cells }, bo] });
+    expect(readPastedRows(text, { headerLine: first })).toMatchObject({
+      header: cells,
+      handIns: [bo],
+    });
+    expect(readPastedRows(text, { headerLine: "" })).toMatchObject({
+      header: [],
+      handIns: [{ cells }, bo],
+    });
   },
 );
 
 test("a skipped title is reported, and a choice from an earlier text is ignored", () => {
-  expect(readPastedRows(`Week 3\nName,Link\nBo,${link}`, "Student,URL")).toMatchObject({
+  expect(
+    readPastedRows(`Week 3\nName,Link\nBo,${link}`, { headerLine: "Student,URL" }),
+  ).toMatchObject({
     headerLine: "Name,Link",
-    titles: ["Week 3"],
+    ignored: ["Week 3"],
   });
 });

@@ -10,8 +10,10 @@ import {
   decodeSubmission,
   gradeAnswers,
   type SetWithItems,
+  type Submission,
 } from "../challenges/problem-sets.ts";
 import type { HandIn } from "./pasted-rows.ts";
+import { WIDTH_MIN } from "./wrapped-links.ts";
 
 export interface GradedHandIn extends HandIn {
   /** The name that the student entered. It is also `name` if the row has none. */
@@ -22,12 +24,27 @@ export interface GradedHandIn extends HandIn {
   readonly error: string;
 }
 
+/**
+ * Decodes a link's answers, and returns them with their exact text. A word from the next line of a
+ * mail may be attached, but compressed data marks its own end, so that only one length is valid.
+ */
+async function decodeAnswers(text: string, set: SetWithItems): Promise<[Submission, string]> {
+  for (let cut = 0; cut < WIDTH_MIN; cut += 1) {
+    const start = text.slice(0, text.length - cut);
+    const submission = await decodeSubmission(start, set).catch(() => null);
+    if (submission !== null) return [submission, start];
+  }
+  // This throws the error about the whole text.
+  return [await decodeSubmission(text, set), text];
+}
+
 /** @param sets the sets that were already decoded, by parameter. A class shares one or a few. */
 export async function gradeHandIn(
-  { name, query, cells }: HandIn,
+  handIn: HandIn,
   simulation: Pick<Simulation, "referee">,
   sets: Map<string, Promise<SetWithItems>>,
 ): Promise<GradedHandIn> {
+  const { name, query } = handIn;
   try {
     if (query === "") fail("a hand-in link", "this row has none");
     checkLinkLength(query);
@@ -37,19 +54,19 @@ export async function gradeHandIn(
       fail("a link with answers", "this one has none. Ask for the whole link under “Hand in”");
     if (!sets.has(setText)) sets.set(setText, decodeSet(setText));
     const set = await sets.get(setText)!;
-    const { name: linkName, answers } = await decodeSubmission(answersText, set);
+    const [{ name: linkName, answers }, exactText] = await decodeAnswers(answersText, set);
     const grades = await gradeAnswers(set.items, answers, simulation);
     return {
+      ...handIn,
       name: name || linkName,
-      query,
-      cells,
+      query: `set=${setText}&answers=${exactText}`,
       linkName,
       setCode: codeOf(set),
       grades,
       error: "",
     };
   } catch (error) {
-    return { name, query, cells, linkName: "", setCode: "", grades: [], error: messageOf(error) };
+    return { ...handIn, linkName: "", setCode: "", grades: [], error: messageOf(error) };
   }
 }
 
@@ -80,7 +97,7 @@ export function formatGradesCsv(
   const header = ["Name", "Correct", "Out of", ...problems, "Set code", "Name in link", "Error"];
   const width = Math.max(pastedHeader.length, ...rows.map(({ cells }) => cells.length));
   // A plain list of links has no columns to keep.
-  const columns = range(width > 1 ? width : 0);
+  const columns = range(width > 1 || rows.some(({ context }) => context !== "") ? width : 0);
   for (const at of columns) {
     const title = withoutFormula(pastedHeader[at] || `Column ${at + 1}`);
     header.push(header.includes(title) ? `${title} (column ${at + 1})` : title);

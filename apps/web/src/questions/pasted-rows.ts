@@ -3,8 +3,10 @@ import { dsvFormat } from "d3";
 import { unwrapLinks } from "./wrapped-links.ts";
 
 export interface HandIn {
-  /** The text beside the link. */
+  /** The text of the columns that hold names, or empty. */
   readonly name: string;
+  /** All text beside the link, which helps to recognize a row without a name. */
+  readonly context: string;
   /** The link's query string, or empty if the row has no link to a set. */
   readonly query: string;
   /** The row as it was pasted. */
@@ -19,8 +21,19 @@ export interface PastedRows {
   readonly headerLine: string;
   /** The lines that can be the header, which are those before the first link. */
   readonly headerChoices: readonly string[];
-  /** The lines above the header that were skipped as the title of the table. */
-  readonly titles: readonly string[];
+  /** The columns that can hold the names: their titles, or else their first cells. */
+  readonly columns: readonly string[];
+  /** The positions of the columns that hold the names. */
+  readonly nameColumns: readonly number[];
+  /** The lines that are neither the header nor a student's row. */
+  readonly ignored: readonly string[];
+}
+
+/** What the lecturer has chosen in place of the defaults. */
+export interface TableChoices {
+  /** The header line, or empty for none. A line that the text no longer has does not count. */
+  readonly headerLine?: string;
+  readonly nameColumns?: readonly number[];
 }
 
 const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
@@ -31,11 +44,10 @@ const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
 /** A redirect percent-encodes its target, and may itself be the target of another. */
 const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
 
-const LIST_TITLE = /^(?=.*\b(?:name|student)\b).*\b(?:link|url)\b/i;
 const LINK_TITLE = /^(?:hand-in )?(?:link|url)s?$/i;
 const STUDENT_TITLE = /\b(?:(?:sur|user|first|last|full)?_?name|id|timestamp)\b|^e-?mail\b/i;
-const NAME_TITLE = /(?<!(?:user|file).?)name\b|^student$/i;
-const ADDRESS_OR_DATE = /^\S+@\S+$|^\d{1,4}[./-]\d{1,2}[./-]\d{1,4}\b/;
+const NAME_TITLE =
+  /^(?:(?:what is )?your |student(?:'s)? )?(?:(?:full|first|last|given|family|sur)[ _]?)?name\W*$|^student$/i;
 /** Matches an e-mail address, a student number or a date. */
 const IDENTIFIER = /\S@\S|^\S*\d{3}|^[\d\s./:-]+$/;
 
@@ -84,40 +96,11 @@ function textsOf(cells: readonly string[]): string[] {
   );
 }
 
-/** Joins the cells that the header calls names, or else those that are most like a name. */
-function nameOf(cells: readonly string[], header: readonly string[]): string {
-  const texts = textsOf(cells);
-  const choices = [
-    cells.length > header.length ? [] : texts.filter((_, at) => NAME_TITLE.test(header[at]!)),
-    texts.filter((text) => !ADDRESS_OR_DATE.test(text)),
-    texts.filter((text) => text.includes("@")),
-  ];
-  return choices.map((each) => each.filter(Boolean).join(", ")).find(Boolean) ?? "";
-}
-
-/** Gives each link that stands alone the name on the line before it, or on the line after it. */
-function pairNamesWithLinks(handIns: readonly HandIn[]): readonly HandIn[] {
-  const isName = (at: number): boolean => {
-    const { query, name, cells = [] } = handIns[at] ?? {};
-    // An empty last cell is the missing link of a row of a table.
-    return query === "" && name !== "" && cells.at(-1) !== "";
-  };
-  const linkPositions = handIns.flatMap(({ name, query }, at) =>
-    query !== "" && name === "" ? [at] : [],
-  );
-  const [before, after] = [-1, 1].map((offset) => {
-    const named = linkPositions.filter((at) => isName(at + offset));
-    return new Map(named.map((at) => [at + offset, at]));
-  });
-  const linkByName = after!.size > before!.size ? after! : before!;
-  // In a list of bare links, a line of text is a title, or a student without a link.
-  if (linkByName.size * 2 <= linkPositions.length) return handIns;
-  const paired = new Set(linkByName.values());
-  return handIns.flatMap((row, at) => {
-    const link = handIns[linkByName.get(at) ?? -1];
-    if (link === undefined) return paired.has(at) ? [] : [row];
-    return [{ name: row.name, query: link.query, cells: [row.cells.join(", "), ...link.cells] }];
-  });
+/** Returns true if a line with a link has the form of a table's row, and not that of a sentence. */
+function isTableRow(line: string, preferredDelimiter?: string): boolean {
+  const cells = cellsOf(line, preferredDelimiter).filter(Boolean);
+  const hasLinkCell = textsOf(cells).includes("");
+  return cells.length > 1 && (hasLinkCell || line.includes("\t") || line.search(QUOTED_CELL) >= 0);
 }
 
 /**
@@ -132,7 +115,6 @@ function isHeader(cells: readonly string[], sample: readonly string[]): boolean 
     return words.filter((cell) => STUDENT_TITLE.test(cell)).length >= 2;
   const linkAt = sample.findIndex((cell) => queriesOf(cell).length > 0);
   if (LINK_TITLE.test(cells[linkAt] ?? "")) return true;
-  if (sample.length < 2) return LIST_TITLE.test(cells.join(" "));
   if (cells.filter(Boolean).length < 2) return false;
   const others = cells.with(Math.min(linkAt, cells.length - 1), "");
   if (/^students?$/i.test(cells[0]!) || others.some((cell) => STUDENT_TITLE.test(cell)))
@@ -142,13 +124,8 @@ function isHeader(cells: readonly string[], sample: readonly string[]): boolean 
   return isFull && sample.some((cell, at) => at !== linkAt && IDENTIFIER.test(cell));
 }
 
-/**
- * Reads each line on its own, so that a stray quote cannot swallow the rows after it.
- *
- * @param chosenHeader the line that the lecturer chose as the header, or empty for none. The header
- *   is guessed if this is omitted, or if the text no longer has that line.
- */
-export function readPastedRows(text: string, chosenHeader?: string): PastedRows {
+/** Reads each line on its own, so that a stray quote cannot swallow the rows after it. */
+export function readPastedRows(text: string, choices: TableChoices = {}): PastedRows {
   const lines = unwrapLinks(text)
     .replaceAll(QUOTED_CELL, (cell) =>
       queriesOf(cell).length > 1 ? cell : cell.replaceAll(/[\r\n]+/g, " "),
@@ -158,33 +135,40 @@ export function readPastedRows(text: string, chosenHeader?: string): PastedRows 
   // A header may follow a title, but not a link.
   const sampleAt = lines.findIndex((line) => queriesOf(line).length > 0);
   const headerChoices = [...new Set(lines.slice(0, sampleAt === -1 ? undefined : sampleAt))];
-  const guess = headerChoices.find((line) =>
-    isHeader(cellsOf(line), cellsOf(lines[sampleAt] ?? "", delimiterOf(line))),
+  const sample = lines[sampleAt] ?? "";
+  const guess = headerChoices.find(
+    (line) =>
+      isTableRow(sample, delimiterOf(line)) &&
+      isHeader(cellsOf(line), cellsOf(sample, delimiterOf(line))),
   );
-  const headerLine = ["", ...headerChoices].find((line) => line === chosenHeader) ?? guess ?? "";
+  const headerLine =
+    ["", ...headerChoices].find((line) => line === choices.headerLine) ?? guess ?? "";
   const headerAt = lines.indexOf(headerLine);
   const header = cellsOf(headerLine);
   const delimiter = header.length > 1 ? delimiterOf(headerLine) : undefined;
-  const titles: string[] = [];
+  const isTable = header.length > 1 || isTableRow(sample);
+  const nameColumns =
+    choices.nameColumns ?? header.flatMap((title, at) => (NAME_TITLE.test(title) ? at : []));
+  const ignored: string[] = [];
   const handIns = lines.flatMap((line, at) => {
+    if (line === headerLine) return [];
     const cells = cellsOf(line, delimiter);
-    const filledCount = cells.filter(Boolean).length;
-    const isTitle = at < headerAt && (filledCount < 2 || cells.length < header.length);
-    if (isTitle) titles.push(line);
-    if (filledCount === 0 || isTitle || line === headerLine) return [];
     const queries = queriesOf(line);
-    return (queries.length > 0 ? queries : [""]).map((query) => ({
-      name: nameOf(cells, header),
-      query,
-      cells,
-    }));
+    const isTitle =
+      at < headerAt && (cells.filter(Boolean).length < 2 || cells.length < header.length);
+    // Only a table shows that a line without a link is a student.
+    if (isTitle || (queries.length === 0 && !isTable)) {
+      ignored.push(line);
+      return [];
+    }
+    const texts = textsOf(cells);
+    const name = nameColumns
+      .map((column) => texts[column])
+      .filter(Boolean)
+      .join(", ");
+    const context = texts.filter(Boolean).join(", ");
+    return (queries.length > 0 ? queries : [""]).map((query) => ({ name, context, query, cells }));
   });
-  const isTable = header.length > 1;
-  return {
-    header,
-    handIns: isTable ? handIns : pairNamesWithLinks(handIns),
-    headerLine,
-    headerChoices,
-    titles,
-  };
+  const columns = header.length > 1 ? header : textsOf(cellsOf(sample));
+  return { header, handIns, headerLine, headerChoices, columns, nameColumns, ignored };
 }

@@ -77,12 +77,20 @@ interface QuestionProps {
   readonly question: SolvedQuestion;
   /** The answer that was recorded for a set, or null if there is none yet. It is final. */
   readonly recorded?: Answer | null;
+  /** True if the question cannot be answered, even without a recorded answer. */
+  readonly isReadOnly?: boolean;
   readonly onCheck?: (answer: Answer, isCorrect: boolean) => void;
   /** The control that leads on, once the answer is checked. */
   readonly next: ReactNode;
 }
 
-export function QuestionCard({ question, recorded, onCheck, next }: QuestionProps) {
+export function QuestionCard({
+  question,
+  recorded,
+  isReadOnly = false,
+  onCheck,
+  next,
+}: QuestionProps) {
   const [draft, setDraft] = useState<Answer>([]);
   const [phase, setPhase] = useState<"open" | "incomplete" | "empty" | "checked">("open");
   const { parts, instruction } = question;
@@ -91,7 +99,7 @@ export function QuestionCard({ question, recorded, onCheck, next }: QuestionProp
   const demonstrated =
     phase === "checked" ? wrong?.find(({ plan }) => plan !== undefined) : undefined;
   const check = () => {
-    if (wrong !== null) return;
+    if (wrong !== null || isReadOnly) return;
     if (parts.some(({ choices }, at) => choices.length > 1 && !answer[at]))
       return setPhase("incomplete");
     if (recorded === null && phase !== "empty" && !answer.some(Boolean)) return setPhase("empty");
@@ -110,10 +118,10 @@ export function QuestionCard({ question, recorded, onCheck, next }: QuestionProp
         question={question}
         answer={answer}
         wrong={wrong}
-        onChange={recorded == null ? change : null}
+        onChange={recorded == null && !isReadOnly ? change : null}
       />
       <div className="action-row grade">
-        <Button className="primary" aria-disabled={wrong !== null} onClick={check}>
+        <Button className="primary" aria-disabled={wrong !== null || isReadOnly} onClick={check}>
           Check
         </Button>
         <p role="status">
@@ -121,13 +129,14 @@ export function QuestionCard({ question, recorded, onCheck, next }: QuestionProp
             ? "Nothing is selected. If your answer is “none”, press Check again."
             : null}
           {phase === "incomplete" ? "Complete your answer first." : null}
+          {isReadOnly && wrong === null ? "Not answered" : null}
           {wrong && (
             <b data-correct={wrong.length === 0}>
               {wrong.length === 0 ? "Correct" : "Not correct"}
             </b>
           )}
         </p>
-        {wrong && next}
+        {wrong !== null || isReadOnly ? next : null}
       </div>
       {wrong && question.note ? <p className="note">{question.note}</p> : null}
       {wrong && (

@@ -8,6 +8,7 @@ import { showError } from "../state/ui.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { focusPage, QuestionCard } from "./question.tsx";
 import {
+  adoptAnswers,
   changeSubmission,
   codeOf,
   encodeSubmission,
@@ -30,22 +31,37 @@ export function titleOf(item: SetItem): string {
 interface OverviewProps extends OpenSet {
   readonly onOpen: (number: number) => void;
   readonly onChange: (change: Partial<Submission>) => void;
+  readonly onAdopt: () => void;
 }
 
-/** Says that the displayed answers are not this browser's, and links to those. */
-function ConflictNote() {
+/** Says whose answers a link shows, and offers to adopt them in place of the saved ones. */
+function LinkNote({ saved, onAdopt }: Pick<OverviewProps, "saved" | "onAdopt">) {
   const own = new URL(setPageLink());
   own.searchParams.delete("answers");
+  const count = saved.answers.filter((answer) => answer !== null).length;
+  const replaced = [
+    count > 0 && `my ${count === 1 ? "saved answer" : `${count} saved answers`}`,
+    saved.name !== "" && `the name “${saved.name}”`,
+  ].filter(Boolean);
   return (
-    <p className="note">
-      These answers come from the link, and changes stay in the link. This browser has other answers
-      to the set. <a href={own.href}>Open my saved answers</a>
-    </p>
+    <div className="card">
+      <p>You are viewing the answers of a link. They are read-only until you make them your own.</p>
+      <p className="action-row">
+        <a className="button" href={own.href}>
+          {count > 0 ? "Open my saved answers" : "Start with no answers"}
+        </a>
+        <Button onClick={onAdopt}>
+          Use these answers
+          {replaced.length > 0 ? ` in place of ${replaced.join(" and ")}` : " as mine"}
+        </Button>
+      </p>
+    </div>
   );
 }
 
-function Overview({ onOpen, onChange, ...set }: OverviewProps) {
-  const { title, items, queries, submission, conflictsWithSaved } = set;
+function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
+  const { title, items, queries, submission, place, saved } = set;
+  const isReadOnly = place === "link";
   const { simulation } = useServices();
   const { name, answers } = submission;
   const grade = useCallback(
@@ -56,11 +72,6 @@ function Overview({ onOpen, onChange, ...set }: OverviewProps) {
   const link = useResult(useCallback(() => encodeSubmission(submission), [submission]));
   const openCount = answers.filter((answer) => answer === null).length;
   const isStarted = openCount < items.length;
-  // A lecturer who opens a finished link needs only the grades.
-  const [isReceived] = useState(() => {
-    const parameters = new URLSearchParams(location.search);
-    return openCount === 0 && parameters.has("answers") && !parameters.has("item");
-  });
   const clear = () =>
     confirm("Delete all answers to this set from this browser?") &&
     onChange({ name: "", answers: items.map(() => null) });
@@ -70,13 +81,18 @@ function Overview({ onOpen, onChange, ...set }: OverviewProps) {
       <h2>{title || "Problem set"}</h2>
       <p className="premise" role="status">
         {problem ??
-          (!isStarted
+          (!isStarted && !isReadOnly
             ? "Your first answer to each problem counts. At the end, you hand in one link."
             : grades === undefined
               ? "Checking the answers…"
               : `${name && `${name}: `}${grades.filter(Boolean).length} of ${items.length} correct${openCount === 0 ? "" : `, ${openCount} not answered`}.`)}
       </p>
-      {conflictsWithSaved ? <ConflictNote /> : null}
+      {isReadOnly ? <LinkNote saved={saved} onAdopt={onAdopt} /> : null}
+      {place === "address" ? (
+        <p className="note">
+          These answers are not saved in this browser. Only this page's address keeps them.
+        </p>
+      ) : null}
       <ol className="problems">
         {items.map((item, at) => {
           const isRight = grades?.[at] ?? null;
@@ -102,13 +118,13 @@ function Overview({ onOpen, onChange, ...set }: OverviewProps) {
           );
         })}
       </ol>
-      {answers.includes(null) ? (
+      {answers.includes(null) && !isReadOnly ? (
         <Button className="primary" onClick={() => onOpen(answers.indexOf(null) + 1)}>
           {isStarted ? "Continue" : "Start"}
         </Button>
       ) : null}
-      {isStarted ? (
-        <details open={!isReceived}>
+      {isStarted && !isReadOnly ? (
+        <details open>
           <summary>Hand in</summary>
           <div className="card">
             <p>
@@ -125,7 +141,9 @@ function Overview({ onOpen, onChange, ...set }: OverviewProps) {
             </Field>
             <b>{`${name.trim() === "" ? "Enter your name before you copy the link. " : ""}${openCount === 0 ? "" : "Some problems have no answer yet."}`}</b>
             {link.value === undefined ? link.problem : <CreatedLink link={link.value} />}
-            {conflictsWithSaved ? null : <TextButton onClick={clear}>Delete my answers</TextButton>}
+            {place === "browser" ? (
+              <TextButton onClick={clear}>Delete my answers</TextButton>
+            ) : null}
           </div>
         </details>
       ) : null}
@@ -134,36 +152,49 @@ function Overview({ onOpen, onChange, ...set }: OverviewProps) {
 }
 
 export function SetPage({ set }: { readonly set: OpenSet }) {
-  const [{ submission, conflictsWithSaved }, setAnswers] = useState<OpenAnswers>(set);
+  const [{ submission, place, saved }, setAnswers] = useState<OpenAnswers>(set);
   const [number, go] = useItem();
   const { items, title } = set;
   const item = items[number - 1];
+  const isReadOnly = place === "link";
   const open = (next: number) =>
     "exercise" in (items[next - 1] ?? {})
       ? location.assign(setPageLink({ exercise: String(next) }))
       : go(next);
   if (item === undefined || "exercise" in item) {
     const change = (changed: Partial<Submission>) => {
-      setAnswers({ submission: { ...submission, ...changed }, conflictsWithSaved });
+      setAnswers({ submission: { ...submission, ...changed }, place, saved });
       changeSubmission((before) => ({ ...before, ...changed })).catch(showError);
     };
-    const shown = { ...set, submission, conflictsWithSaved };
-    return <Overview {...shown} onOpen={open} onChange={change} />;
+    const adopt = () => void adoptAnswers(saved).then(setAnswers, showError);
+    const shown = { ...set, submission, place, saved };
+    // Adoption removes the focused button, so a new overview takes the focus.
+    return (
+      <Overview
+        key={String(isReadOnly)}
+        {...shown}
+        onOpen={open}
+        onChange={change}
+        onAdopt={adopt}
+      />
+    );
   }
   const isLast = number === items.length;
   return (
     <>
       <p className="position">
-        {title || "Problem set"} · {number} of {items.length} · your first answer counts
+        {title || "Problem set"} · {number} of {items.length} ·{" "}
+        {isReadOnly ? "the answers of a link are read-only" : "your first answer counts"}
         <TextButton onClick={() => go(0)}>All problems</TextButton>
       </p>
       <QuestionCard
         key={number}
         question={item}
         recorded={submission.answers[number - 1] ?? null}
+        isReadOnly={isReadOnly}
         onCheck={(answer) => void recordAnswer(number - 1, answer).then(setAnswers, showError)}
         next={
-          submission.answers[number - 1] && (
+          (isReadOnly || submission.answers[number - 1]) && (
             <Button className="primary" onClick={() => open(isLast ? 0 : number + 1)}>
               {isLast ? "Finish" : "Next problem"}
             </Button>
