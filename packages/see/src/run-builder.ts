@@ -3,7 +3,7 @@ import { INVARIANTS, type Invariant } from "@raftarium/checker";
 import { richText, spansToText } from "@raftarium/narration";
 import type { Observation } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { DroppedData } from "./checks/dropped-data.ts";
+import { mayLackContent } from "./checks/old-helper.ts";
 import { InstrumentationWarnings } from "./runs/doubts.ts";
 import { DowntimeTracker } from "./runs/downtimes.ts";
 import { GoPanic } from "./runs/go-panic.ts";
@@ -69,7 +69,6 @@ export class RunBuilder {
   readonly #doubts = new InstrumentationWarnings();
   readonly #downtimes = new DowntimeTracker();
   readonly #isMerged: boolean;
-  readonly #dropped: DroppedData;
   readonly #onObservation: RunBuilderOptions["onObservation"];
   /** Null if the run is closed or is not analyzed. */
   #checks: RunChecks | null = null;
@@ -83,6 +82,8 @@ export class RunBuilder {
   #nowUs = 0;
   #silentUs = 0;
   #isOutcomeShared = false;
+  /** True once a helper has declared that it prints all of each value. */
+  #isLossless = false;
   /** True if a lab's test has timed out, so that its tester could not stop the nodes' processes. */
   #isAbandoned = false;
 
@@ -93,7 +94,6 @@ export class RunBuilder {
     this.#isMerged = isMerged;
     this.#position = position;
     this.#separation = new RunSeparation(vocabulary, hasParallelTests);
-    this.#dropped = new DroppedData(vocabulary);
     if (onObservation !== null) {
       this.#checks = new RunChecks({
         names: this.#names,
@@ -226,7 +226,11 @@ export class RunBuilder {
     if (event["raft"] === "doubt") return;
     // A replaced instance may keep running for a while, but it is no longer part of the cluster.
     if (event["library"] !== true && !this.#separation.take(event, position, this.#nowUs)) return;
-    if (!this.#dropped.take(event, position)) return;
+    this.#isLossless ||= event["lossless"] === true;
+    if (!this.#isLossless && mayLackContent(event)) {
+      this.recordSkipped(SKIP_REASONS.droppedData, position);
+      if ("message" in event) return;
+    }
     const isClockPlausible = ownUs !== null && shiftUs === 0;
     const moment = { position, us: printedUs ?? this.#nowUs, isClockPlausible };
     const skip = this.#checks.take(event, this.#nowUs, moment);
@@ -316,8 +320,6 @@ export class RunBuilder {
     if (this.outcome !== "passed" && !this.#panic?.hasStack)
       Object.assign(this.#draft, this.#checks?.explainStall(this.#silentUs));
     if (skip !== null) this.recordSkipped(skip, this.#position);
-    const dropped = this.#dropped.end();
-    if (dropped !== null) this.recordSkipped(dropped.skip, dropped.position);
     Object.assign(this.#draft, this.#checks?.missingOutput());
     this.#draft.downtimes = this.#downtimes.downtimes;
     this.#findings = this.#findings.flatMap(settle);

@@ -54,8 +54,8 @@ export const SKIP_REASONS = {
   },
   droppedData: {
     reason: "a command or message whose content the helper may have dropped",
-    advice: `${UPDATE_HELPER} In Go, export the fields.`,
-    loses: "nothing",
+    advice: `${UPDATE_HELPER} In Go, export the fields. If the value is really empty, add "lossless":true to the start event.`,
+    loses: "messages",
   },
   unknownKind: {
     reason: "an event of an unknown kind",

@@ -38,13 +38,15 @@ test.each([
   ["java", [{ key: "k", value: {} }], "inconclusive"],
   ["typescript", [["put", {}]], "inconclusive"],
   ["python", ["<raft.Put object at 0x7f01>"], "inconclusive"],
-  ["go", [{}, "x", "y"], "no violation"],
-  ["go", [null, "{}", { NoOp: {} }], "no violation"],
-  ["typescript", [{ options: {} }, { options: { ttl: 1 } }], "no violation"],
-  ["python", [{}, {}, "<raft.NoOp object at 0x7f01>"], "no violation"],
+  ["go", [null, "x", { key: "k" }], "no violation"],
   ["no helper", [{}, {}], "no violation"],
 ] as const)("%s: the verdict on the commands %j is: %s", (helper, commands, verdict) => {
   expect(verdictOn(clusterWith(...commands).text, helper)).toBe(verdict);
+});
+
+test("an empty command passes if the start event declares the output lossless", () => {
+  const text = clusterWith({}).text.replaceAll('"peers"', '"lossless":true,"peers"');
+  expect(verdictOn(text)).toBe("no violation");
 });
 
 test("a violation that does not depend on the dropped commands is still reported", () => {
@@ -70,7 +72,7 @@ test("a run whose messages are all empty is inconclusive", () => {
 
 test("a correct run is not blamed if only its replies are empty", () => {
   const text = clusterWith("x").text.replaceAll(/\{"Term":1,"\w+":true\}/g, "{}");
-  expect(verdictOn(text)).toBe("no violation");
+  expect(verdictOn(text)).toBe("inconclusive");
 });
 
 test("an array of entries that was printed as {} is not counted as one entry", () => {
