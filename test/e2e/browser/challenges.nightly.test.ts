@@ -178,10 +178,13 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await page.goto(handedIn);
   await page.getByText("1 of 2 correct").waitFor();
   expect(await page.getByLabel("Your name").count()).toBe(0);
-  await button("Use these answers as mine").press("Enter");
+  await button("Exercise: Elect").click();
+  await says("nothing that you do here is saved");
+  await page.getByRole("link", { name: "All problems" }).click();
+  await button("Make these answers mine").press("Enter");
   await page.getByLabel("Your name").waitFor();
   await page.goto(handedIn);
-  await button("Use these answers in place of my 2 saved answers").waitFor();
+  await page.getByText("That replaces your 2 saved answers.").waitFor();
   await page.goto(handedIn.slice(0, -20));
   await page.getByText("This link is damaged").waitFor();
 

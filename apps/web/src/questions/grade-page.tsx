@@ -159,14 +159,14 @@ function Grades({ header, handIns, ignored }: PastedRows) {
         <p role="status">{isDone ? summaryOf(rows) : progress}</p>
       </div>
       {ignored.length === 0 ? null : (
-        <details>
+        <details className="ignored-lines">
           <summary>
             {ignored.length === 1
               ? "1 line without a link was"
               : `${ignored.length} lines without a link were`}{" "}
             ignored
           </summary>
-          <pre className="ignored-lines">{ignored.join("\n")}</pre>
+          <pre>{ignored.join("\n")}</pre>
         </details>
       )}
       {isDone ? <GradeTable rows={rows} /> : null}

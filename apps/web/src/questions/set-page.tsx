@@ -1,7 +1,7 @@
 /** Shows a problem set: its overview with the grades and the link to hand in, or one of its questions. */
 import { EXERCISE_LIMITS } from "@raftarium/lessons/challenges";
 import { QUESTION_KINDS } from "@raftarium/lessons/questions";
-import { useCallback, useState } from "react";
+import { useCallback, useId, useState } from "react";
 import { CreatedLink, Field } from "../challenges/fields.tsx";
 import { useServices } from "../state/hooks.ts";
 import { showError } from "../state/ui.ts";
@@ -36,23 +36,26 @@ interface OverviewProps extends OpenSet {
 
 /** Says whose answers a link shows, and offers to adopt them in place of the saved ones. */
 function LinkNote({ saved, onAdopt }: Pick<OverviewProps, "saved" | "onAdopt">) {
+  const id = useId();
   const own = new URL(setPageLink());
   own.searchParams.delete("answers");
   const count = saved.answers.filter((answer) => answer !== null).length;
   const replaced = [
-    count > 0 && `my ${count === 1 ? "saved answer" : `${count} saved answers`}`,
+    count > 0 && `your ${count === 1 ? "saved answer" : `${count} saved answers`}`,
     saved.name !== "" && `the name “${saved.name}”`,
   ].filter(Boolean);
   return (
     <div className="card">
-      <p>You are viewing the answers of a link. They are read-only until you make them your own.</p>
+      <p id={id}>
+        You are viewing the answers of a link. They are read-only until you make them your own.
+        {replaced.length > 0 ? <b> That replaces {replaced.join(" and ")}.</b> : null}
+      </p>
       <p className="action-row">
         <a className="button" href={own.href}>
           {count > 0 ? "Open my saved answers" : "Start with no answers"}
         </a>
-        <Button onClick={onAdopt}>
-          Use these answers
-          {replaced.length > 0 ? ` in place of ${replaced.join(" and ")}` : " as mine"}
+        <Button aria-describedby={id} onClick={onAdopt}>
+          {replaced.length > 0 ? "Replace my answers" : "Make these answers mine"}
         </Button>
       </p>
     </div>
