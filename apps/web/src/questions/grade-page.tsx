@@ -81,12 +81,11 @@ interface ChoiceProps extends PastedRows {
   readonly onChoose: (choices: TableChoices) => void;
 }
 
-function NameChoice({ headerLine, columns, nameColumns, onChoose }: ChoiceProps) {
+function NameChoice({ columns, nameColumns, onChoose }: ChoiceProps) {
   const offered = columns.flatMap((title, at) => (title === "" ? [] : [[at]]));
   // Several titles may be known to hold a part of the name.
   if (nameColumns.length > 1) offered.unshift([...nameColumns]);
-  const choose = (value: string) =>
-    onChoose({ headerLine, nameColumns: JSON.parse(value) as number[] });
+  const choose = (value: string) => onChoose({ nameColumns: JSON.parse(value) as number[] });
   return (
     <Field label="Names" note="A row without a name in this column gets the name in its link.">
       <select value={JSON.stringify(nameColumns)} onChange={({ target }) => choose(target.value)}>
@@ -201,7 +200,9 @@ export function GradePage() {
         {pasted.headerChoices.length === 0 ? null : (
           <HeaderChoice {...pasted} onChoose={setChoices} />
         )}
-        {pasted.columns.some(Boolean) ? <NameChoice {...pasted} onChoose={setChoices} /> : null}
+        {pasted.columns.some(Boolean) ? (
+          <NameChoice {...pasted} onChoose={(names) => setChoices({ ...choices, ...names })} />
+        ) : null}
       </div>
       <Grades key={JSON.stringify([choices, text])} {...pasted} />
     </section>
