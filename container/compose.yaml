@@ -46,7 +46,7 @@ configs:
     content: |
       cluster: demo
       id: 1
-      listen: 0.0.0.0:7101
+      listen: "[::]:7101"
       dataDir: /data/node
       bootstrap: false
       peers:
@@ -57,7 +57,7 @@ configs:
     content: |
       cluster: demo
       id: 2
-      listen: 0.0.0.0:7101
+      listen: "[::]:7101"
       dataDir: /data/node
       bootstrap: false
       peers:
@@ -68,7 +68,7 @@ configs:
     content: |
       cluster: demo
       id: 3
-      listen: 0.0.0.0:7101
+      listen: "[::]:7101"
       dataDir: /data/node
       bootstrap: false
       peers:

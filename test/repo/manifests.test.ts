@@ -69,7 +69,7 @@ describe.each([
     const { metrics } = parse(find("ConfigMap").data!["node.yaml"]!) as {
       metrics: { listen: string };
     };
-    const probe = { httpGet: { port: Number(metrics.listen.split(":")[1]) } };
+    const probe = { httpGet: { port: Number(metrics.listen.split(":").at(-1)) } };
     expect(find("StatefulSet").spec?.template?.spec.containers).toMatchObject([
       { startupProbe: probe, readinessProbe: probe, livenessProbe: probe },
     ]);

@@ -24,11 +24,11 @@ test.each(NAMES)("the generated dataDir is inside the directory named %s", (name
 });
 
 test.each([
-  { security: "insecure" as const, hosts: ["pi1", "10.0.0.2", "[fd00::3]"], listen: "[::]:7101" },
-  { security: "own" as const, hosts: ["a", "b.example"], listen: "0.0.0.0:7101" },
+  { security: "insecure" as const, hosts: ["pi1", "10.0.0.2", "[fd00::3]"] },
+  { security: "own" as const, hosts: ["a", "b.example"] },
 ])(
   "each of $hosts gets a valid configuration with its own id and the token ($security)",
-  ({ security, hosts, listen }) => {
+  ({ security, hosts }) => {
     const options = {
       cluster: "c",
       hosts,
@@ -41,7 +41,10 @@ test.each([
     expect(files.flatMap(({ warnings }) => warnings)).toEqual([]);
     expect(files.map(({ config }) => config.id)).toEqual(hosts.map((_, at) => at + 1));
     const { config } = files.at(-1)!;
-    expect(config).toMatchObject({ listen, attach: { token: options.token, control: true } });
+    expect(config).toMatchObject({
+      listen: "[::]:7101",
+      attach: { token: options.token, control: true },
+    });
     expect(config.tls?.certFile).toBe(security === "own" ? "b.example.crt" : undefined);
     expect(config.peers.map(({ address }) => address)).toEqual(hosts.map((host) => `${host}:7101`));
   },

@@ -121,7 +121,11 @@ function describePortUser(port: number): string {
 }
 
 /** Starts listening and resolves with the bound port. */
-export async function listen(server: Server, port: number, host: string): Promise<number> {
+export async function listen(
+  server: Server,
+  port: number,
+  host: string | undefined,
+): Promise<number> {
   await once(server.listen({ port, host, exclusive: true }), "listening");
   return (server.address() as AddressInfo).port;
 }

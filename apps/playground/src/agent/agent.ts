@@ -6,6 +6,7 @@ import { EXIT_USAGE } from "@raftarium/system/command-line";
 import { chooseNodeFlags } from "@raftarium/system/node-flags";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
+import { bracketHost } from "@raftarium/server/base/address";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
 import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
 import { parseAgentOptions, type AgentOptions } from "./options.ts";
@@ -57,7 +58,7 @@ async function start(options: AgentOptions, program: string): Promise<void> {
   onLauncherExit(() => void shutDown());
 
   await Promise.all(specs.map(({ nodeId }) => supervisor.start(nodeId)));
-  printLine(process.stdout, `The agent is ready at ${host}:${port}`);
+  printLine(process.stdout, `The agent is ready at ${bracketHost(host)}:${port}`);
 }
 
 export function formatHealth({ nodeId, health, pid, cause, lastWords }: ProcessView): string {

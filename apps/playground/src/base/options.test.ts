@@ -76,7 +76,7 @@ test.each([
   ["--speed 0", "Expected a number from 0.001 to 1, got '0'."],
   ["--speed fast", "Expected a number from 0.001 to 1, got 'fast'."],
   ["--prefer 0", "Expected a whole number from 1 to"],
-  ["--listen 0.0.0.0:80", "Expected an address of this host without a port, such as 0.0.0.0"],
+  ["--listen 0.0.0.0:80", "Expected an address of this host without a port, such as 10.0.0.1"],
   ["--allow-origin *", "Expected an address without a path"],
   ["--allow-origin raft.example.com", "such as https://raft.example.com, got 'raft.example.com'"],
   ["--allow-origin https://*.example.com", "got 'https://*.example.com'"],

@@ -119,7 +119,7 @@ export function withWebUiOptions(command: Command): Command {
   return command
     .option(
       "--listen <address>",
-      "serve the web UI to other hosts on this address (0.0.0.0 for all interfaces); " +
+      "serve the web UI to other hosts on this address (:: for all interfaces); " +
         "every request then needs the token in the printed URL",
       parseListenAddress,
       "localhost",
@@ -195,9 +195,11 @@ export function externalAddress(listen: string): string | null {
 }
 
 function parseListenAddress(text: string): string {
-  if (isIP(text) !== 0 || /^[a-z0-9.-]+$/i.test(text)) return text;
+  const address = text.replace(/^\[(.*)\]$/, "$1");
+  if (isIP(address) !== 0) return address;
+  if (/^[a-z0-9.-]+$/i.test(text)) return text;
   throw new InvalidArgumentError(
-    `Expected an address of this host without a port, such as 0.0.0.0, got '${text}'.`,
+    `Expected an address of this host without a port, such as 10.0.0.1 or ::, got '${text}'.`,
   );
 }
 

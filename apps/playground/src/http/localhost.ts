@@ -5,7 +5,8 @@
 import { once } from "node:events";
 import type { Server as PlainServer } from "node:http";
 import type { Server as SecureServer } from "node:https";
-import { createServer, isIP, type Server as NetServer } from "node:net";
+import { createServer, type Server as NetServer } from "node:net";
+import { bracketHost, toListenHost } from "@raftarium/server/base/address";
 import { listen, portProblem } from "@raftarium/supervisor";
 
 type Server = PlainServer | SecureServer;
@@ -52,15 +53,20 @@ export async function listenOnAddress(
   requestedPort: number,
   host: string,
 ): Promise<HttpListener> {
-  const port = await listen(server, requestedPort, host).catch((error: unknown) => {
+  const port = await listen(server, requestedPort, toListenHost(host)).catch((error: unknown) => {
     throw listenError(requestedPort, error, host);
   });
   return { port, close: () => closeAll(server) };
 }
 
 function listenError(port: number, error: unknown, host: string): Error {
-  const address = isIP(host) === 6 ? `[${host}]` : host;
-  const message = portProblem(port, "the web UI", "choose another with --port", error, address);
+  const message = portProblem(
+    port,
+    "the web UI",
+    "choose another with --port",
+    error,
+    bracketHost(host),
+  );
   return new Error(message, { cause: error });
 }
 

@@ -1,23 +1,19 @@
 /** Derives the web UI's URL from the listen address. */
-import { isIP } from "node:net";
-
-const LOOPBACK_BY_WILDCARD: Readonly<Record<string, string>> = {
-  "0.0.0.0": "127.0.0.1",
-  "::": "::1",
-};
+import { bracketHost } from "@raftarium/server/base/address";
 
 /** Whether the listen address is a wildcard, which binds all interfaces. */
 export function isWildcard(listen: string | null): boolean {
-  return listen !== null && listen in LOOPBACK_BY_WILDCARD;
+  return listen === "0.0.0.0" || listen === "::";
 }
 
 /** Returns the address at which this host can connect to the gateway. */
 export function connectHost(listen: string | null): string {
-  return LOOPBACK_BY_WILDCARD[listen ?? "0.0.0.0"] ?? listen ?? "";
+  // `::` also accepts IPv4, which works even on a host without IPv6.
+  return listen === null || isWildcard(listen) ? "127.0.0.1" : listen;
 }
 
 /** Returns the URL of the web UI to show to the user. */
 export function webUiUrl(listen: string | null, port: number, scheme = "http"): string {
   const host = listen === null || isWildcard(listen) ? "localhost" : listen;
-  return `${scheme}://${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+  return `${scheme}://${bracketHost(host)}:${port}`;
 }

@@ -34,6 +34,14 @@ export function bracketHost(host: string): string {
   return isIP(host) === 6 ? `[${host}]` : host;
 }
 
+/**
+ * Returns the `host` option of `net.Server.listen`. Without one, Node.js listens on `::` for both IPv6
+ * and IPv4, and falls back to `0.0.0.0` on a host without IPv6.
+ */
+export function toListenHost(host: string): string | undefined {
+  return host === "::" ? undefined : host;
+}
+
 const LOOPBACK = new BlockList();
 LOOPBACK.addSubnet("127.0.0.0", 8);
 LOOPBACK.addAddress("::1", "ipv6");

@@ -325,10 +325,18 @@ describe("hand-written files", () => {
       good.replace("address: 127.0.0.1:7101", "address: 10.0.0.1:7101"),
       "is reachable only from this host",
     ],
+    [good.replace("address: 127.0.0.1:7101", 'address: "[::1]:7101"'), "accepts only IPv4"],
     [good.replace("cluster: demo", "cluster: “demo”"), "curly quotes"],
   ])("a valid but suspicious setting produces a warning (%#)", (source, warning) => {
     const { warnings } = read(source);
     expect(warnings).toEqual([expect.stringContaining(warning)]);
+  });
+
+  test.each([
+    ["[::]:7101", 'write "[::]:7101" in quotes'],
+    ["fd00::2:7101", '"[::1]:7101", with its brackets'],
+  ])("the error for the IPv6 address %s shows how to write it", (listen, advice) => {
+    expect(() => read(good.replace("listen: 127.0.0.1:7101", `listen: ${listen}`))).toThrow(advice);
   });
 
   test("a stateMachine module that does not exist is rejected", () => {

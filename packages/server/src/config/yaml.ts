@@ -114,6 +114,8 @@ function describeSyntaxError(error: YAMLParseError, source: string): string {
 function causeIn(line: string): string | null {
   if (/^\s*```/.test(line)) return "``` is a Markdown code fence; remove this line";
   if (/^\s*\/[/*]/.test(line)) return "a YAML comment begins with #";
+  const ipv6 = /[\s[,](\[[\da-f:.]+\]:\d+)/i.exec(line)?.[1];
+  if (ipv6 !== undefined) return `YAML reads brackets as a list; write "${ipv6}" in quotes`;
   return oddSpaceIn(line);
 }
 

@@ -1,8 +1,10 @@
-/** Tests protocol detection and TCP keep-alive on the node's port. */
+/** Tests protocol detection, IPv6 and TCP keep-alive on the node's port. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
+import { networkInterfaces } from "node:os";
 import { PassThrough } from "node:stream";
+import { text as readText } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { listenForConnections, splitByProtocol } from "./port.ts";
 
@@ -62,4 +64,13 @@ test("an accepted connection has TCP keep-alive", async ({ skip }) => {
   // The columns after the addresses are the state, the queues and the timer; timer 02 is keep-alive.
   const row = new RegExp(`${local} ${remote} \\S+ \\S+ (\\d\\d):`);
   await expect.poll(() => row.exec(readFileSync("/proc/net/tcp", "utf8"))?.[1]).toBe("02");
+});
+
+test("[::] accepts connections at each loopback address that the host has", async () => {
+  const listening = await listenForConnections("[::]:0", (socket) => socket.end("served"));
+  onTestFinished(() => listening.close());
+  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const hasIpv6 = own.some(({ address }) => address === "::1");
+  for (const host of hasIpv6 ? ["127.0.0.1", "::1"] : ["127.0.0.1"])
+    expect(await readText(connect(listening.port, host))).toBe("served");
 });

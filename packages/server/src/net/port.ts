@@ -12,7 +12,7 @@ import { lookup } from "node:dns/promises";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { isPeerPreface, mayBePeer } from "@raftarium/transport";
-import { splitAddress } from "../base/address.ts";
+import { splitAddress, toListenHost } from "../base/address.ts";
 
 type ConnectionHandler = (connection: Duplex) => void;
 
@@ -124,7 +124,7 @@ export async function listenForConnections(
 function listen(server: Server, port: number, host: string): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen(port, host, () => {
+    server.listen(port, toListenHost(host), () => {
       server.off("error", reject);
       resolve((server.address() as AddressInfo).port);
     });
