@@ -2,6 +2,7 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readCertificates, readSmallFile } from "@raftarium/system/bounded-files";
 import type { NodeConfig } from "../config/load.ts";
+import { isPublic } from "./public-keys.ts";
 
 export type JwtConfig = NonNullable<NodeConfig["jwt"]>;
 type Setting = "privKeyFile" | "pubKeyFile";
@@ -24,7 +25,10 @@ const CURVES: Readonly<Record<string, string>> = {
 export function loadJwtKeys(config: JwtConfig): JwtKeys {
   const { signMethod, privKeyFile, pubKeyFile } = config;
   if (signMethod.startsWith("HS")) {
-    const secret = load(config, "privKeyFile", `a secret for ${signMethod}`, readSecret);
+    // RFC 7518, section 3.2, requires a secret that is at least as long as the hash.
+    const bytesMin = Number(signMethod.slice(2)) / 8;
+    const expected = `a secret for ${signMethod} of at least ${bytesMin} bytes`;
+    const secret = load(config, "privKeyFile", expected, (file) => readSecret(file, bytesMin));
     return { signing: secret, verifying: secret };
   }
   const loadKey = (setting: Setting, kind: string, parse: (pem: Buffer) => KeyObject): KeyObject =>
@@ -61,17 +65,15 @@ function load(
 }
 
 /** An HMAC secret is binary and is used byte for byte. */
-function readSecret(file: string): KeyObject {
+function readSecret(file: string, bytesMin: number): KeyObject {
   const bytes = readSmallFile(file);
-  const text = bytes.toString("latin1");
-  if (text.trim() === "") throw new Error("the file is empty or blank");
-  if (isPublic(text)) throw new Error("the file has a public key, with which anyone could sign");
-  return createSecretKey(bytes);
-}
-
-function isPublic(text: string): boolean {
-  const hasPublicPart = /BEGIN [A-Z\d ]*(PUBLIC KEY|CERTIFICATE)|^(ssh|ecdsa)-\S+ AAAA/.test(text);
-  return hasPublicPart && !text.includes("PRIVATE KEY");
+  if (bytes.toString("latin1").trim() === "") throw new Error("the file is empty or blank");
+  if (isPublic(bytes)) throw new Error("the file has a public key, with which anyone could sign");
+  if (bytes.length >= bytesMin) return createSecretKey(bytes);
+  throw new Error(
+    `the file has only ${bytes.length}; give all nodes and issuers a new secret, such as the ` +
+      `output of: node -p "crypto.randomBytes(${bytesMin}).toString('hex')"`,
+  );
 }
 
 function parsePem(file: string, parse: (pem: Buffer) => KeyObject): KeyObject {
@@ -79,7 +81,7 @@ function parsePem(file: string, parse: (pem: Buffer) => KeyObject): KeyObject {
   try {
     return parse(pem);
   } catch (error) {
-    let found = isPublic(pem.toString()) ? "only a public key" : "no key in PEM form";
+    let found = isPublic(pem) ? "only a public key" : "no key in PEM form";
     if (pem.includes("ENCRYPTED")) found = "an encrypted key";
     throw new Error(`the file has ${found}`, { cause: error });
   }

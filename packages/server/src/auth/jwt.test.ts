@@ -1,10 +1,19 @@
 /** Tests authentication with JWTs. */
-import { createHmac, createPrivateKey, generateKeyPairSync, type KeyObject } from "node:crypto";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import {
+  X509Certificate,
+  createHmac,
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  randomBytes,
+  type KeyObject,
+} from "node:crypto";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import type { ServiceError } from "@grpc/grpc-js";
+import { createAuthority } from "@raftarium/certificates/testing";
 import { callUnary } from "@raftarium/grpc";
 import { Auth, Cluster, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { ERRORS, createKv, encodeCommand, type AuthRequest } from "@raftarium/kv";
@@ -98,7 +107,11 @@ test("a key that is empty, public or unfit is refused with its setting and its f
     ["HS256", { privKeyFile: "" }, /^jwt.privKeyFile: .*privKeyFile: the file is empty/],
     ["HS256", { privKeyFile: "\n" }, /the file is empty/],
     ["HS256", { privKeyFile: RSA.publicKey }, /a public key, with which anyone could sign/],
-    ["HS256", { pubKeyFile: "text" }, /^jwt.privKeyFile: expected a secret for HS256, got nothing/],
+    [
+      "HS256",
+      { pubKeyFile: "text" },
+      /^jwt.privKeyFile: expected a secret for HS256 .*, got nothing/,
+    ],
     ["RS256", {}, /^jwt.privKeyFile: .*got nothing/],
     ["RS256", { pubKeyFile: ec.publicKey }, /^jwt.pubKeyFile: .*pubKeyFile: .*\(EC, prime256v1\)$/],
     ["RS256", { privKeyFile: RSA.publicKey, pubKeyFile: RSA.privateKey }, /only a public key/],
@@ -117,9 +130,60 @@ test("a key that is empty, public or unfit is refused with its setting and its f
   }
 });
 
+function loadSecret(secret: string | Buffer, signMethod: JwtConfig["signMethod"] = "HS256"): void {
+  const privKeyFile = join(mkdtempSync(join(tmpdir(), "raftarium-jwt-")), "key");
+  writeFileSync(privKeyFile, secret);
+  createJwtProvider({ signMethod, ttlMs: 1000, privKeyFile });
+}
+
+test.each([
+  ["HS256", 32],
+  ["HS384", 48],
+  ["HS512", 64],
+] as const)("a secret for %s needs %i bytes", (signMethod, length) => {
+  expect(() => loadSecret(randomBytes(length), signMethod)).not.toThrow();
+  expect(() => loadSecret(randomBytes(length - 1), signMethod)).toThrow(
+    new RegExp(`at least ${length} bytes in .*: the file has only ${length - 1};`),
+  );
+});
+
+test("a public key in any form is refused as a secret, but a private key is accepted", () => {
+  const [rsa, ec] = [createPublicKey(RSA.publicKey), createPublicKey(ecKeys().publicKey)];
+  const authority = createAuthority(mkdtempSync(join(tmpdir(), "raftarium-jwt-")));
+  const ecDer = ec.export({ type: "spki", format: "der" });
+  const forms = [
+    rsa.export({ type: "spki", format: "der" }),
+    rsa.export({ type: "pkcs1", format: "der" }),
+    ecDer,
+    // The key ends with its uncompressed point.
+    ecDer.subarray(-65),
+    new X509Certificate(readFileSync(authority.file)).raw,
+    readFileSync(authority.file),
+    Buffer.from(RSA.publicKey),
+    Buffer.from(JSON.stringify(ec.export({ format: "jwk" }))),
+    Buffer.from(JSON.stringify({ keys: [rsa.export({ format: "jwk" })] }, null, 2)),
+    Buffer.from(`restrict ssh-ed25519 AAAA${"C".repeat(64)} ann@host`),
+  ];
+  const encoded = forms.flatMap((form) =>
+    (["hex", "base64", "base64url"] as const).map((name) => `${form.toString(name)}\n`),
+  );
+  for (const form of [...forms, ...encoded, Buffer.from(`\uFEFF${RSA.publicKey}`, "utf16le")])
+    expect(() => loadSecret(form), String(form)).toThrow("a public key, with which anyone");
+
+  const key = createPrivateKey(RSA.privateKey);
+  for (const form of [
+    RSA.privateKey + readFileSync(authority.file, "utf8"),
+    key.export({ type: "pkcs1", format: "der" }),
+    key.export({ type: "pkcs8", format: "der" }),
+    JSON.stringify(key.export({ format: "jwk" })),
+  ]) {
+    expect(() => loadSecret(form)).not.toThrow();
+  }
+});
+
 test("an outdated JWT serves administration and leases, but gives no access to keys", async () => {
   const privKeyFile = join(mkdtempSync(join(tmpdir(), "raftarium-jwt-")), "key");
-  writeFileSync(privKeyFile, "secret");
+  writeFileSync(privKeyFile, "s".repeat(32));
   const jwt = createJwtProvider({ signMethod: "HS256", ttlMs: 60_000, privKeyFile });
   await using node = await serveWithAuth({ jwt });
   const asRoot = await withToken(node, ROOT_LOGIN);
@@ -148,12 +212,12 @@ test("an outdated JWT serves administration and leases, but gives no access to k
 });
 
 describe.each([
-  ["HS256", secretKeys("one"), secretKeys("two"), ["HS384", "HS512"]],
+  ["HS256", secretKeys("1".repeat(32)), secretKeys("2".repeat(32)), ["HS384", "HS512"]],
   ["RS256", RSA, OTHER_RSA, ["RS512", "PS256"]],
   ["PS384", RSA, OTHER_RSA, ["PS256", "RS384"]],
   ["ES256", ecKeys(), ecKeys(), []],
 ] as const)("a node that expects %s", (signMethod, keys, otherKeys, otherAlgorithms) => {
-  function createFixture() {
+  function createFixture(audience?: string) {
     const kv = createKv();
     for (const change of [
       ...["root", "7", "undefined", "null"].map((user) => ({ action: "add-user", user })),
@@ -164,7 +228,7 @@ describe.each([
     }
     const privKeyFile = join(mkdtempSync(join(tmpdir(), "raftarium-jwt-")), "key");
     writeFileSync(privKeyFile, keys.privateKey);
-    const jwt = createJwtProvider({ signMethod, ttlMs: 60_000, privKeyFile });
+    const jwt = createJwtProvider({ signMethod, ttlMs: 60_000, privKeyFile, audience });
     const options = { loop: NODE_LOOP, crypto: createCryptography(), jwt };
     const authenticator = new Authenticator(kv, options);
     /** Returns the name of the token's user, or the error. */
@@ -204,6 +268,7 @@ describe.each([
       ["exp", [undefined, ...mistyped, `${now + 3600}`, now, now - 3600, 0], INVALID],
       ["nbf", [...mistyped, `${now}`, now + 3600], INVALID],
       ["nbf", [now], "root"],
+      ["aud", [...mistyped, "", "other", ["other"], [null]], INVALID],
     ];
     for (const [claim, values, outcome] of table) {
       for (const value of values) {
@@ -212,6 +277,29 @@ describe.each([
       }
     }
     for (const claims of [{}, [], null, "root", 7]) expect(outcomeOf(sign(claims))).toBe(INVALID);
+  });
+
+  test("with an audience, accepts a token that names it or has no `aud`, as etcd's have none", () => {
+    const { outcomeOf, valid } = createFixture("ours");
+    const outcomeFor = (aud: unknown): string => outcomeOf(sign({ ...valid, aud }));
+    expect([undefined, "ours", ["other", "ours"]].map(outcomeFor)).toEqual([
+      "root",
+      "root",
+      "root",
+    ]);
+    for (const aud of ["Ours", "ours too", ["other"], [["ours"]], [], null])
+      expect(outcomeFor(aud), JSON.stringify(aud)).toBe(INVALID);
+  });
+
+  test("ignores an unknown header, unless `crit` marks it as critical", () => {
+    const { outcomeOf, valid } = createFixture();
+    const outcomes = [undefined, ["policy"], []].map((crit) => {
+      const header = { alg: signMethod, policy: "strict", crit };
+      return outcomeOf(
+        jsonwebtoken.sign(valid, keys.privateKey, { algorithm: signMethod, header }),
+      );
+    });
+    expect(outcomes).toEqual(["root", INVALID, INVALID]);
   });
 
   test("rejects a token with another algorithm, key or payload than its signature's", () => {
