@@ -140,7 +140,9 @@ function formatConnectionFlags({ endpoints, cacert, cert, key, user }: GlobalOpt
   const credentials = Object.entries({ cacert, cert, key, user: user?.name }).map(([name, value]) =>
     value === undefined ? "" : ` --${name} ${shellQuote(value)}`,
   );
-  const addresses = endpoints === DEFAULT_ENDPOINTS ? "" : ` --endpoints ${endpoints.join()}`;
+  // A shell would take the brackets of an IPv6 address for a pattern.
+  const list = endpoints.join().includes("[") ? shellQuote(endpoints.join()) : endpoints.join();
+  const addresses = endpoints === DEFAULT_ENDPOINTS ? "" : ` --endpoints ${list}`;
   return addresses + credentials.join("");
 }
 
