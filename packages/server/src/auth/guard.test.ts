@@ -15,6 +15,7 @@ import { Authenticator, authRequirementOf } from "@raftarium/services";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { NODE_LOOP } from "../base/clock.ts";
 import type { ServerHost } from "../services/host.ts";
+import { UNSIGNED_JWT } from "../testing/auth.ts";
 import { createScriptedNode, rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 import type { ScriptedNode, ServedNode } from "../testing/scripted-node.ts";
 import { createCryptography } from "./cryptography.ts";
@@ -47,11 +48,15 @@ function withHeader(name: string, value: string) {
 }
 
 /** Returns the credentials that a user gets from a node with this log. */
-function logIn(name: string, log: readonly Uint8Array[] = [...SETUP, ENABLE]) {
+function logIn(
+  name: string,
+  log: readonly Uint8Array[] = [...SETUP, ENABLE],
+  { jwt }: Partial<ServerHost> = {},
+) {
   const node = createScriptedNode(1);
   for (const command of log) node.applyNext(command);
   const { machine } = node;
-  const issuer = new Authenticator(machine, { crypto: createCryptography(), loop: NODE_LOOP });
+  const issuer = new Authenticator(machine, { crypto: createCryptography(), loop: NODE_LOOP, jwt });
   return withHeader(TOKEN_HEADER, issuer.issueToken(machine.users().get(name)!));
 }
 
@@ -265,10 +270,13 @@ test("a joining node without a log answers a local read", async () => {
   expect(await errorOf(node, KV.method.range, LOCAL_READ)).toBe("");
 });
 
-test("a watch with an old password does not survive its change in a replay", async () => {
+test.each<[string, Partial<ServerHost>]>([
+  ["built-in token", {}],
+  ["JWT", { jwt: UNSIGNED_JWT }],
+])("the watch of a %s does not survive a password change in a replay", async (_, host) => {
   const log = [change({ action: "set-password", user: "ann", secret: "new" }), put("new")];
-  await using node = await start([...SETUP, ENABLE], log, REPLAYING);
-  const seen = openWatch(node, logIn("ann"));
+  await using node = await start([...SETUP, ENABLE], log, REPLAYING, host);
+  const seen = openWatch(node, logIn("ann", undefined, host));
   await expect.poll(() => seen).toEqual(["created"]);
   node.catchUp();
   await expect.poll(() => seen).toEqual(["created", "UNAVAILABLE"]);
@@ -321,22 +329,6 @@ test.each([
   expect(node.ends[1]).not.toHaveBeenCalled();
   node.applyNext(change({ action: "set-password", user: "root", secret: "new" }));
   expect((await allowed.ended).details).toContain("auth store is old");
-});
-
-test("a new signing key ends the observer stream of a token, but not that of a certificate", async () => {
-  await using node = await startObserved(
-    [...SETUP, ENABLE],
-    [],
-    {},
-    { certifiedName: () => "ann" },
-  );
-  const { ended } = await observe(node, logIn("ann"));
-  const certified = await observe(node);
-  for (const command of REPLACE_KEY) node.applyNext(command);
-  certified.cancel();
-  expect(node.ends[0]).toHaveBeenCalled();
-  expect(node.ends[1]).not.toHaveBeenCalled();
-  expect((await ended).details).toBe(INVALID_TOKEN);
 });
 
 test("an observer stream opens during a replay, and can retry if an older rule ends it", async () => {

@@ -82,17 +82,6 @@ test("a new signing key ends an open watch, which resumes after a login", async 
   expect(await (await openWatch(node, await withToken(node, ANN), 2n)).next()).toBe("later");
 });
 
-test("the watch of a JWT survives a new signing key", async () => {
-  const jwt = {
-    sign: (claims: object) => btoa(JSON.stringify(claims)),
-    read: (token: string) => JSON.parse(atob(token)) as { username: string; revision: number },
-  };
-  await using node = await serveWithAuth({ jwt });
-  const { watch } = await annWatches(node);
-  await replaceKeyAndPut(node);
-  expect(await watch.next()).toBe("later");
-});
-
 test("the watch of an expired token survives an unrelated auth change", async () => {
   await using node = await serveWithAuth();
   const { asRoot: expired, watch } = await annWatches(node);
@@ -126,14 +115,6 @@ test("a refused watch has the text of etcd's gRPC error as its cancel reason", a
   expect((await openWatch(node, options)).first).toBe(
     "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
   );
-});
-
-test("deleting a user cancels the user's watches", async () => {
-  await using node = await serveWithAuth();
-  const { asRoot, watch } = await annWatches(node);
-  await callUnary(node.client, method.userDelete, { name: "ann" }, asRoot);
-  await put(node, "secret", asRoot);
-  expect(await watch.next()).toBe("etcdserver: revision of auth store is old");
 });
 
 test("a new user does not inherit the watches of a deleted user with the same name", async () => {

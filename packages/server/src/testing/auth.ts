@@ -3,10 +3,16 @@ import { Metadata } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
-import type { ServiceHost } from "@raftarium/services";
+import type { Claims, JwtProvider, ServiceHost } from "@raftarium/services";
 import { serveScriptedNode, type ServedNode } from "./scripted-node.ts";
 
 export const ROOT_LOGIN = { name: "root", password: "root's" };
+
+/** Issues JWTs without a signature, for tests of the rules that apply to their claims. */
+export const UNSIGNED_JWT: JwtProvider = {
+  sign: (claims) => btoa(JSON.stringify(claims)),
+  read: (token) => JSON.parse(atob(token)) as Claims,
+};
 
 export async function addRoot({ client }: ServedNode): Promise<void> {
   await callUnary(client, Auth.method.userAdd, ROOT_LOGIN);

@@ -29,7 +29,7 @@ export { NOT_CAUGHT_UP };
 /** These streams authorize each response, but may not have one for a long time. */
 const IDLE_STREAMS = new Set<DescMethod>([Election.method.observe, Lease.method.leaseKeepAlive]);
 /** As for a watch, the code makes a client open the stream again. */
-const TOKEN_REVOKED = failed(
+const LOGIN_REVOKED = failed(
   Status.UNAVAILABLE,
   "raftarium: the password or the token signing key has changed; authenticate and open this stream again",
 );
@@ -196,7 +196,7 @@ export class AccessGuard {
 
   #endWhenRevoked(call: ServerStreamCall): void {
     const check = (): void => {
-      if (this.authenticator.isTokenRevoked(call)) call.end(TOKEN_REVOKED);
+      if (this.authenticator.isLoginRevoked(call)) call.end(LOGIN_REVOKED);
     };
     call.onClose(this.onChange(check));
   }

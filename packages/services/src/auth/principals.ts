@@ -140,12 +140,16 @@ export class Authenticator {
     // A deleted user cannot log in again, so return the old principal and let the permission check
     // cancel the watches.
     const user = users.get(principal.name);
-    return user === undefined || user.since === principal.since ? principal : null;
+    if (user === undefined || user.since === principal.since) return principal;
+    if (!this.hasOnlyCertificate(call)) return null;
+    // A certificate does not depend on the password, so it identifies the user as before.
+    this.#principals.set(call.caller, user);
+    return user;
   }
 
-  /** Returns true if the call has logged in, and its password or signing key has changed since. */
-  isTokenRevoked(call: CallWithCredentials): boolean {
-    const hasLoggedIn = tokenIn(call) !== undefined && this.#principals.has(call.caller);
+  /** Returns true if the call has logged in, and its token's password or signing key has changed since. */
+  isLoginRevoked(call: CallWithCredentials): boolean {
+    const hasLoggedIn = (this.#principals.get(call.caller) ?? "nobody") !== "nobody";
     return hasLoggedIn && this.principalOfOpenStream(call) === null;
   }
 
