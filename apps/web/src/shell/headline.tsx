@@ -7,6 +7,7 @@ import { useEffect, useRef, useState } from "react";
 import { directionStore } from "../state/direction.ts";
 import { pageHeadlineOf } from "../state/headline.ts";
 import { isJsonEqual, useServices, useStore, useTimeline } from "../state/hooks.ts";
+import type { Simulation } from "../state/simulation.ts";
 import { showError } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
 import { RichText } from "../ui/rich-text.tsx";
@@ -39,7 +40,13 @@ function WhyButton() {
   );
 }
 
+function LoadingProgress({ simulation }: { readonly simulation: Simulation }) {
+  const { loadedPercent: percent } = useStore(simulation.state);
+  return percent === null ? null : <i className="past-mark">Loading the run: {percent}%. </i>;
+}
+
 export function Headline() {
+  const { simulation } = useServices();
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
@@ -73,6 +80,7 @@ export function Headline() {
           onFocus={open}
           onBlur={close}
         >
+          {simulation === null ? null : <LoadingProgress simulation={simulation} />}
           {isPast ? <i className="past-mark">Viewing the past. </i> : null}
           {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
         </p>

@@ -50,6 +50,11 @@ let queue: Promise<unknown> = Promise.resolve();
 let lastChunk: { readonly owner: object; readonly version: number } | null = null;
 let endedMs = -Infinity;
 
+/** Resolves once every chunk so far has been compressed. */
+export function whenCompressed(): Promise<unknown> {
+  return queue;
+}
+
 /** Returns a function that compresses the chunks of one recording. */
 export function createCompressor(): (chunk: Chunk) => Promise<CompressedChunk> {
   const owner = {};

@@ -20,6 +20,8 @@ export interface SimulationState {
   readonly lastViews: ReadonlyMap<number, ClusterView>;
   /** True while the simulation is fast-forwarding to the moment to display. */
   readonly isLoading: boolean;
+  /** How much of a long fast-forward is done, or null unless one is on the screen. */
+  readonly loadedPercent: number | null;
   /**
    * True if the trace hash in the shared URL differs from this run's hash, which means that another
    * version of Raftarium created the URL.

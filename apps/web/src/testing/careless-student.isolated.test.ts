@@ -22,7 +22,10 @@ import { LessonPage } from "./lesson-page.ts";
 // These modules need a browser.
 vi.mock("../state/failures.ts", () => ({}));
 vi.mock("../state/selections.ts", () => ({}));
-vi.mock("../state/compression.ts", () => ({ createCompressor: () => () => new Promise(() => {}) }));
+vi.mock("../state/compression.ts", () => ({
+  createCompressor: () => () => new Promise(() => {}),
+  whenCompressed: () => Promise.resolve(),
+}));
 vi.mock("../state/lesson-navigation.ts", () => ({
   lessonNavigation: { get: () => ({}), change() {} },
 }));

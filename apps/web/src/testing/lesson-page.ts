@@ -39,6 +39,7 @@ class LessonWorker extends EventTarget {
 
   postMessage(message: MessageToWorker): void {
     const { session } = this;
+    if (message.kind === "progress-stored") return;
     if (message.kind === "arrange") {
       const answer = session.follow((view) => setUpWhileFrozen(this.#lesson, view));
       this.outbox.push({ kind: "answer", id: message.id, answer });

@@ -4,14 +4,15 @@
  */
 import type { Observation, ObservationBody } from "@raftarium/observer";
 
-/** Number of observations per window above which sampling starts. */
-const SAMPLING_THRESHOLD = 250;
+/**
+ * Number of observations per window above which sampling starts. An election of nine nodes at real
+ * time stays below it, and their heartbeats stay below half of it, where sampling ends.
+ */
+const SAMPLING_THRESHOLD = 600;
 /** Approximate number of message observations to keep per time window while sampling is active. */
 const KEPT_PER_WINDOW = 120;
 /** The number of new log entries per window up to which each is reported at once. */
 const UNBATCHED_ENTRIES_MAX = 4;
-/** While fast-forwarding, one in this many messages is kept. */
-const SKIM_STRIDE = 64;
 
 interface OmittedMessages {
   readonly last: Observation;
@@ -46,11 +47,6 @@ export class ObservationSampler {
     return this.#stride > 1;
   }
 
-  /** Enables or disables the coarse sampling that is used while fast-forwarding. */
-  skim(on: boolean): void {
-    this.#stride = on ? SKIM_STRIDE : 1;
-  }
-
   /** Returns the observation with a new sequence number, or null if sampling omits it. */
   sample(observation: Observation): Observation | null {
     this.#seen += 1;
@@ -71,32 +67,19 @@ export class ObservationSampler {
   }
 
   /**
-   * Resets the observation count when normal playback starts, so that the observations from
-   * fast-forwarding do not trigger sampling.
-   */
-  begin(): void {
-    this.#seen = 0;
-  }
-
-  /**
    * Ends a sampling window, updates the sampling rate, and returns summaries of the omitted
    * messages.
    *
-   * @param windows the elapsed time as a multiple of the window length, so that a late call does
-   *   not overestimate the message rate.
+   * @param isSameSpeed false if the next window has another speed, so that this one's rate does
+   *   not apply to it.
    */
-  endWindow(windows: number): Observation[] {
-    const seen = this.#seen / windows;
+  endWindow(isSameSpeed: boolean): Observation[] {
+    const seen = isSameSpeed ? this.#seen : 0;
     const isOverloaded = seen > (this.isSampling ? SAMPLING_THRESHOLD / 2 : SAMPLING_THRESHOLD);
     this.#stride = isOverloaded ? strideFor(seen) : 1;
     this.#seen = 0;
-    this.#isLogBusy = (this.#lastIndex - this.#windowStartIndex) / windows > UNBATCHED_ENTRIES_MAX;
+    this.#isLogBusy = this.#lastIndex - this.#windowStartIndex > UNBATCHED_ENTRIES_MAX;
     this.#windowStartIndex = this.#lastIndex;
-    return this.flushOmitted();
-  }
-
-  /** Returns and clears the summaries of omitted messages. */
-  flushOmitted(): Observation[] {
     const kept = [...this.#omitted.values()].map(({ last, count, bytes }) =>
       this.#renumber({ ...last, body: { kind: "messages-omitted", count, bytes } }),
     );

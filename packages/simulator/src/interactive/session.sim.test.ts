@@ -4,6 +4,7 @@ import { leaderOf, pendingEventsOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { SessionDriver } from "../testing/session-driver.ts";
 import { PUT_REQUEST } from "../testing/observed-cluster.ts";
+import { createClientSide, Session } from "./index.ts";
 import type { SavedSession, SimulatedRun } from "./messages.ts";
 
 const RUN: SimulatedRun = { seed: 5, nodeCount: 5, actions: [] };
@@ -69,6 +70,49 @@ test("a shared run's past has the sender's pace and events, also after a restore
     expect(paceOf(driver)).toEqual(paceOf(sender));
     expect(driver.ready.traceHash).toBe(traceHash);
   }
+});
+
+test.each([
+  { name: "a minute ago", requestsPerSecond: 0, seconds: 65 },
+  { name: "under load", requestsPerSecond: 100, seconds: 2 },
+])(
+  "a link, a reload and a rewind show the events of a put $name as the sender saw them",
+  (each) => {
+    const { requestsPerSecond, seconds } = each;
+    const realTime = { speed: 1, frozen: false };
+    const sender = new SessionDriver().begin(RUN, "leader", realTime).wait(0.1);
+    sender.send({ kind: "act", id: 1, action: { kind: "load", requestsPerSecond } }).wait(0.5);
+    sender.send({ kind: "ask", id: 2, request: PUT_REQUEST }).wait(seconds);
+    const eventsOf = ({ received }: SessionDriver): readonly string[] =>
+      received
+        .slice(received.findLastIndex(({ kind }) => kind === "begun"))
+        .flatMap((message) => (message.kind === "observations" ? message.observations : []))
+        .filter(({ virtualUs = 0 }) => virtualUs > 1_000_000 && virtualUs < 2_500_000)
+        .map(({ virtualUs, nodeId, body }) => `${virtualUs} ${nodeId} ${body.kind}`);
+    const seen = eventsOf(sender);
+    expect(seen.some((event) => event.endsWith("messages-omitted"))).toBe(requestsPerSecond > 0);
+    const { run, atUs } = sender.moment();
+    expect(eventsOf(new SessionDriver().begin(run, atUs))).toEqual(seen);
+    const { answer: kept } = sender.send({ kind: "keep", id: 3 }).response(3) as {
+      answer: SavedSession;
+    };
+    expect(eventsOf(new SessionDriver().send({ kind: "restore", kept }).wait(0.02))).toEqual(seen);
+    sender.send({ kind: "part", shownUs: sender.view.timeUs, speed: FROZEN }).wait(0.02);
+    expect(eventsOf(sender)).toEqual(seen);
+  },
+);
+
+test("a fast-forward reports its progress after each slice of real time", () => {
+  const percents: number[] = [];
+  let nowMs = 0;
+  const session = new Session(
+    (message) => message.kind === "progress" && percents.push(message.percent),
+    () => (nowMs += 1),
+    createClientSide,
+  );
+  session.receive({ kind: "begin", run: RUN, until: 2_000_000, speed: FROZEN });
+  while (session.advance());
+  expect(percents).toEqual([27, 55, 82]);
 });
 
 test("an action in the past forks a new branch, and both branches can be continued", () => {
