@@ -14,6 +14,8 @@ export interface ConditionContext extends LessonContext {
 /** Returns the names that the condition binds if it holds, or null if it does not hold. */
 export type Condition = (context: ConditionContext) => NameBindings | null;
 
+export const always: Condition = () => ({});
+
 /** Creates a condition that binds no names from a predicate. */
 export function holds(predicate: (context: ConditionContext) => boolean): Condition {
   return (context) => (predicate(context) ? {} : null);

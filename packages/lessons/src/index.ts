@@ -16,7 +16,7 @@ export * from "./sketch.ts";
 export * from "./lessons/sketch-task.ts";
 export { NEW_STEP_ATTEMPT, type StepAttempt } from "./step-check.ts";
 export { createStepInspector, toTrackedStep, type TrackedStep } from "./step-inspector.ts";
-export type { UiControl, ClientFormValues, LessonMove } from "./task.ts";
+export type { UiControl, ClientFormValues, LessonMove, Task } from "./task.ts";
 export type { LessonSpan } from "./template.ts";
 export type * from "./view/stage-view.ts";
 export { stepViewOf } from "./view/step-view.ts";

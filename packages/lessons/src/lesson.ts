@@ -4,7 +4,7 @@
  */
 import type { ClusterAction } from "@raftarium/faults";
 import type { StartingLogs } from "@raftarium/simulator/cluster";
-import { any, type Condition } from "./condition.ts";
+import { always, any, type Condition } from "./condition.ts";
 import { cutOff, leader, noNewTerm } from "./conditions/nodes.ts";
 import type { Prediction } from "./prediction.ts";
 import type { Sketch } from "./sketch.ts";
@@ -41,7 +41,7 @@ export function when(
 
 /** The last outcome of a list, which is shown if no other applies. */
 export function otherwise(text: string, ...facts: readonly StepFact[]): StepOutcome {
-  return when(() => ({}), text, ...facts);
+  return when(always, text, ...facts);
 }
 
 /** A button that removes an obstacle. */
@@ -90,8 +90,11 @@ export interface StepView extends StageLayout {
   readonly introduces?: readonly StageSymbol[];
   /** If true, the logs begin with the last entry that was committed before the step. */
   readonly hidesHistory?: true;
-  /** Replaces the summary of the cluster, if that would use unknown terms or reveal a prediction. */
-  readonly headline?: string;
+  /**
+   * Replaces the summary of the cluster, if that would use unknown terms or reveal a prediction. The
+   * summary returns whenever the condition does not hold.
+   */
+  readonly headline?: Pick<StepOutcome, "when" | "text">;
 }
 
 export interface LessonStep {

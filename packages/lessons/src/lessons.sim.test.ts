@@ -1,6 +1,7 @@
 /** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
 import type { LeasesView } from "@raftarium/observer";
+import { PUT_REQUEST } from "@raftarium/simulator/testing";
 import { hasLock } from "./conditions/clients.ts";
 import { leader } from "./conditions/nodes.ts";
 import { requestSucceeded } from "./conditions/requests.ts";
@@ -10,6 +11,8 @@ import { locksLesson } from "./lessons/expired-lock.ts";
 import { LESSONS } from "./lessons/index.ts";
 import { logRepairLesson } from "./lessons/log-repair.ts";
 import { logReplicationLesson } from "./lessons/log-replication.ts";
+import { membershipLesson } from "./lessons/membership.ts";
+import { splitVoteLesson } from "./lessons/split-vote.ts";
 import { bindingOf } from "./names.ts";
 import {
   checklistOf,
@@ -25,12 +28,22 @@ import { crash } from "./tasks/faults.ts";
 import { put } from "./tasks/requests.ts";
 import { plainText } from "./template.ts";
 import { playLesson, Student } from "./testing/index.ts";
+import { stepViewOf } from "./view/step-view.ts";
 
 /**
  * The number of seeds that are divided among the lessons. `pnpm lesson --seeds 100` runs every
  * lesson with every seed.
  */
 const SEEDS = 50;
+
+function reachStep(lesson: Lesson, at: number): Student {
+  const student = new Student(lesson);
+  while (student.progress.at < at) {
+    student.doItForMe();
+    student.next();
+  }
+  return student;
+}
 
 describe("lessons", () => {
   test.each(LESSONS)("lesson $name completes with its own seed and with other seeds", (lesson) => {
@@ -129,6 +142,30 @@ describe("lessons", () => {
       plainText(text).includes("Time out"),
     );
     expect(item?.isDone).toBe(false);
+  });
+
+  test("a headline gives way to the cluster's summary once it is false", () => {
+    const headlineOf = ({ progress, view }: Student) => stepViewOf(progress).headlineOf?.(view);
+    const voter = reachStep(splitVoteLesson, 2);
+    voter.doItForMe();
+    expect(headlineOf(voter)).toBe("There is no leader.");
+    voter.perform({ kind: "thaw" });
+    voter.wait(20);
+    expect(headlineOf(voter)).toBeUndefined();
+    const writer = reachStep(consensusLesson, 4);
+    writer.act({ kind: "crash", nodeId: 1 });
+    writer.wait(10);
+    expect(headlineOf(writer)).toBe("Three servers hold the same data.");
+    writer.act({ kind: "request", request: { ...PUT_REQUEST, value: "plum" } });
+    writer.wait(5);
+    expect(headlineOf(writer)).toBeUndefined();
+  });
+
+  test("joint consensus offers its rewind as soon as the old leader can no longer take the tea", () => {
+    const student = reachStep(membershipLesson, 1);
+    student.perform({ kind: "thaw" });
+    student.wait(10);
+    expect(student.obstacle).toContain("stepped down before it received the tea");
   });
 
   test("a lock's client is recognized by the user agent that it has on real processes", () => {

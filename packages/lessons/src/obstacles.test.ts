@@ -175,10 +175,10 @@ test("the put at a minority stays checked when its node refuses it", () => {
   expect([checksOf(student)[0], student.obstacle]).toEqual([true, ""]);
 });
 
-test("a completed step does not check an optional item that the user left out", () => {
+test("a completed step does not check a Freeze that the user left out, and omits its Unfreeze", () => {
   const student = start("a-leader", 2);
   student.act({ kind: "crash", nodeId: 2 });
   put(student, "color", "black", 3);
   student.wait(10);
-  expect([student.isDone, ...checksOf(student)]).toEqual([true, false, true, true, true, true]);
+  expect([student.isDone, ...checksOf(student)]).toEqual([true, false, true, true, true]);
 });

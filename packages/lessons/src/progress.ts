@@ -31,6 +31,7 @@ export interface StepResult {
   readonly deliveries?: readonly SketchDelivery[];
   /** The indexes of the tasks that the user left out. */
   readonly skippedTasks?: readonly number[];
+  readonly neededTasks?: StepAttempt["neededTasks"];
   /** True if the user continued past an obstacle, which `pieces` then explains. */
   readonly skipped?: true;
 }
@@ -124,13 +125,14 @@ export function updateProgress(progress: LessonProgress, view: ClusterView): Les
     const { attempt } = checked;
     return attempt === progress.attempt ? progress : { ...progress, attempt };
   }
-  const { text, names, skippedTasks } = checked;
+  const { text, names, skippedTasks, neededTasks } = checked;
   const pieces = fillTemplate(text, names, view);
-  return noteFreeze(endStep(progress, { pieces, view, names, skippedTasks }), view);
+  return noteFreeze(endStep(progress, { pieces, view, names, skippedTasks, neededTasks }), view);
 }
 
 function endStep(progress: LessonProgress, end: Omit<StepResult, "text">): LessonProgress {
-  const result = { ...end, text: stepTextOf(progress), deliveries: progress.attempt.deliveries };
+  const { deliveries, neededTasks } = progress.attempt;
+  const result = { text: stepTextOf(progress), deliveries, neededTasks, ...end };
   const results = [...progress.results, result];
   return {
     ...progress,
@@ -261,16 +263,18 @@ export interface ChecklistItem {
   readonly button: string | undefined;
 }
 
+/** Omits an optional task that is done without any action, such as Unfreeze while time has always run. */
 export function checklistOf(progress: LessonProgress): readonly ChecklistItem[] {
   const { names, start, attempt, results, at } = progress;
   const { skippedTasks = [] } = results[at] ?? {};
-  return currentStepOf(progress).tasks.map(({ text, button }, index) => ({
-    button,
-    text: fillTemplate(text, names, start),
-    isDone: isStepComplete(progress)
+  const { neededTasks } = results[at] ?? attempt;
+  return currentStepOf(progress).tasks.flatMap(({ text, button, isOptional }, index) => {
+    const isDone = isStepComplete(progress)
       ? !skippedTasks.includes(index)
-      : (attempt.tasks[index] ?? null) !== null,
-  }));
+      : (attempt.tasks[index] ?? null) !== null;
+    if (isDone && isOptional === true && neededTasks?.includes(index) === false) return [];
+    return { button, text: fillTemplate(text, names, start), isDone };
+  });
 }
 
 /** Returns the obstacle that blocks the current step, or null if there is none. */

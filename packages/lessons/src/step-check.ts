@@ -27,6 +27,8 @@ interface Waiting {
 export interface StepAttempt {
   /** For each task, the names that it bound, or null if it is not done. */
   readonly tasks: readonly (NameBindings | null)[];
+  /** The indexes of the optional tasks whose condition has been false, so that they needed an action. */
+  readonly neededTasks?: readonly number[];
   readonly earlyRequestIds: readonly string[];
   /**
    * The id of the last request before the step was shown. That request is not reported as a
@@ -60,7 +62,13 @@ export interface StepState {
 /** A step's new attempt, which is the same object if nothing changed, or else its result. */
 export type StepCheck = Readonly<
   | { kind: "open"; attempt: StepAttempt }
-  | { kind: "complete"; text: string; names: NameBindings; skippedTasks: readonly number[] }
+  | {
+      kind: "complete";
+      text: string;
+      names: NameBindings;
+      skippedTasks: readonly number[];
+      neededTasks: readonly number[];
+    }
 >;
 
 export const NEW_STEP_ATTEMPT: StepAttempt = {
@@ -92,8 +100,15 @@ function checkTasks(
   { names, start, attempt }: StepState,
   step: LessonStep,
   view: ClusterView,
-): { readonly done: StepAttempt["tasks"]; readonly context: TaskContext } {
+): {
+  readonly done: StepAttempt["tasks"];
+  readonly neededTasks: readonly number[];
+  readonly context: TaskContext;
+} {
   const { earlyRequestIds, deliveries } = attempt;
+  const neededTasks = new Set(attempt.neededTasks);
+  // From the step's event on, the lesson freezes time, which is no action of the user.
+  const isAtEvent = attempt.eventNames !== undefined || attempt.obstacle?.names !== undefined;
   let context: TaskContext = { view, start, names, earlyRequestIds, deliveries };
   let isReady = true;
   const done = step.tasks.map((task, index) => {
@@ -102,12 +117,14 @@ function checkTasks(
       context = { ...context, earlyRequestIds: [...ids] };
     }
     const latched = task.isLatched === true ? (attempt.tasks[index] ?? null) : null;
-    const found = latched ?? (task.isOrdered === true && !isReady ? null : task.isDone(context));
+    let found = latched ?? (task.isOrdered === true && !isReady ? null : task.isDone(context));
+    if (task.isOptional === true && isAtEvent) found = attempt.tasks[index] ?? null;
+    else if (task.isOptional === true && task.isDone(context) === null) neededTasks.add(index);
     if (found !== null) context = { ...context, names: { ...context.names, ...found } };
     else if (task.isOptional !== true) isReady = false;
     return found;
   });
-  return { done, context };
+  return { done, neededTasks: [...neededTasks], context };
 }
 
 function waitingOf(before: Waiting | null, taskIndex: number, view: ClusterView): Waiting {
@@ -172,7 +189,7 @@ function checkResult(
 
 export function checkStep(step: LessonStep, state: StepState, view: ClusterView): StepCheck {
   const before = state.attempt;
-  const { done, context } = checkTasks(state, step, view);
+  const { done, neededTasks, context } = checkTasks(state, step, view);
   const transientNames = { ...step.meanwhile?.(context), ...before.transientNames };
   const open = step.tasks.filter((_, index) => done[index] === null);
   let blocker = blockerOf(step, state, open, context);
@@ -185,11 +202,10 @@ export function checkStep(step: LessonStep, state: StepState, view: ClusterView)
     const result = checkResult(step, { ...context, names });
     if ("wayOut" in result) blocker = result;
     else {
-      // The previous view counts too, because the freeze at the step's event undoes an Unfreeze.
       const skippedTasks = step.tasks.flatMap(({ moves }, index) =>
-        moves !== undefined && (done[index] ?? before.tasks[index] ?? null) === null ? [index] : [],
+        moves !== undefined && done[index] === null ? [index] : [],
       );
-      return { kind: "complete", ...result, skippedTasks };
+      return { kind: "complete", ...result, skippedTasks, neededTasks };
     }
   } else if (eventNames !== undefined && view.frozen) {
     blocker = {
@@ -213,6 +229,7 @@ export function checkStep(step: LessonStep, state: StepState, view: ClusterView)
   const { earlyRequestIds } = context;
   const attempt = {
     tasks: done,
+    neededTasks,
     earlyRequestIds,
     priorRequestId,
     transientNames,

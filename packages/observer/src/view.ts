@@ -94,6 +94,8 @@ export interface ClusterNode extends NodeView, HostFaults {
    * granted a vote in that election.
    */
   readonly voteReplies?: Readonly<Record<NodeId, boolean>>;
+  /** Present if the node's last role change was a campaign that the user requested. */
+  readonly wasToldToCampaign?: true;
   readonly commitAtUs: number;
   /** The last commit that the node decided as leader. Omitted if it has reported none. */
   readonly lastCommit?: CommitDecision;

@@ -1,6 +1,7 @@
 /** Tests what the web UI gives a screen reader, a keyboard and a zoomed window. */
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
+import { isInView } from "./bounding-boxes.ts";
 import { eventually } from "../processes/spawn.ts";
 import { buttonOf, setUpSitePages } from "./site-pages.ts";
 import { newcomerUrl } from "./newcomer-url.ts";
@@ -124,7 +125,7 @@ test("a lesson announces each step once, with its task, question or result, and 
   expect(await focusedName(page)).toBe("Lessons");
 });
 
-test("at 400 % zoom, a lesson has one column, and Tab reaches no covered control", async () => {
+test("at 400 % zoom, a lesson has one column, Tab reaches no covered control, and the result comes into view", async () => {
   const page = await openPage({ viewport: { width: 320, height: 256 } });
   await page.goto("?lesson=a-write");
   await buttonOf(page, "Next").waitFor();
@@ -144,6 +145,8 @@ test("at 400 % zoom, a lesson has one column, and Tab reaches no covered control
   }
   expect([...visited.keys()]).toEqual(expect.arrayContaining(["Step", "Crash node 1", "Next"]));
   expect([...visited].filter(([, covered]) => covered)).toEqual([]);
+  await page.keyboard.press("Enter");
+  await expect.poll(() => isInView(page.locator(".step-result"))).toBe(true);
 });
 
 test("a log entry names its node, Enter reads its details, and its tooltip can be hovered", async () => {

@@ -127,6 +127,6 @@ export const LOADING_VIEW: StageView = {
   controls: [],
   hidden: [],
   legend: [],
-  headline: "",
+  headlineOf: () => "",
   marksOf: () => [],
 };

@@ -21,6 +21,7 @@ import { readDatabase, removeFromDatabase, writeDatabase } from "../base/browser
 import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { viewAt } from "../state/seek.ts";
 import type { LessonCluster } from "./moves.ts";
+import { firstView } from "./setup.ts";
 
 const KEY = "raftarium.lesson";
 
@@ -144,7 +145,7 @@ export async function saveProgress(
 /** Restores the saved progress, or returns null if none was saved for the current URL. */
 export async function restoreProgress(
   lesson: Lesson,
-  { timeline }: Pick<LessonCluster, "timeline">,
+  cluster: LessonCluster,
   simulation: Simulation | null,
 ): Promise<{ readonly progress: LessonProgress; readonly branchIds: readonly number[] } | null> {
   // `resumeLesson` has set the saved progress by the time that the run is ready.
@@ -153,9 +154,10 @@ export async function restoreProgress(
   savedJson = null;
   const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
   if (saved === null || !isCurrentAddress(saved.address)) return null;
+  await firstView(cluster);
   const { at, names, begunUs, startUs, attempt = NEW_STEP_ATTEMPT, branchIds = [] } = saved;
   const restoreView = async (atUs: number) =>
-    savedViews().find(({ timeUs }) => timeUs === atUs) ?? (await viewAt(timeline, atUs));
+    savedViews().find(({ timeUs }) => timeUs === atUs) ?? (await viewAt(cluster.timeline, atUs));
   const [begun, start] = [await restoreView(begunUs), await restoreView(startUs)];
   const results = [];
   for (const { atUs, ...result } of saved.seen) {

@@ -148,7 +148,7 @@ function keysOf({ steps, question }: Lesson): ReadonlySet<string> {
  * Waits for the first view and for the cluster's history. If the history arrived later, the lesson
  * would mistake earlier writes for new ones.
  */
-async function firstView(cluster: LessonCluster): Promise<ClusterView> {
+export async function firstView(cluster: LessonCluster): Promise<ClusterView> {
   const isLoading = (): boolean =>
     latestClusterView(cluster).nodes.length === 0 || cluster.timeline.getState().isLoadingHistory;
   while (isLoading() && !cluster.signal.aborted) await wait(POLL_MS);

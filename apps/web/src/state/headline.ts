@@ -7,7 +7,8 @@ export function pageHeadlineOf(
   view: ClusterView,
   direction: Direction,
 ): { readonly spans: readonly TextSpan[]; readonly isBroken: boolean } {
-  const { expectsViolations, headline: declared } = direction.view ?? {};
+  const { expectsViolations } = direction.view ?? {};
+  const declared = direction.view?.headlineOf?.(view);
   const directed = direction.hasAllControls ? null : direction.view;
   const told =
     expectsViolations === true

@@ -62,7 +62,6 @@ class IncomingStream {
   since: Observation[] | null = null;
   ended = false;
   activityCount = 0;
-  onPush = (): void => {};
   #clock = createClusterClock();
   #shownUs = 0;
 
@@ -87,7 +86,6 @@ class IncomingStream {
       if (!ROUTINE_KINDS.has(observation.body.kind)) this.activityCount += 1;
     }
     if (this.since !== null && this.since.length > BUFFERED_OBSERVATIONS_MAX) this.since = null;
-    this.onPush();
   }
 
   replace(recording: UiRecording): void {
@@ -139,9 +137,6 @@ export function createTimeline() {
   /** Memoized `alignWithLeader`, which aligns all nodes of a view to the same moment. */
   const alignView = memoizeLast(alignWithLeader);
   const notifier = createTimelineNotifier(() => sampleState(incoming, player, alignView));
-  incoming.onPush = () => {
-    if (player.shown() === null) notifier.emitInput();
-  };
   /** Wraps a function so that listeners are notified immediately after it runs. */
   const notifying =
     <Arguments extends readonly unknown[]>(act: (...args: Arguments) => void) =>
@@ -167,7 +162,10 @@ export function createTimeline() {
       if (!isHeld) player.load(incoming.recording.playback());
     }),
     /** Appends observations from the stream. */
-    push: (observations: readonly Observation[], atMs: number) => incoming.push(observations, atMs),
+    push(observations: readonly Observation[], atMs: number): void {
+      incoming.push(observations, atMs);
+      if (player.shown() === null) notifier.emitInput();
+    },
     /** Marks the stream as ended. Time stops at the last observation until more arrive. */
     end(): void {
       incoming.ended = true;

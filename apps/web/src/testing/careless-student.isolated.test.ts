@@ -1,9 +1,12 @@
 /**
  * A careless student takes every lesson: with one bad habit in each step, and despite any warning.
- * Every result must be true of the simulated run, and the lesson must still reach its end.
+ * Every result and headline must be true of the simulated run, only the student's own actions may tick
+ * a task, and the lesson must still reach its end.
  */
 import {
   LESSONS,
+  NEW_STEP_ATTEMPT,
+  checklistOf,
   currentStepOf,
   isStepComplete,
   obstacleOf,
@@ -12,6 +15,7 @@ import {
   type Lesson,
   type LessonMove,
   type LessonProgress,
+  type Task,
 } from "@raftarium/lessons";
 import { spansToText } from "@raftarium/narration";
 import { ReplayedRun, createRng } from "@raftarium/simulator/testing";
@@ -57,6 +61,8 @@ interface Habit {
   readonly picksAnotherNode?: true;
   /** If true, the student knows the next step, and does its items before pressing Next. */
   readonly isAhead?: true;
+  /** Selects the tasks that the student leaves out. */
+  readonly skips?: (task: Task) => boolean;
 }
 
 const beginsWith = (position: number): Habit => ({
@@ -64,6 +70,8 @@ const beginsWith = (position: number): Habit => ({
   unfreezesForS: 0,
   order: (items, actions) => [...new Set([actions[position] ?? actions.at(-1) ?? 0, ...items])],
 });
+
+const isOptionalAction = (task: Task): boolean => task.isOptional === true && "moves" in task;
 
 const HABITS: Readonly<Record<string, Habit>> = {
   "unfreezes first at real time": { speed: 1, unfreezesForS: 0 },
@@ -87,6 +95,7 @@ const HABITS: Readonly<Record<string, Habit>> = {
   },
   "picks another node": { picksAnotherNode: true },
   "acts before pressing Next": { isAhead: true, speed: 1 },
+  "skips the optional actions": { skips: isOptionalAction },
 };
 
 /** Redirects a move that names a node to the next one. */
@@ -103,8 +112,42 @@ function toAnotherNode(move: LessonMove, nodeCount: number): LessonMove {
     : move;
 }
 
+/** The kinds of the moves that the student has made since the previous step's result. */
+const ownMoves = new Set<string>();
+
+function kindOf(move: LessonMove): string {
+  if (move.kind !== "act") return move.kind;
+  return move.action.kind === "step" ? "campaign" : move.action.kind;
+}
+
+/** Returns the ticked tasks whose kind of move the student has not made. */
+function findFalseTicks(progress: LessonProgress, start: LessonProgress): readonly string[] {
+  const { title, tasks } = currentStepOf(progress);
+  const context = { view: start.start, names: start.names };
+  const ticked = checklistOf(progress).flatMap(({ text, isDone }) =>
+    isDone ? spansToText(text) : [],
+  );
+  const texts = checklistOf({ ...progress, results: [], attempt: NEW_STEP_ATTEMPT }).map(
+    ({ text }) => spansToText(text),
+  );
+  return texts
+    .filter((text) => ticked.includes(text))
+    .filter((text) =>
+      tasks[texts.indexOf(text)]!.moves?.(context).some((move) => !ownMoves.has(kindOf(move))),
+    )
+    .map((text) => `${title}: ticked '${text}'`);
+}
+
+async function findFalseHeadline(page: LessonPage): Promise<readonly string[]> {
+  const moment = page.simulation.moment(page.view.timeUs);
+  const headline = stepViewOf(page.progress).headlineOf?.(page.view);
+  await page.frame();
+  return headline === undefined ? [] : findFalseClaims(headline, new ReplayedRun(await moment));
+}
+
 async function perform(page: LessonPage, move: LessonMove): Promise<void> {
   const { commands } = page.simulation;
+  ownMoves.add(kindOf(move));
   if (move.kind === "act") void commands.act(move.action);
   else if (move.kind === "deliver") page.controller.deliver(move.delivery);
   else if (move.kind === "freeze" || move.kind === "thaw") void commands[move.kind]();
@@ -128,6 +171,7 @@ async function doItems(
   const items = [...tasks.keys()];
   const actions = items.filter((index) => tasks[index]!.moves !== undefined);
   for (const index of habit.order?.(items, actions, rng) ?? items) {
+    if (habit.skips?.(tasks[index]!) === true) continue;
     const { view, progress } = page;
     const context = { view, names: progress.names, deliveries: progress.attempt.deliveries };
     const moves = tasks[index]!.moves?.(context);
@@ -163,7 +207,7 @@ async function checkResult(page: LessonPage, progress: LessonProgress): Promise<
   return findFalseClaims(text, new ReplayedRun(moment)).map((claim) => `${title}: ${claim}`);
 }
 
-/** Takes a whole lesson, and returns the false statements of its results. */
+/** Takes a whole lesson, and returns its false statements and ticks. */
 async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<readonly string[]> {
   const page = new LessonPage(lesson, () => rng.integer(50, 400));
   const { controller } = page;
@@ -177,22 +221,31 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
     if (isNew) verdicts.push(checkResult(page, progress));
   });
   await page.idle();
-  for (const [at, { title }] of stepsOf(lesson).entries()) {
+  const untrue: string[] = [];
+  ownMoves.clear();
+  for (const [at, { title, sketch }] of stepsOf(lesson).entries()) {
+    const start = page.progress;
     await doItems(page, habit, rng);
+    untrue.push(...findFalseTicks(page.progress, start));
+    if (sketch === undefined) untrue.push(...(await findFalseHeadline(page)));
     // 'Do it for me' follows the lesson's advice, and takes the rewind that it offers.
     controller.performStep();
     await page.idle();
     const { problem } = controller.state.get();
     expect(page.progress.results.length, `${title}: ${problem}`).toBe(at + 1);
+    // A request to change the voters is retried until it succeeds, which may be in a later step.
+    for (const kind of ownMoves) if (kind !== "set-voters") ownMoves.delete(kind);
     if (habit.isAhead === true && at < lesson.steps.length) await doItems(page, habit, rng, at + 1);
     controller.next();
     await page.idle();
   }
-  return (await Promise.all(verdicts)).flat();
+  return [...untrue, ...(await Promise.all(verdicts)).flat()];
 }
 
 describe.each(LESSONS)("lesson $name", (lesson) => {
-  test.each(Object.keys(HABITS))("shows only true results to a student who %s", async (name) => {
+  const tasks = stepsOf(lesson).flatMap((step) => step.tasks);
+  const names = Object.keys(HABITS).filter((name) => tasks.some(HABITS[name]!.skips ?? Boolean));
+  test.each(names)("shows only what is true to a student who %s", async (name) => {
     const rng = createRng(SEED)
       .fork(LESSONS.indexOf(lesson))
       .fork(Object.keys(HABITS).indexOf(name));
@@ -228,6 +281,19 @@ describe("a write at real time, with a frame every 400 ms", () => {
     expect(isStepComplete(page.progress)).toBe(true);
     expect(page.view).toMatchObject({ speed: 0.5, frozen: true });
     expect([...page.view.requests.values()].map(({ outcome }) => outcome)).toEqual([null]);
+  });
+
+  test("a step is not judged until the history of real processes has loaded", async () => {
+    const page = new LessonPage(
+      LESSONS.find(({ name }) => name === "a-write")!,
+      () => 50,
+      true,
+    );
+    await page.idle();
+    const { progress, timeline } = page;
+    timeline.begin([], performance.now(), 1);
+    await page.frame();
+    expect(page.progress).toBe(progress);
   });
 
   test("real processes say what happened instead, and Next continues without a result", async () => {

@@ -71,7 +71,10 @@ const ELECTION_CLAIMS: readonly Claim[] = [
         ({ term }) => term === run.node(crashedId(run)).term,
       ),
   ],
-  [/there is still no leader|none can lead|cannot elect a leader/gu, hasNoLeader],
+  [
+    /There is no leader|there is still no leader|none can lead|cannot elect a leader/gu,
+    hasNoLeader,
+  ],
   [
     /node \d stepped down\.|Node \d noticed that too few/gu,
     (run, id) => run.node(id).role !== "leader",
@@ -80,7 +83,10 @@ const ELECTION_CLAIMS: readonly Claim[] = [
     /Node \d (?:is a stale leader|still believes)/gu,
     (run, id) => run.node(id).role === "leader" && !run.leads(id),
   ],
-  [/Node \d: cannot win, its log is less/gu, (run, id) => !hold(run, "tea", id)],
+  [
+    /Node \d: cannot win, its log is less/gu,
+    (run, id) => !hold(run, "tea", id) && run.last("campaign", id) !== undefined,
+  ],
   [/Node \d: could not win/gu, (run, id) => !run.leads(id)],
   [
     /Node \d lost\. Its last entry is from term \d/gu,
@@ -229,6 +235,12 @@ const LOG_CLAIMS: readonly Claim[] = [
 ];
 
 const CLIENT_CLAIMS: readonly Claim[] = [
+  [/One server holds all the data/gu, (run) => run.cluster.nodeIds.length === 1],
+  [/Each node applies its own copy/gu, (run) => run.cluster.nodeIds.length > 0],
+  [
+    /Three servers hold the same data/gu,
+    (run) => run.cluster.nodeIds.length === 3 && hold(run, "pear", ...run.cluster.nodeIds),
+  ],
   [
     /but node \d still has the pear/gu,
     (run, id) => run.value("fruit", id) === "pear" && isCommitted(run, "plum"),

@@ -53,7 +53,7 @@ class LessonWorker extends EventTarget {
 export class LessonPage {
   readonly controller: LessonController;
   readonly simulation: Simulation;
-  readonly #timeline = createTimeline();
+  readonly timeline = createTimeline();
   readonly #worker: LessonWorker;
   readonly #frameMs: () => number;
   #onFrame = (): unknown => false;
@@ -74,7 +74,7 @@ export class LessonPage {
       Promise.resolve({ ...lessonRunOf(lesson), traceHash: null }),
     );
     this.simulation = simulation;
-    simulation.start(this.#timeline);
+    simulation.start(this.timeline);
     const loop = {
       onFrame: (draw: () => boolean) => {
         this.#onFrame = draw;
@@ -82,7 +82,7 @@ export class LessonPage {
       },
     };
     const services = {
-      timeline: this.#timeline,
+      timeline: this.timeline,
       loop,
       source: simulation,
       simulation: isReal ? null : simulation,
@@ -95,7 +95,7 @@ export class LessonPage {
   }
 
   get view(): ClusterView {
-    return this.#timeline.recording().view();
+    return this.timeline.recording().view();
   }
 
   /** Lets the simulation run until the next frame, and only then delivers its messages. */
@@ -107,7 +107,7 @@ export class LessonPage {
     }
     for (const data of worker.outbox.splice(0))
       worker.dispatchEvent(new MessageEvent("message", { data }));
-    this.#timeline.frame(performance.now());
+    this.timeline.frame(performance.now());
     this.#onFrame();
     await vi.advanceTimersByTimeAsync(0);
   }

@@ -99,7 +99,9 @@ export function challengeViewOf(
     expectsViolations: true,
     ...(brokenProperty !== undefined && { brokenProperty }),
     ...(brokenProperty !== undefined &&
-      !hasRunOn && { headline: `Time has stopped at the moment when ${brokenProperty} broke.` }),
+      !hasRunOn && {
+        headlineOf: () => `Time has stopped at the moment when ${brokenProperty} broke.`,
+      }),
     marksOf: (view) => marksOf(state, view),
   };
 }

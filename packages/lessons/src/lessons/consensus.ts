@@ -1,5 +1,5 @@
 /** A lesson on why a replicated service needs a log, and therefore consensus. */
-import { all, any, isBound, not } from "../condition.ts";
+import { all, always, any, holds, isBound, not, type Condition } from "../condition.ts";
 import { hasEntryOnDisk, putAppended, storesValue } from "../conditions/logs.ts";
 import { converged, nodeHasHealth, leader, hasVoterCount } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
@@ -10,6 +10,12 @@ import { addNode, crash, restart } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
 import { clientNote, note, storedValues, writesOf } from "../view/marks.ts";
+
+const hasNodeCount = (count: number): Condition => holds(({ view }) => view.nodes.length === count);
+
+const storesAgree = holds(
+  ({ view }) => new Set(view.nodes.map(({ rows }) => JSON.stringify(rows))).size === 1,
+);
 
 const IN_OPPOSITE_ORDERS = stepRequirement(
   not(deliveredInSameOrder),
@@ -34,7 +40,7 @@ export const consensusLesson: Lesson = {
         "value with the form below it, and then press its power button.",
       view: {
         shows: "ring",
-        headline: "One server holds all the data.",
+        headline: when(hasNodeCount(1), "One server holds all the data."),
         marks: [storedValues("fruit")],
         evidence: [
           note("leader", "the only copy is offline", "fruit = pear", "no"),
@@ -80,7 +86,7 @@ export const consensusLesson: Lesson = {
         rightOption("Not always, because the network decides what arrives first."),
       ),
       sketch: "arrival",
-      view: { shows: "ring", headline: "Two clients write to two replicas." },
+      view: { shows: "ring", headline: when(always, "Two clients write to two replicas.") },
       tasks: [deliverInOppositeOrders],
       requires: [IN_OPPOSITE_ORDERS],
       result:
@@ -93,7 +99,7 @@ export const consensusLesson: Lesson = {
         "Suppose that someone numbers the writes first. A replica applies write 2 only after " +
         "write 1. Try to make the replicas diverge again.",
       sketch: "numbered",
-      view: { shows: "ring", headline: "The same writes, now with numbers." },
+      view: { shows: "ring", headline: when(always, "The same writes, now with numbers.") },
       tasks: [deliverInOppositeOrders],
       requires: [IN_OPPOSITE_ORDERS],
       result:
@@ -106,7 +112,7 @@ export const consensusLesson: Lesson = {
       view: {
         shows: "logs",
         cells: "writes",
-        headline: "Each node applies its own copy of the log.",
+        headline: when(always, "Each node applies its own copy of the log."),
         marks: [storedValues("fruit")],
         evidence: [writesOf("pear", "the same entry at the same index")],
       },
@@ -143,7 +149,7 @@ export const consensusLesson: Lesson = {
     ),
     view: {
       shows: "ring",
-      headline: "Three servers hold the same data.",
+      headline: when(all(hasNodeCount(3), storesAgree), "Three servers hold the same data."),
       marks: [storedValues("fruit")],
     },
     tasks: [

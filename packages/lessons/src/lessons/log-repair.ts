@@ -1,5 +1,5 @@
 /** A lesson on how a leader repairs follower logs that diverge from its own. */
-import { all, any, not } from "../condition.ts";
+import { all, any, isBound, not } from "../condition.ts";
 import { putAppended, entryCommitted, hasEntryOnDisk, entryTruncated } from "../conditions/logs.ts";
 import { votedForItself, termAhead, leader, leaderForgotten } from "../conditions/nodes.ts";
 import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
@@ -15,7 +15,12 @@ import { copiesOf, note, overwrites, writesOf } from "../view/marks.ts";
 const timeOutD = timeOut(
   "d",
   "node {d}",
-  all(termAhead("d", "heir", 1), votedForItself("d"), not(hasEntryOnDisk("d", "tea"))),
+  all(
+    termAhead("d", "heir", 1),
+    votedForItself("d"),
+    not(hasEntryOnDisk("d", "tea")),
+    ({ names }) => ({ campaigner: names["d"]! }),
+  ),
 );
 /**
  * Makes node `d` campaign in a term above the current leader's. Node `d` missed the leader's term,
@@ -173,6 +178,12 @@ export const logRepairLesson: Lesson = {
       stepRequirement(
         not(hasEntryOnDisk("d", "tea")),
         "Node {d} has received the tea, so its log is no longer behind.",
+      ),
+    ],
+    facts: [
+      fact(
+        isBound("campaigner"),
+        "Node {third} won before node {d} had campaigned in a later term.",
       ),
     ],
     freezes: true,

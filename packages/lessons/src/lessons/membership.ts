@@ -3,6 +3,7 @@ import { all, any, holds, not, type Condition } from "../condition.ts";
 import {
   converged,
   cutOff,
+  nodeHasRole,
   nodeJoined,
   inJointConsensus,
   leader,
@@ -56,6 +57,11 @@ const promoteAgain: Task = {
   control: () => ({ kind: "lesson", name: PROMOTE }),
   isOrdered: true,
 };
+
+const TEA_APPENDED = fact(
+  putAppended("leader", "drink", "tea", "teaEntry"),
+  "Node {leader} stepped down before it received the tea.",
+);
 
 function lastConfigurations(...labels: readonly [string, string]): Marker {
   return ({ view }) =>
@@ -146,12 +152,13 @@ export const membershipLesson: Lesson = {
         put("fruit", "pear", { to: "c", as: "pear" }),
       ],
       until: requestSucceeded("pear"),
-      facts: [
-        fact(
-          putAppended("leader", "drink", "tea", "teaEntry"),
-          "Node {leader} stepped down before it received the tea.",
+      requires: [
+        stepRequirement(
+          any(TEA_APPENDED.condition, nodeHasRole("leader", { node: "leader" })),
+          TEA_APPENDED.text,
         ),
       ],
+      facts: [TEA_APPENDED],
       result:
         "Node {heir} still counts nodes {a+b} as learners, and committed the pear. The tea " +
         "is stuck, because node {leader}'s entry holds both configurations, C-old,new. During " +

@@ -75,14 +75,14 @@ export const sitesLesson: Lesson = {
         "A **site** is a group of nodes that can fail together, such as a data center. Site A " +
         `will get the leader and two followers, and site B the rest. A round trip between them takes ${ONE_TRIP}.`,
       prediction: predict(
-        "How long will a put at the leader take?",
-        rightOption("A few milliseconds, because site A is a quorum."),
+        "For how many of those round trips will a put at the leader wait?",
+        rightOption("None, because site A is a quorum."),
         wrongOption(
-          `About ${ONE_TRIP}, because site B must store it too.`,
+          "One, because site B must store it too.",
           "The leader sends the entry to every follower, but it waits only for the fastest quorum.",
         ),
         wrongOption(
-          `Roughly ${TWO_TRIPS}, because storing and committing each take a round trip.`,
+          "Two, because storing and committing each take one.",
           "The leader commits as soon as a quorum has the entry. The followers learn that later.",
         ),
       ),
@@ -230,6 +230,6 @@ export const sitesLesson: Lesson = {
     requires: keepsSites(TWO_SITES),
     result:
       "Node {a} forwarded the put to node {distant}, which then waited for a copy in site A. " +
-      `Nothing has failed, but a put in site A now takes ${TWO_TRIPS} instead of a few milliseconds.`,
+      `Nothing has failed, but a put in site A now waits for two round trips, or ${TWO_TRIPS}, instead of none.`,
   },
 };

@@ -7,6 +7,7 @@ import {
   noLeader,
   nodeHasRole,
   termAtLeast,
+  toldToCampaign,
   twoCandidates,
   allVotesReceived,
 } from "../conditions/nodes.ts";
@@ -20,6 +21,8 @@ const NO_WINNER_YET = stepRequirement(
   noLeader,
   "A node won the election before the vote could split.",
 );
+
+const NO_LEADER = when(noLeader, "There is no leader.");
 
 const timeoutRange: Marker = ({ view: { timing } }) =>
   timing !== undefined && timing.electionTimeoutMinMs === timing.electionTimeoutMaxMs
@@ -61,10 +64,14 @@ export const splitVoteLesson: Lesson = {
     {
       title: "Create two candidates",
       text: "What if another follower had drawn the same timeout? Start two elections at once.",
-      view: { shows: "ring", evidence: [votes], headline: "There is no leader." },
+      view: { shows: "ring", evidence: [votes], headline: NO_LEADER },
       tasks: [
-        timeOut("first", "node {first}", nodeHasRole("candidate", { node: "first" })),
-        timeOut({ but: ["leader", "first"] }, "another follower", candidatesAtLeast(2)),
+        timeOut("first", "node {first}", toldToCampaign({ node: "first" })),
+        timeOut(
+          { but: ["leader", "first"] },
+          "another follower",
+          toldToCampaign({ not: ["first"] }),
+        ),
       ],
       until: twoCandidates("one", "other"),
       requires: [NO_WINNER_YET],
@@ -88,13 +95,14 @@ export const splitVoteLesson: Lesson = {
         ),
         rightOption("Neither candidate will win."),
       ),
-      view: { shows: "ring", marks: [votes], headline: "There is no leader." },
+      view: { shows: "ring", marks: [votes], headline: NO_LEADER },
       tasks: [stepUntil("all votes are counted")],
       until: allVotesReceived,
       requires: [
         stepRequirement(noLeader, "The split vote is over, and a later election has a winner."),
         stepRequirement(noNewTerm, "The split vote is over, and a later election has begun."),
       ],
+      freezes: true,
       result:
         "Node {one} got {one.votes} and node {other} got {other.votes} of the {majority} " +
         "votes that a quorum needs. This is a **split vote**: {one.term} will never have a " +

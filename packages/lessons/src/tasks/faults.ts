@@ -110,7 +110,9 @@ export function timeOut(node: NodeRef, name: string, isDone?: Condition): Task {
   const item = "Time out now";
   const campaigns = holds((context) => {
     const found = resolveNode(node, context);
-    return found?.health === "running" && isCampaigning(found);
+    // In frozen time, the item fires the node's timer, which the node reports as a timeout.
+    const isByUser = context.view.frozen || found?.wasToldToCampaign === true;
+    return found?.health === "running" && isCampaigning(found) && isByUser;
   });
   const text = `In the menu of ${name}, choose ${item}.`;
   const task = menuTask(node, item, text, isDone ?? campaigns, (nodeId, { view }) =>

@@ -62,8 +62,8 @@ export interface StageView extends StageLayout {
   readonly legend: readonly StageSymbol[];
   /** Returns the marks for a moment. Of several marks on one thing, the last is shown. */
   readonly marksOf: (view: ClusterView) => readonly StageMark[];
-  /** Replaces the summary of the cluster. */
-  readonly headline?: string;
+  /** Returns the text that replaces the summary of the cluster at a moment, if there is one. */
+  readonly headlineOf?: (view: ClusterView) => string | undefined;
   /** If true, violations on the way to a goal are expected, and the headline omits them. */
   readonly expectsViolations?: boolean;
   /** The one name of the property that the learner has broken. */

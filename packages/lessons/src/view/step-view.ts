@@ -62,6 +62,7 @@ export function stepViewOf(progress: LessonProgress): StageView {
     evidence: _evidence,
     introduces: _introduces,
     hidesHistory,
+    headline,
     ...layout
   } = step.view;
   const course = LESSONS.flatMap(stepsOf);
@@ -79,5 +80,9 @@ export function stepViewOf(progress: LessonProgress): StageView {
     hidden: later.flatMap(({ view }) => view.introduces ?? []),
     legend: earlier.flatMap(({ view }) => view.introduces ?? []),
     marksOf: (view) => marksOf(progress, view),
+    headlineOf: (view) =>
+      headline?.when({ view, start: startOf(progress), names: progress.names })
+        ? headline.text
+        : undefined,
   };
 }
