@@ -34,6 +34,7 @@ export async function findAxeViolationsInThemes(
 
 /** @param rules the ids of the axe rules to run. Defaults to all rules. */
 async function runAxe(page: Page, rules?: readonly string[]): Promise<AxeViolations> {
+  const wasReduced = await page.evaluate("matchMedia('(prefers-reduced-motion)').matches");
   await page.emulateMedia({ reducedMotion: "reduce" });
   // The builder would inject and compile axe again for every run.
   const source = (await page.evaluate("'axe' in window")) === true ? { axeSource: ";" } : {};
@@ -44,6 +45,6 @@ async function runAxe(page: Page, rules?: readonly string[]): Promise<AxeViolati
     .options({ resultTypes: ["violations"] });
   if (rules !== undefined) axe.withRules([...rules]);
   const { violations } = await axe.analyze();
-  await page.emulateMedia({ reducedMotion: null });
+  if (wasReduced !== true) await page.emulateMedia({ reducedMotion: null });
   return violations.map(({ id, nodes }) => [id, nodes.map((node) => node.html)]);
 }

@@ -33,6 +33,8 @@ export function useLivePage(
       await restoreCluster();
       expect(opened.consoleErrors, "browser console errors").toEqual([]);
     });
+    // Animations and transitions take half of a page's CPU time.
+    await opened.page.emulateMedia({ reducedMotion: "reduce" });
     setCurrentPage(opened.page);
     await nodeButton(1).waitFor();
   };

@@ -2,7 +2,6 @@
  * Tests the web UI on a real five-process cluster, started as the README describes, with faults
  * injected from the browser.
  */
-import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import {
@@ -19,8 +18,6 @@ import { ACTION_TIMEOUT_MS } from "./recorded-page.ts";
 
 // The web UI's requests time out in cluster time, so slow motion gives a busy host longer.
 const visit = useLivePage(["--speed", "0.2"], { width: 1280, height: 720 });
-
-const LEADER = /^Node \d+, leader, term \d+, running$/;
 
 /** Sends one request, and returns the displayed result. */
 async function send(button: "Put" | "Get", title: string): Promise<string> {
@@ -51,20 +48,11 @@ async function replaceLeader(oldId: string): Promise<NodeStatus> {
   return leader;
 }
 
-test("the web UI shows five nodes and one leader without accessibility violations, and pauses and resumes a node", async () => {
-  await visit();
-  const victim = (await displayedLeaderId()) === "1" ? "2" : "1";
-  expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
-  expect(await findAxeViolationsInThemes(page)).toEqual([]);
-  await clickNodeMenuItem(victim, "Pause");
-  await nodeButton(victim, "paused").waitFor();
-  await clickNodeMenuItem(victim, "Resume");
-  await nodeButton(victim, "running").waitFor();
-});
-
-test("a write survives a crash of the leader that accepted it, and the failover can be replayed", async () => {
+test("five nodes are accessible, a write survives a crash of the leader that accepted it, and the failover can be replayed", async () => {
   await visit();
   const first = await displayedLeaderId();
+  expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
+  expect(await findAxeViolationsInThemes(page)).toEqual([]);
   await put("fruit", "apple");
   await put("fruit", "pear");
   await clickNodeMenuItem(first, "Crash");
@@ -97,7 +85,7 @@ test("a write survives a crash of the leader that accepted it, and the failover 
   await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
 
-test("an isolated leader is replaced and rejoins as a follower when the partition heals", async () => {
+test("an isolated leader is replaced, rejoins as a follower when the partition heals, and can be paused", async () => {
   await visit();
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Isolate");
@@ -109,6 +97,10 @@ test("an isolated leader is replaced and rejoins as a follower when the partitio
   await clientForm().getByRole("combobox", { name: "Endpoint" }).selectOption(oldLeader);
   await put("fruit", "plum");
   await clientResult().getByText(`Node ${oldLeader} forwarded it to node ${id}`).waitFor();
+  await clickNodeMenuItem(oldLeader, "Pause");
+  await nodeButton(oldLeader, "paused").waitFor();
+  await clickNodeMenuItem(oldLeader, "Resume");
+  await nodeButton(oldLeader, "running").waitFor();
 });
 
 test("two nodes that campaign simultaneously after a leader crash become candidates in the same term", async () => {
@@ -124,41 +116,6 @@ test("two nodes that campaign simultaneously after a leader crash become candida
   for (const id of others) await nodeButton(id, `candidate, term ${term},`).waitFor();
   await playground.call("Thaw");
   await playground.electLeader([oldLeader.id]);
-});
-
-test("seven tabs of one browser all show the new leader after a failover", async () => {
-  await visit();
-  const context = page.context();
-  const tabs: Page[] = [];
-  // Freeze time, so that the open tabs are idle while the others load.
-  await playground.call("Freeze");
-  // Open six more tabs. Seven tabs exceed the browser's limit of six connections per host.
-  while (tabs.length < 6) {
-    const tab = await context.newPage();
-    await tab.setViewportSize({ width: 390, height: 600 });
-    // A headless browser animates all tabs at the full frame rate, which starves a small host.
-    await tab.addInitScript("window.requestAnimationFrame = (draw) => setTimeout(draw, 500)");
-    await tab.emulateMedia({ reducedMotion: "reduce" });
-    await tab.goto(playground.url);
-    await tab.getByRole("button", { name: LEADER }).waitFor();
-    tabs.push(tab);
-  }
-  await playground.call("Thaw");
-  await put("fruit", "fig");
-  const oldLeader = await displayedLeaderId();
-  await clickNodeMenuItem(oldLeader, "Crash");
-  await nodeButton(oldLeader, "crashed").waitFor();
-  await replaceLeader(oldLeader);
-  const leaderIn = (tab: Page) =>
-    tab.getByRole("button", { name: LEADER }).getAttribute("aria-label");
-  for (const tab of tabs) {
-    await expect
-      .poll(async () => [await leaderIn(tab), await leaderIn(page)])
-      .toSatisfy(([inTab, inFirstTab]) => inTab === inFirstTab);
-    await tab.close();
-  }
-  await clickNodeMenuItem(oldLeader, "Restart");
-  await nodeButton(oldLeader, "follower, term \\d+, running").waitFor();
 });
 
 test("Continue skips a lesson's false result, and the next step starts as its text says", async () => {

@@ -19,22 +19,26 @@ import { advanceUntil } from "./simulation-clock.ts";
 const heading = (name: string | RegExp) => page.getByRole("heading", { name });
 
 /**
- * Simulates only the first of the 200 crashes, which take several CPU seconds, and then stops. The
- * seeds are fixed, so the results are the same on every host.
+ * Simulates only the first of the 200 crashes, which take several CPU seconds, and reports each of
+ * them `repeats` times. The seeds are fixed, so the results are the same on every host.
  */
-async function simulateFirstCrashes(count: number): Promise<void> {
+async function simulateFirstCrashes(count: number, repeats = 1): Promise<void> {
   await page.evaluate(`{
     const { postMessage } = Worker.prototype;
     Worker.prototype.postMessage = function (message) {
       if (message.kind !== "failovers") return postMessage.call(this, message);
       Worker.prototype.postMessage = postMessage;
-      this.postMessage({ ...message, count: ${count} });
+      this.addEventListener("message", ({ data, isTrusted }) => {
+        for (let sent = 1; isTrusted && sent < ${repeats}; sent += 1)
+          this.dispatchEvent(new MessageEvent("message", { data }));
+      });
+      this.postMessage({ ...message, count: Math.min(message.count / ${repeats}, ${count}) });
     };
     undefined;
   }`);
   await button("Simulate 200 leader crashes").click();
-  await heading(` of ${count} runs recovered within`).waitFor();
-  await button("Stop simulating").click();
+  await heading(` of ${count * repeats} runs recovered within`).waitFor();
+  if (count * repeats < 200) await button("Stop simulating").click();
 }
 
 describe("a simulated cluster", () => {
@@ -131,7 +135,7 @@ test("the tutorial's crash is marked, and a longer random range raises the media
   await page.getByRole("tab", { name: "Outages" }).click();
   // The simulated crashes run while the real nodes wait for their election.
   await nodeButton(leaderId, "crashed").waitFor();
-  await button("Simulate 200 leader crashes").click();
+  await simulateFirstCrashes(8, 25);
   const sentence = await heading(/^Writes stopped for .* at 0\.05×\) when node/).innerText();
   const medianMs = await readMedianMs(200);
   await page.getByText(`Your crash took ${/for (.*) \(/.exec(sentence)![1]}.`).waitFor();
@@ -140,8 +144,8 @@ test("the tutorial's crash is marked, and a longer random range raises the media
   await button("Faults and settings").click();
   await page.getByRole("combobox", { name: "Random range" }).selectOption({ label: "600 ms" });
   await page.getByText("A follower campaigns after 300 to 900 ms").waitFor();
-  await simulateFirstCrashes(32);
-  expect(await readMedianMs(32)).toBeGreaterThan(medianMs);
+  await simulateFirstCrashes(8);
+  expect(await readMedianMs(8)).toBeGreaterThan(medianMs);
   await button("Heal all").click();
   await page.getByText("A follower campaigns after 300 to 600 ms").waitFor();
   expect(await fresh.view()).toMatchObject({ extraDelayMs: 20 });

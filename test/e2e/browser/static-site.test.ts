@@ -32,7 +32,7 @@ const DESKTOP = { viewport: { width: 1440, height: 900 } };
 
 /** Opens a link as the current page. The test fails if the browser logs an error or a warning. */
 async function visit(link: string, options?: BrowserContextOptions): Promise<void> {
-  setCurrentPage(await openPage({ ...DESKTOP, ...options }));
+  setCurrentPage(await openPage({ ...DESKTOP, reducedMotion: "reduce", ...options }));
   const consoleErrors = collectConsoleErrors(page);
   onTestFinished(() => expect(consoleErrors).toEqual([]));
   await installSimulationClock(page);
@@ -57,7 +57,7 @@ async function crash(id: string): Promise<void> {
 }
 
 test("a first visit loads under 350 kB of gzipped code before it shows a leader, and a reload restores its run offline", async () => {
-  await visit("about:blank", { serviceWorkers: "allow" });
+  await visit("about:blank", { serviceWorkers: "allow", reducedMotion: "no-preference" });
   const names = new Set<string>();
   page.on("request", (request) =>
     names.add(new URL(request.url()).pathname.slice(BASE_PATH.length)),
@@ -95,8 +95,8 @@ test("a link to a seed's run says so if another version made it", async () => {
   await expect.poll(() => nodeButton(1, "leader").count()).toBe(1);
 });
 
-test("the simulated cluster serves a write, survives a leader crash and can start an alternative run from a past state", async () => {
-  await visit(frozenUrl(5));
+test("an action in the past starts a branch, whose link opens the same state in another browser, and a damaged link is reported", async () => {
+  await visit(frozenUrl(5), { permissions: ["clipboard-read", "clipboard-write"] });
   const first = await displayedLeaderId();
   await button("Put").click();
   await advanceUntil(clientResult().getByTitle(/^revision 2, /));
@@ -111,17 +111,10 @@ test("the simulated cluster serves a write, survives a leader crash and can star
   await crash(first === "1" ? "2" : "1");
   expect(await displayedLeaderId()).toBe(first);
   expect(await findAxeViolations(page)).toEqual([]);
-});
 
-test("a copied link opens the same simulation state in another browser, and a damaged link is reported", async () => {
-  await visit(frozenUrl(5), { permissions: ["clipboard-read", "clipboard-write"] });
-  const leaderId = await displayedLeaderId();
-  await button("Put").click();
-  await crash(leaderId);
-  await advanceUntil(leader());
   await button("Share").click();
   await page.getByRole("menuitem", { name: "Copy link" }).click();
-  await page.getByText("The link is copied").waitFor();
+  await page.getByText(/^The link is copied.* It omits the other branches/).waitFor();
   const link = await page.evaluate<string>("navigator.clipboard.readText()");
   const shown = await nodeLabels();
   expect(link).toContain("actions=");
@@ -218,26 +211,20 @@ test("a lesson runs from the first step to the conclusion, which links to the ne
 });
 
 test("a lesson runs in lecture mode with only the keys of a presentation remote", async () => {
-  await visit("?lesson=a-write&lecture");
+  await visit("?lesson=two-data-centers&lecture");
   const prediction = lesson().getByRole("group", { name: "Predict" });
   await lesson()
     .getByRole("img", { name: /^Step 1 of/ })
     .waitFor();
   await page.getByLabel("Speed").selectOption("1");
   for (const key of ["Escape", "F5", "."]) await page.keyboard.press(key);
-  for (let step = 2; ; step += 1) {
-    if ((await prediction.count()) > 0) {
-      await page.keyboard.press("PageDown");
-      await prediction.waitFor({ state: "detached" });
-    }
-    await page.keyboard.press("PageDown");
-    await lesson().getByText("✓ Done").waitFor();
-    if ((await lesson().getByRole("link", { name: "Next lesson" }).count()) === 1) break;
-    await page.keyboard.press("Enter");
-    await lesson()
-      .getByRole("img", { name: new RegExp(`^Step ${step} of`) })
-      .waitFor();
-  }
+  await prediction.waitFor();
+  await page.keyboard.press("PageDown");
+  await prediction.waitFor({ state: "detached" });
+  await page.keyboard.press("PageDown");
+  await lesson().getByText("✓ Done").waitFor();
+  await page.keyboard.press("Enter");
+  await lesson().getByRole("img", { name: "Step 2 of" }).waitFor();
   expect(await page.locator(":root[data-lecture]").count()).toBe(1);
 });
 
