@@ -42,13 +42,13 @@ class Installation {
     try {
       return await DISTURBANCES.get(name)!(this.#createSandbox("row"));
     } finally {
-      new ProcessTree([], `${this.#marker} row`).force("SIGKILL");
+      new ProcessTree({ marker: `${this.#marker} row` }).kill();
     }
   }
 
   close(): void {
     this.#connection.close();
-    new ProcessTree([], this.#marker).force("SIGKILL");
+    new ProcessTree({ marker: this.#marker }).kill();
   }
 
   #createSandbox(purpose: "node" | "row"): Sandbox {

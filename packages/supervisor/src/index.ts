@@ -19,4 +19,3 @@ export {
   type ProcessView,
   type Supervisor,
 } from "./supervisor.ts";
-export { startWatchdog } from "./watchdog.ts";

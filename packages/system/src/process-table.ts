@@ -80,6 +80,19 @@ export async function readProcessWithPs(pid: number): Promise<ProcessInfo | null
 
 export interface ListedProcess extends Omit<ProcessInfo, "argv"> {
   readonly groupPid: number;
+  /** ps(1) has no portable column for the session, so the group stands in for it. */
+  readonly sessionId: number;
+  /** Only /proc has the start time and the CPU time in ticks. */
+  readonly startTicks?: number;
+  readonly cpuTicks?: number;
+}
+
+/** Lists running children of this process. If the system cannot be queried, only their pids are known. */
+export function listChildren(pids: readonly number[]): readonly ListedProcess[] {
+  return (
+    listProcesses()?.filter(({ pid }) => pids.includes(pid)) ??
+    pids.map((pid) => ({ pid, parentPid: process.pid, groupPid: pid, sessionId: pid, started: "" }))
+  );
 }
 
 export function hasProc(): boolean {
@@ -98,6 +111,12 @@ export function listProcesses(): readonly ListedProcess[] | null {
     ([, pid, parentPid, groupPid, state = "", started = ""]) =>
       hasExited(state) || Number(pid) === ps.pid
         ? []
-        : { pid: Number(pid), parentPid: Number(parentPid), groupPid: Number(groupPid), started },
+        : {
+            pid: Number(pid),
+            parentPid: Number(parentPid),
+            groupPid: Number(groupPid),
+            sessionId: Number(groupPid),
+            started,
+          },
   );
 }

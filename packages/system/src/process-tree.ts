@@ -1,117 +1,168 @@
 /**
- * Finds and signals all processes that a command has started.
- *
- * The command runs in a process group of its own, which suffices for most programs. On Linux, the
- * tree also includes processes that left the group, as daemons do: they are recognized by their
- * parent, or by a marker in the environment that they inherited.
+ * Finds and signals all processes that a command has started. A process belongs to the tree by its
+ * session, by its parent, or, on Linux, by a marker in the environment that it has inherited.
  */
 import { readFileSync } from "node:fs";
-import { readProcStat, readRunningProcStats, type ProcStat } from "./proc-stat.ts";
+import { readProcStat } from "./proc-stat.ts";
+import { hasProc, listProcesses, type ListedProcess } from "./process-table.ts";
 
 /** The unit of CPU times in /proc, which is the same on every Linux host. */
 const MS_PER_TICK = 10;
-/** The maximum number of times that a signal is repeated for newly forked processes. */
-export const KILL_ROUNDS_MAX = 20;
+/** The maximum number of times that SIGSTOP is repeated for newly forked processes. */
+const STOP_ROUNDS_MAX = 20;
+/** A child whose marker is unreadable or cleared, as under sudo, must be seen while its parent runs. */
+const SCAN_INTERVAL_MS = 1000;
+
+/** Identifies the processes of a tree, also for another process, such as the watchdog. */
+export interface TreeDescription {
+  /** A unique text in the environment of the tree's processes. */
+  readonly marker?: string | undefined;
+  /** The pids of the processes that were started in a session of their own. */
+  readonly sessionIds?: readonly number[];
+  /** Processes that are known to belong to the tree. */
+  readonly known?: readonly ListedProcess[];
+  /** Excludes older processes, whose environment is then never read. Defaults to this process's start. */
+  readonly startTicksMin?: number;
+}
+
+interface ScanOptions {
+  /** True for a command in this process's group. The tree must then be created before it starts. */
+  readonly sharesGroup?: boolean;
+  readonly onScan?: (members: readonly ListedProcess[]) => void;
+}
 
 export class ProcessTree {
-  /** The ids of the sessions and process groups that may still have members. */
-  #rootPids: readonly number[];
-  readonly #marker: string;
+  readonly #marker: string | undefined;
   readonly #startTicksMin: number;
-  /**
-   * Maps the pid of each process found in the tree to its start time, so that the process is still
-   * recognized after its parent exits.
-   */
-  #known = new Map<number, number>();
+  readonly #onScan: ScanOptions["onScan"];
+  readonly #hasProc = hasProc();
+  readonly #ownGroupPid: number | undefined;
+  /** True if the command shares this process's group, and no other program, as in a pipeline, does. */
+  readonly #ownsGroup: boolean;
+  /** The sessions that may still have members. */
+  #sessionIds: readonly number[];
+  /** The result of the last scan, in which a parent usually precedes its children. */
+  #members: readonly ListedProcess[];
 
-  /**
-   * @param rootPids processes that were started in a session of their own.
-   * @param marker a unique text in the environment of the tree's processes.
-   * @param startTicksMin excludes older processes, whose environment is then never read.
-   */
-  constructor(rootPids: readonly number[], marker: string, startTicksMin = ownStartTicks()) {
-    this.#rootPids = rootPids;
+  constructor(
+    { marker, sessionIds = [], known = [], startTicksMin = ownStartTicks() }: TreeDescription,
+    { sharesGroup = false, onScan }: ScanOptions = {},
+  ) {
+    // Every process's environment contains the empty string.
+    if (marker === "") throw new Error("expected the marker of a command, got an empty one");
     this.#marker = marker;
+    this.#sessionIds = sessionIds;
+    this.#members = known;
     this.#startTicksMin = startTicksMin;
+    this.#onScan = onScan;
+    const all = sharesGroup ? (listProcesses() ?? []) : [];
+    this.#ownGroupPid = all.find(({ pid }) => pid === process.pid)?.groupPid;
+    this.#ownsGroup = all.filter(({ groupPid }) => groupPid === this.#ownGroupPid).length === 1;
   }
 
-  /** Returns the pids of the running processes. Without /proc, returns only the root pids. */
+  /** Adds a child of this process, and tracks its descendants until `exited` is aborted. */
+  track(commandPid: number, exited: AbortSignal): void {
+    this.#scan(commandPid);
+    const timer = setInterval(() => this.#scan(commandPid), SCAN_INTERVAL_MS);
+    exited.addEventListener("abort", () => clearInterval(timer));
+  }
+
   pids(): readonly number[] {
-    return (
-      this.#members()?.map(({ pid }) => pid) ??
-      this.#rootPids.filter((pid) => trySendSignal(-pid, 0))
-    );
+    return this.#scan().map(({ pid }) => pid);
   }
 
   /** Returns the CPU time that the processes have used, or null without /proc. */
   cpuMs(): number | null {
-    return this.#members()?.reduce((sum, { cpuTicks }) => sum + cpuTicks * MS_PER_TICK, 0) ?? null;
+    if (!this.#hasProc) return null;
+    return this.#scan().reduce((sum, { cpuTicks = 0 }) => sum + cpuTicks * MS_PER_TICK, 0);
   }
 
-  /** Sends a signal to each process once. Returns false if there is none. */
-  signal(name: NodeJS.Signals): boolean {
-    // A signal to a group also reaches the processes that were forked since the scan.
-    const outside = (this.#members() ?? []).filter(
-      ({ groupPid }) => !this.#rootPids.includes(groupPid),
-    );
-    const targets = [...this.#rootPids.map((pid) => -pid), ...outside.map(({ pid }) => pid)];
-    return targets.filter((target) => trySendSignal(target, name)).length > 0;
-  }
-
-  /** Sends SIGKILL or SIGSTOP to all processes, including those that are forked meanwhile. */
-  force(name: "SIGKILL" | "SIGSTOP"): void {
-    const signaled = new Set<number>();
-    for (let round = 0; round < KILL_ROUNDS_MAX; round += 1) {
-      // List the processes first, because children cannot be found through a killed parent.
-      const pids = this.pids().filter((pid) => !signaled.has(pid));
-      if (pids.length === 0) return;
-      for (const pid of this.#rootPids) trySendSignal(-pid, name);
-      for (const pid of pids) {
-        trySendSignal(pid, name);
-        signaled.add(pid);
+  /** Stops the processes, including those that are forked meanwhile, and returns their pids. */
+  stop({ skipOwnGroup = false } = {}): ReadonlySet<number> {
+    const stopped = new Set<number>();
+    for (let round = 0; round < STOP_ROUNDS_MAX; round += 1) {
+      const countBefore = stopped.size;
+      for (const { pid, groupPid } of this.#scan()) {
+        const isSkipped = skipOwnGroup && groupPid === this.#ownGroupPid;
+        if (!isSkipped && trySendSignal(pid, "SIGSTOP")) stopped.add(pid);
       }
+      // A signal to a group also reaches a process whose parent has exited since the scan.
+      for (const id of this.#sessionIds) trySendSignal(-id, "SIGSTOP");
+      if (stopped.size === countBefore) break;
     }
+    return stopped;
   }
 
-  #members(): readonly ProcStat[] | null {
-    if (process.platform !== "linux") return null;
-    const candidates = readRunningProcStats().filter(
-      ({ startTicks }) => startTicks >= this.#startTicksMin,
+  resume(): void {
+    // Children continue first, so that a parent with job control does not find them stopped.
+    for (const pid of this.pids().toReversed()) trySendSignal(pid, "SIGCONT");
+  }
+
+  /** Sends SIGTERM to each process once. Returns false if no process could be signaled. */
+  terminate({ skipOwnGroup = false } = {}): boolean {
+    const stopped = this.stop({ skipOwnGroup });
+    for (const pid of stopped) trySendSignal(pid, "SIGTERM");
+    this.resume();
+    return stopped.size > 0;
+  }
+
+  kill(): void {
+    this.stop();
+    // Children die first, because the kernel continues a stopped process group once it is orphaned.
+    for (const pid of this.pids().toReversed()) trySendSignal(pid, "SIGKILL");
+  }
+
+  #scan(commandPid?: number): readonly ListedProcess[] {
+    const all = listProcesses() ?? this.#members.filter(({ pid }) => trySendSignal(pid, 0));
+    const candidates = all.filter(
+      ({ pid, startTicks = Infinity }) => pid !== process.pid && startTicks >= this.#startTicksMin,
     );
-    // Forget sessions that have no processes left, as after a daemon has detached, because their
-    // ids may be reused.
-    const sessionIds = new Set(candidates.map(({ sessionId }) => sessionId));
-    this.#rootPids = this.#rootPids.filter((pid) => sessionIds.has(pid));
-    const members = new Set(candidates.filter((entry) => this.#isMember(entry)));
+    // The id of a session without processes may be reused.
+    this.#sessionIds = this.#sessionIds.filter((id) =>
+      candidates.some(({ sessionId }) => sessionId === id),
+    );
+    const known = new Set(this.#members.map(identityOf));
+    // If this process leads its group and was alone in it, the group's orphans are the command's.
+    const led = new Set(
+      all.filter((entry) => entry.groupPid === process.pid).map(({ pid }) => pid),
+    );
+    const members = new Set(
+      candidates.filter(
+        (entry) =>
+          entry.pid === commandPid ||
+          known.has(identityOf(entry)) ||
+          this.#sessionIds.includes(entry.sessionId) ||
+          (this.#ownsGroup && led.has(entry.pid) && !led.has(entry.parentPid)) ||
+          this.#hasMarker(entry.pid),
+      ),
+    );
     // Iterating over a set also visits the elements that are added meanwhile.
     for (const { pid } of members) {
       for (const entry of candidates) if (entry.parentPid === pid) members.add(entry);
     }
-    this.#known = new Map([...members].map(({ pid, startTicks }) => [pid, startTicks]));
-    return [...members];
+    this.#members = [...members];
+    this.#onScan?.(this.#members);
+    return this.#members;
   }
 
-  #isMember({ pid, sessionId, startTicks }: ProcStat): boolean {
-    return (
-      this.#rootPids.includes(sessionId) ||
-      this.#known.get(pid) === startTicks ||
-      readEnvironment(pid)?.includes(this.#marker) === true
-    );
+  #hasMarker(pid: number): boolean {
+    if (this.#marker === undefined || !this.#hasProc) return false;
+    try {
+      return readFileSync(`/proc/${pid}/environ`, "latin1").includes(this.#marker);
+    } catch {
+      // The process has exited, or belongs to another user.
+      return false;
+    }
   }
+}
+
+function identityOf({ pid, started }: ListedProcess): string {
+  return `${pid} ${started}`;
 }
 
 /** Returns the start time of this process in ticks since boot, or 0 without /proc. */
 export function ownStartTicks(): number {
   return readProcStat(process.pid)?.startTicks ?? 0;
-}
-
-export function readEnvironment(pid: number): string | null {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, "latin1");
-  } catch {
-    // The process has exited, or belongs to another user.
-    return null;
-  }
 }
 
 /** Signals a process, or a process group if `target` is negative. Returns false on failure. */

@@ -2,11 +2,10 @@
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { fileURLToPath } from "node:url";
-import { startWatchdog } from "@raftarium/supervisor";
 import { sleep } from "@raftarium/app-playground/base/clock";
 import type { OutputSink } from "./output-log.ts";
-import { ProcessTree, ownStartTicks } from "@raftarium/system/process-tree";
+import { ProcessTree } from "@raftarium/system/process-tree";
+import { startWatchdog } from "@raftarium/system/watchdog";
 
 /** How long a command may take to exit after SIGTERM, before it gets SIGKILL. */
 const GRACE_MS = 3_000;
@@ -40,9 +39,10 @@ export interface CommandLauncher {
 
 export function createCommandLauncher(): CommandLauncher {
   const drillId = randomUUID();
-  const program = fileURLToPath(import.meta.resolve("./watchdog-main.ts"));
-  const watchdog = startWatchdog([program, drillId, String(ownStartTicks())]);
+  const watchdog = startWatchdog({ marker: drillId });
   const jobs = new Set<CommandJob>();
+  const updateWatchdog = (): void =>
+    watchdog.update({ marker: drillId, sessionIds: [...jobs].map(({ pid }) => pid) });
   let isClosed = false;
 
   return {
@@ -58,24 +58,22 @@ export function createCommandLauncher(): CommandLauncher {
       });
       const { pid } = child;
       if (pid === undefined) throw (await once(child, "error"))[0];
-      watchdog.track(pid);
       output.read(child.stdout, "stdout");
       output.read(child.stderr, "stderr");
       const closed = new Promise((resolve) => child.once("close", resolve));
-      const tree = new ProcessTree([pid], marker);
+      const tree = new ProcessTree({ marker, sessionIds: [pid] });
 
       const stop = async (): Promise<void> => {
-        if (tree.signal("SIGTERM")) {
-          tree.signal("SIGCONT");
+        if (tree.terminate()) {
           await waitUntilEmpty(tree, GRACE_MS);
-          tree.force("SIGKILL");
+          tree.kill();
           await waitUntilEmpty(tree, KILL_MS_MAX);
         }
         // A process that escaped from the tree could keep the pipes open forever.
         await Promise.race([closed, sleep(KILL_MS_MAX)]);
         for (const pipe of child.stdio) pipe?.destroy();
-        watchdog.untrack(pid);
         jobs.delete(job);
+        updateWatchdog();
       };
       let stopped: Promise<void> | undefined;
       const job: CommandJob = {
@@ -92,6 +90,7 @@ export function createCommandLauncher(): CommandLauncher {
         },
       };
       jobs.add(job);
+      updateWatchdog();
       return job;
     },
     async close() {

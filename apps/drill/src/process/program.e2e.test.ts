@@ -106,7 +106,7 @@ describe("a program that forks", () => {
     // The shell stands in for a process that has reused the pid: its session begins only later.
     const stranger = spawn("sh", ["-c", "read line; exec setsid sh -c 'echo ready; exec cat'"]);
     onTestFinished(() => void stranger.stdin.end());
-    const tree = new ProcessTree([stranger.pid!], "no such marker");
+    const tree = new ProcessTree({ sessionIds: [stranger.pid!] });
     expect(tree.pids()).toEqual([]);
     stranger.stdin.write("\n");
     await once(stranger.stdout, "data");

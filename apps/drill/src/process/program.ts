@@ -60,11 +60,11 @@ export class ProgramProcess {
   }
 
   pause(): void {
-    if (this.#exit === null) this.#job?.tree.force("SIGSTOP");
+    if (this.#exit === null) this.#job?.tree.stop();
   }
 
   resume(): void {
-    if (this.#exit === null) this.#job?.tree.signal("SIGCONT");
+    if (this.#exit === null) this.#job?.tree.resume();
   }
 
   cpuMs(): number | null {

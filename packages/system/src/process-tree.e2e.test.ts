@@ -3,13 +3,12 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { CommandProcesses } from "./command-processes.ts";
-import { trySendSignal } from "./process-tree.ts";
+import { ProcessTree, trySendSignal } from "./process-tree.ts";
 
 test("a child without the marker is still found after a signal has ended its parent", async () => {
   vi.useFakeTimers({ toFake: ["setInterval"] });
   onTestFinished(() => void vi.useRealTimers());
-  const processes = new CommandProcesses(randomUUID());
+  const processes = new ProcessTree({ marker: randomUUID() }, { sharesGroup: true });
   const command = spawn("sh", ["-c", "read line; sleep 60 & echo $!; wait"]);
   processes.track(command.pid!, new AbortController().signal);
   command.stdin.end();
