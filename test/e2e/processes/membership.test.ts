@@ -22,8 +22,9 @@ async function campaignReasons(playground: StablePlayground, term: number): Prom
   );
 }
 
-test("a cluster of one grows to five and shrinks to three while clients write", async () => {
+test("a cluster of one grows to five, shrinks to three and replaces a wiped node while clients write", async () => {
   const playground = await start("--nodes", "1");
+  await playground.put("kept", "yes");
   const writers = new Writers(playground, "grow", 4);
   await writers.waitForWrites(20);
   for (const expected of ["2", "3", "4", "5"]) {
@@ -51,32 +52,21 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
   await writers.waitForWrites(20);
   expect(await ids(playground)).toHaveLength(3);
 
-  // Two of the remaining three nodes are a quorum.
+  const before = (await playground.nodes()).find(({ id }) => id !== next.id) as NodeStatus;
+  expect((await changeMembership(playground, "WipeNode", { nodeId: before.id })).nodeId).toBe("6");
+  expect(await ids(playground)).not.toContain(before.id);
+  const after = (await playground.nodes())[2] as NodeStatus;
+  expect(after).toMatchObject({ id: "6", address: before.address, incarnation: "1" });
+  expect(after.pid).not.toBe(before.pid);
+  expect(await playground.get("kept", "6")).toBe("yes");
+
+  // Two of the three nodes are a quorum, so the new member must be a voter.
   const victim = await playground.leader();
   await playground.call("CrashNode", { nodeId: victim.id });
   await playground.electLeader([victim.id]);
   await writers.waitForWrites(20);
   await writers.stop();
   await writers.expectNothingLost();
-  expect(await playground.violations()).toEqual([]);
-});
-
-test("a wiped node rejoins as a new member and replicates the existing data", async () => {
-  const playground = await start("--nodes", "3");
-  await playground.put("kept", "yes");
-  const before = (await playground.nodes())[1] as NodeStatus;
-  expect(before.id).toBe("2");
-  expect((await changeMembership(playground, "WipeNode", { nodeId: "2" })).nodeId).toBe("4");
-  expect(await ids(playground)).toEqual(["1", "3", "4"]);
-  const after = (await playground.nodes())[2] as NodeStatus;
-  expect(after).toMatchObject({ address: before.address, incarnation: "1" });
-  expect(after.pid).not.toBe(before.pid);
-  expect(await playground.get("kept", "4")).toBe("yes");
-  // The new member is a voter, so the cluster tolerates the crash of another node.
-  const leader = await playground.electLeader();
-  const crashedId = ["1", "3"].find((id) => id !== leader.id) ?? "";
-  await playground.call("CrashNode", { nodeId: crashedId });
-  await playground.put("kept", "still");
   expect(await playground.violations()).toEqual([]);
 });
 
