@@ -66,9 +66,9 @@ export function readSmallFile(file: string): Buffer {
 }
 
 /** Reads a small file that Raftarium wrote, such as a record in a data directory. Errors name it. */
-export function readSmallText(file: string): string {
+export function readSmallText(file: string, bytesMax: number = SMALL_BYTES_MAX): string {
   try {
-    return readSmallFile(file).toString();
+    return readFileUpTo(file, bytesMax).toString();
   } catch (cause) {
     if (!(cause instanceof TooLongError)) throw cause;
     throw new Error(`cannot read ${file}: ${cause.message}; restore that file`, { cause });

@@ -11,6 +11,8 @@ import { readJsonFile, writeDurably } from "../base/durable-file.ts";
 import { INITIAL_FIELDS, type InitialFields } from "./backup-file.ts";
 
 const FILE = "initial-fields";
+/** A large table in `initial()` makes this record much larger than the other small files. */
+const FILE_BYTES_MAX = 64 * 1024 * 1024;
 const NAMED_FIELDS_MAX = 5;
 
 /**
@@ -26,7 +28,7 @@ export function superviseInitialFields(
   replica: Replica,
 ): void {
   const file = resolve(dataDir, FILE);
-  const record = (hasData ? readJsonFile(file, INITIAL_FIELDS) : null) ?? {};
+  const record = (hasData ? readJsonFile(file, INITIAL_FIELDS, FILE_BYTES_MAX) : null) ?? {};
   const change = describeChangedFields(record, defined);
   if (change !== null) {
     throw new Error(

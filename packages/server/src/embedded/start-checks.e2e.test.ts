@@ -87,6 +87,18 @@ test("a restore checks the fields of initial() as a restart does", async () => {
   expect(await second.query()).toHaveLength(1);
 });
 
+test("a node starts from a backup whose initial() has 400 KB of field names", async () => {
+  const names = Array.from({ length: 400 }, (_, at) => [`${at}`.padEnd(1000, "x"), 0]);
+  const stateMachine = shop(Object.fromEntries(names) as object);
+  const old = singleNodeOptions();
+  const restoreFrom = join(old.dataDir, "shop.db");
+  await using first = await startNode({ ...old, stateMachine });
+  await first.propose(null);
+  await first.backup(restoreFrom);
+  await using second = await startNode({ ...singleNodeOptions(), stateMachine, restoreFrom });
+  expect(await second.query()).toHaveLength(1);
+});
+
 test("a node that would found a cluster by default neither gets nor keeps another member", async () => {
   const options = singleNodeOptions();
   const { peers: _peers, ...own } = singleNodeOptions();
