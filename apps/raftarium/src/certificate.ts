@@ -37,7 +37,7 @@ Examples:
 
 const NEXT_STEPS: Readonly<Record<CertificateKind, string>> = {
   ca: "Give ca.crt to every node and client. Keep ca.key secret, and off the nodes' hosts.",
-  node: "Copy the files to each node's host. A running node loads them without a restart.",
+  node: "Copy each node's files and ca.crt to its host. A running node loads them without a restart.",
   client: "Give the client these files and ca.crt.",
 };
 
