@@ -148,6 +148,17 @@ test("a page that exceeds the client's limit is read again in parts", async () =
   expect(await keysOf(await restore(file))).toEqual(await keysOf(client));
 });
 
+test("a page that times out is read again in parts", async () => {
+  const { client } = await startSource();
+  const range: RaftClient["range"] = async (request) =>
+    (request.limit ?? 0n) > 8n
+      ? { outcome: "failed", code: "deadline exceeded", message: "", endpoint: "", attempts: 1 }
+      : client.range(request);
+  const file = newFile();
+  await importBackup({ ...client, range }, file, { allowsWrites: false, onProgress() {} });
+  expect(await keysOf(await restore(file))).toEqual(await keysOf(client));
+});
+
 test("a source with authentication needs consent, and a user who may read all keys", async () => {
   const { client, address } = await startSource();
   const { userAdd, userGrantRole, roleAdd, roleGrantPermission, authEnable } = Auth.method;

@@ -141,7 +141,8 @@ async function* readPages(client: RaftClient, revision: bigint): AsyncGenerator<
   let limit = 16;
   for (;;) {
     const read = await client.range({ key, rangeEnd: ZERO, revision, limit: BigInt(limit) });
-    if (read.outcome !== "ok" && read.code === "resource exhausted" && limit > 1) {
+    // Large values after small ones can make a page exceed the size limit or the timeout.
+    if (read.outcome !== "ok" && limit > 1) {
       limit = 1;
       continue;
     }
