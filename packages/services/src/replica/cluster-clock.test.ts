@@ -4,7 +4,7 @@ import { createClusterClock } from "./cluster-clock.ts";
 
 const DATE_MS = 1_800_000_000_000;
 
-/** Starts a node whose stored log ends at `lastIndex`. The real date stands still. */
+/** Starts a node whose stored log ends at `lastIndex`. The real date is constant. */
 function start(lastIndex: number) {
   const [status, state] = [{ appliedIndex: 0, lastIndex }, { timeMs: 0 }];
   const listeners = new Set<() => void>();
@@ -21,11 +21,11 @@ function start(lastIndex: number) {
   });
   return {
     clock,
-    apply(timeMs: number): void {
+    apply: (timeMs: number): void => {
       [status.appliedIndex, state.timeMs] = [status.appliedIndex + 1, timeMs];
       onApplied();
     },
-    pass(ms: number): void {
+    pass: (ms: number): void => {
       clusterMs += ms;
       for (const listener of listeners) listener();
     },
