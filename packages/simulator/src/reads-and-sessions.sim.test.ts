@@ -1,5 +1,4 @@
 /** Tests that lease reads and sessions pass simulation when correct and are caught when broken. */
-import type { withSessions } from "@raftarium/node";
 import { describe, expect, test } from "vitest";
 import { NO_LINK_FAULT } from "@raftarium/faults";
 import { createRng } from "./base/rng.ts";
@@ -51,7 +50,7 @@ function faults(...kinds: readonly FaultKind[]): readonly FaultPlan[] {
  * A broken session layer that applies every duplicate. It parses commands itself: the bytes `0 1`
  * open a session, and a command with a sequence number has a 26-byte header.
  */
-const withoutDeduplication: typeof withSessions = (machine) => ({
+const withoutDeduplication: NonNullable<Sabotage["withSessions"]> = (machine) => ({
   apply(command, index) {
     if (command[0] !== 0) return machine.apply(command, index);
     if (command[1] === 1) return { result: { session: "opened", id: index }, changes: [] };

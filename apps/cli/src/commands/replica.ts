@@ -30,8 +30,9 @@ export function addReplicaCommands(program: Command, run: RunCommand): void {
       run(({ callCluster }) =>
         callCluster(
           (client) => client.call(ReplicaService.method.resetTime, {}, "repeatable"),
-          ({ index }) => `The time was reset at index ${index}.`,
-          ({ index }) => ({ index: Number(index) }),
+          ({ index, warning }) =>
+            `The time was reset at index ${index}.${warning && `\nWarning: ${warning}`}`,
+          ({ index, warning }) => ({ index: Number(index), ...(warning !== "" && { warning }) }),
         ),
       ),
     );

@@ -3,7 +3,7 @@ import type { EventEmitter } from "node:events";
 import type { Configuration, NodeId } from "@raftarium/node";
 import { disputeText, divergenceText, missingFieldsText, tieText } from "@raftarium/services";
 import { decodeOutcome, decodeValue } from "@raftarium/state-machine";
-import type { Replica } from "@raftarium/state-machine/replica";
+import type { CommandNumber, Replica } from "@raftarium/state-machine/replica";
 import type { RunningServer } from "../start.ts";
 import { followersOf } from "../telemetry/followers.ts";
 import type { Exclusion, Follower, NodeEvents } from "./api.ts";
@@ -131,13 +131,13 @@ export class EventReporter {
       this.emitSoon("version", { version, index });
     };
     replica.listeners.add({
-      onCommand: (index, command, result) => {
+      onCommand: (number, command, result) => {
         if (!this.#isHeard) this.#hasMissedChanges = true;
         else if (
           this.#host.emitter.listenerCount("applied") > 0 &&
           !replica.verifier.isQuarantined
         ) {
-          this.#reportApplied(index, command, result);
+          this.#reportApplied(number, command, result);
         }
       },
       onRestored: (index) => {
@@ -177,7 +177,7 @@ export class EventReporter {
     this.emitSoon("diverged", { index, message });
   }
 
-  #reportApplied(index: number, command: Uint8Array, result: Uint8Array): void {
+  #reportApplied(index: CommandNumber, command: Uint8Array, result: Uint8Array): void {
     if (this.#options.custom?.isDefined !== true) {
       const copies = { command: new Uint8Array(command), result: new Uint8Array(result) };
       return this.emitSoon("applied", { index, ...copies });

@@ -122,5 +122,5 @@ function readMachine(given: unknown): CustomMachine {
     { default: isDefined ? given : create.bind(given) },
     `"${name}"`,
   );
-  return { create: module.create, name, isDefined, sourceHash: module.sourceHash };
+  return { create: module.create, name, isDefined };
 }

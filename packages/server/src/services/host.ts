@@ -1,4 +1,5 @@
 /** Gives the services the clocks, cryptography, files and connections of Node.js. */
+import { getHeapStatistics } from "node:v8";
 import { RETRY_MS } from "@raftarium/node";
 import { type BackupChunk, type HostedStateMachine, type ServiceHost } from "@raftarium/services";
 import { LogRateLimiter, type ConnectionTimeouts, type PeerTransport } from "@raftarium/transport";
@@ -24,6 +25,7 @@ type NodeJsPort =
   | "retryMs"
   | "crypto"
   | "isAddress"
+  | "heap"
   | "backup"
   | "keepBackup"
   | "connectToPeer";
@@ -54,6 +56,10 @@ export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): Ser
     retryMs: RETRY_MS,
     crypto: createCryptography(),
     isAddress,
+    heap() {
+      const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
+      return { usedBytes, limitBytes };
+    },
     backup: () => createBackup(clusterName, hosted),
     keepBackup: (index, chunks, done) => void keepBackup(dataDir, index, chunks, log).then(done),
     connectToPeer(peerId, address) {
@@ -86,12 +92,14 @@ function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMe
   // A state on disk or a repaired state can be ahead of the applied entries.
   const storedIndex = kind === "custom" ? hosted.replica.verifier.storedIndex : 0;
   const initialFields = listCurrentFields(hosted);
+  // A restore begins above `index`, and must not repeat a command number either.
+  const commandNumber = kind === "custom" ? hosted.replica.state.commandNumber : 0;
   return {
     cluster,
     stateMachine: kind,
     ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
     ...(kind === "kv" && { revision: hosted.machine.stats().revision }),
-    index: Math.max(appliedIndex, storedIndex),
+    index: Math.max(appliedIndex, storedIndex, commandNumber),
     term,
     ...(kind === "custom" && { timeMs: hosted.replica.state.timeMs }),
     ...(initialFields !== null && { initialFields }),

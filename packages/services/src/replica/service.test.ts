@@ -25,7 +25,7 @@ test.each([
 ] as const)("a forwarded override returns %s unchanged", (_name, request, result) => {
   const { input, output } = ReplicaService.method.override;
   const override = vi.fn<ReplicaPeer["override"]>((_request, done) => done(result));
-  const service = replicaService({ override } as never);
+  const service = replicaService({ override } as never, {} as never);
   const reply = vi.fn();
   clientOf((message, respond) =>
     service.override({ request: fromBinary(input, message) } as never, (error, response) =>
@@ -38,7 +38,7 @@ test.each([
 
 test("a poll for too many checksums is invalid", () => {
   const done = vi.fn();
-  replicaService({} as never).getReplica(
+  replicaService({} as never, {} as never).getReplica(
     { request: { count: CHECKSUMS_MAX.value + 1 } } as never,
     done,
   );

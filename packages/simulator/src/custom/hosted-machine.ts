@@ -45,7 +45,6 @@ export interface MachineScenario {
   createMachine(host: CustomMachineHost): {
     machine: StateMachine;
     isDefined: boolean;
-    sourceHash?: number;
   };
   onStarted(process: ReplicaProcess): void;
   /** Checks what clients are told, if the scenario knows what its commands do. */
@@ -82,11 +81,10 @@ export class ReplicaHosts {
 
   readonly host = (host: CustomMachineHost): HostedMachine => {
     const { nodeId, disk, recovered } = host;
-    const { machine, isDefined, sourceHash = 0 } = this.scenario.createMachine(host);
+    const { machine, isDefined } = this.scenario.createMachine(host);
     const replica = new Replica(machine, {
       nodeId,
       isDefined,
-      sourceHash,
       monotonicMs: this.#nowMs,
     });
     const files = this.#divergedIndexes;

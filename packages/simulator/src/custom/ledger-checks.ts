@@ -51,7 +51,8 @@ export class LedgerChecks implements ClientChecks {
     replica.listeners.add({
       onDiverged: onDifference("divergence"),
       onTied: onDifference("tie"),
-      onTimerRejected: () => counts.add("replicas: timer rejected"),
+      onTimer: (_index, _key, _command, result) =>
+        replica.isRejection(result) && counts.add("replicas: timer rejected"),
       onRepaired: () => counts.add("replicas: repair"),
       onDisputed: ({ firstIndex }) => onDifference("dispute")(firstIndex),
       onMigrationFailed: () => counts.add("replicas: migration failed at the switch"),

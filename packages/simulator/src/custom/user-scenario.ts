@@ -178,6 +178,9 @@ export class UserScenario implements MachineScenario {
     const { versions } = machine;
     const checker = this.#checker;
     return {
+      fork: () => machine.fork(),
+      applyEffects: (effects) => machine.applyEffects(effects),
+      heapBytes: () => machine.heapBytes(),
       isRejection: (result) => machine.isRejection(result),
       timers: () =>
         this.#areTimersStopped ? hiddenFromLeader(machine.timers()) : machine.timers(),
@@ -209,7 +212,11 @@ export class UserScenario implements MachineScenario {
 
 /** A leader finds timers through `earliest`. Entries that are already in the log still fire theirs. */
 function hiddenFromLeader(timers: TimerQueue): TimerQueue {
-  return { first: timers.first, get: (key) => timers.get(key), earliest: () => [] };
+  return {
+    first: timers.first,
+    get: (key: string) => timers.get(key),
+    earliest: () => [],
+  } as never;
 }
 
 function latestVersionOf(release: SimulatedStateMachine): number {

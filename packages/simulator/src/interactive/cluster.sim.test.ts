@@ -104,18 +104,8 @@ function createGenerousRaft(options: RaftOptions): Raft {
       ? { ...effect, message: { ...effect.message, voteGranted: true } }
       : effect;
   return {
+    ...raft,
     step: (input) => raft.step(input).map(granting),
-    basicStatus: () => raft.basicStatus(),
-    status: () => raft.status(),
-    waitsFor: () => raft.waitsFor(),
-    shortOfSpace: () => raft.shortOfSpace(),
-    entries: (from, to) => raft.entries(from, to),
-    snapshotMetadata: (index) => raft.snapshotMetadata(index),
-    senderTo: (target) => raft.senderTo(target),
-    activeConfiguration: () => raft.activeConfiguration(),
-    committedConfiguration: () => raft.committedConfiguration(),
-    setObserving: (observing) => raft.setObserving(observing),
-    inside: () => raft.inside(),
   };
 }
 

@@ -2,7 +2,7 @@
 import { ByteWriter, knob } from "@raftarium/bytes";
 import type { Steps } from "@raftarium/node";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
-import { unwrapDraft } from "./transaction.ts";
+import { unwrapDraft } from "../drafts/draft.ts";
 import {
   contentsOf,
   isLeaf,

@@ -9,6 +9,7 @@
  * Commands stay in the log, so every later release must decode this format in the same way.
  */
 import { EMPTY, fromBinaryString, nameOf, ON_HEAP_BYTES_MAX } from "@raftarium/bytes";
+import { isContextFunction } from "./context.ts";
 import {
   dateAt,
   isObject,
@@ -191,7 +192,10 @@ function objectToJson(value: object, depth: number, kindOf: typeof objectKindOf)
     case "dictionary": {
       const keys = Object.keys(value);
       const fields: PlainObject = {};
-      for (const key of keys) setField(fields, key, convert((value as PlainObject)[key]));
+      for (const key of keys) {
+        const field = (value as PlainObject)[key];
+        if (!isContextFunction(key, field)) setField(fields, key, convert(field));
+      }
       return tagOf(keys) === null ? fields : { $object: fields };
     }
   }

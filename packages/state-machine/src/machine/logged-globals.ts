@@ -3,27 +3,15 @@
  * replaced for each call, so the host program keeps its own, and so does a reference that it has saved.
  */
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- This file replaces them. */
-import type { ApplyContext, EntryContext } from "@raftarium/node";
-import { CLUSTER_VERSION } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
-import { createRandom } from "@raftarium/node";
-import type { Steps } from "@raftarium/node";
+import { createRandom, type StateMachine, type Steps } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import type { LoggedContext } from "./context.ts";
 import { dateAt } from "./values.ts";
-
-export type LoggedContext = ApplyContext & Partial<EntryContext>;
 
 /** Logged commands depend on the numbers of `Math.random`, so no release may change these constants. */
 const FRACTION_STEPS = 2 ** 48;
 /** Separates the seeds of `Math.random` from those of `context.random`. */
 const SEED_OFFSET = 2 ** 52;
-
-/**
- * Returns true unless the entry belongs to an earlier cluster version. A context that a wrapper has
- * copied has no version, and gets the earlier rules so that old entries replay as they did.
- */
-export const hasVersion4Rules = ({
-  clusterVersion = CLUSTER_VERSION.plain,
-}: LoggedContext): boolean => clusterVersion >= CLUSTER_VERSION.deterministicGlobals;
 
 /** The time and the random numbers of one entry. */
 export class LoggedGlobals {
@@ -61,7 +49,7 @@ export class LoggedGlobals {
 
 /** Calls `work` with the entry's globals, or with the host's if the entry has earlier rules. */
 export function withLoggedGlobals<Value>(context: LoggedContext, work: () => Value): Value {
-  return hasVersion4Rules(context) ? new LoggedGlobals(context).run(work) : work();
+  return rulesFor(context).hasLoggedGlobals ? new LoggedGlobals(context).run(work) : work();
 }
 
 /** Makes the commands of a byte-level state machine run with their entries' globals. */
@@ -74,7 +62,7 @@ export function useLoggedGlobals(machine: StateMachine): StateMachine {
   const applyInSteps = machine.applyInSteps?.bind(machine);
   if (applyInSteps === undefined) return machine;
   machine.applyInSteps = (command, index, context) => {
-    if (context === undefined || !hasVersion4Rules(context))
+    if (context === undefined || !rulesFor(context as LoggedContext).hasLoggedGlobals)
       return applyInSteps(command, index, context);
     const globals = new LoggedGlobals(context);
     const steps = globals.run(() => applyInSteps(command, index, context));

@@ -2,7 +2,6 @@
 import type { SeededRandom } from "@raftarium/node";
 import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
 import type { StateMachine } from "@raftarium/node";
-import { checksumOf } from "../replica/checksums.ts";
 import {
   isStateMachineDefinition,
   isStateMachineName,
@@ -20,8 +19,6 @@ export interface StateMachineModule {
   readonly name: string | undefined;
   /** The result of `defineStateMachine`, or null for a byte-level state machine. */
   readonly definition: StateMachineDefinition | null;
-  /** A hash of the source text that decides a definition's commands, or 0 for a byte-level state machine. */
-  readonly sourceHash: number;
   /**
    * Creates a replica in the initial state.
    *
@@ -71,7 +68,6 @@ export function readStateMachineModule(
     Reflect.get(definition ?? {}, "generateCommandFromState");
   return {
     ...machine,
-    sourceHash: definition === null ? 0 : checksumOf(sourceTextOf(definition)),
     ...(typeof fromState === "function" && {
       generateCommandFromState(replica, random) {
         // The command may contain parts of the draft, so it is encoded while the draft is valid.
@@ -91,13 +87,6 @@ export function readStateMachineModule(
     generateQuery: encoding(functionOf("generateQuery")),
     invariant: (functionOf("invariant") ?? null) as Invariant | null,
   };
-}
-
-/** Includes the earlier versions, because a later `apply` often calls them. */
-function sourceTextOf(definition: StateMachineDefinition): string {
-  const previous: unknown = Reflect.get(definition, "previous");
-  const earlier = isStateMachineDefinition(previous) ? sourceTextOf(previous) : "";
-  return [earlier, definition.initial, definition.apply].join("\n");
 }
 
 /** @throws TypeError if the replicas of the machine could not be compared */

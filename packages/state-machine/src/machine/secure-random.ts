@@ -1,6 +1,6 @@
 /**
- * Rejects a command that depends on cryptographic randomness. The values are never replaced with
- * predictable ones, because a library may keep them in a pool, and use them outside `apply`.
+ * Rejects a command of cluster version 4 that depends on cryptographic randomness. The values are never
+ * replaced with predictable ones, because a library may keep them in a pool, and use them outside `apply`.
  */
 import { findDifference } from "./difference.ts";
 import { isObject } from "./values.ts";
@@ -13,6 +13,8 @@ const HOOK = Symbol.for("raftarium.secureRandom");
 
 interface Hook {
   listener: Listener | null;
+  /** Each function removes one wrapper. The list is empty unless they are installed. */
+  removals?: (() => void)[];
 }
 
 const FUNCTIONS = [
@@ -28,25 +30,38 @@ const FUNCTIONS = [
 const WEB_METHODS = ["randomUUID", "getRandomValues"];
 
 /**
- * Wraps the random functions of `node:crypto` for good, so that named imports can be observed too.
- * Outside a command, a wrapper only passes the call on. Returns false if they were wrapped before.
+ * Wraps the random functions of `node:crypto`. Outside a command, a wrapper only passes the call on.
+ * Returns false if they are wrapped already.
  */
 export function wrapSecureRandom(crypto: { readonly webcrypto: object }): boolean {
-  if (HOOK in globalThis) return false;
-  const hook: Hook = { listener: null };
-  Object.defineProperty(globalThis, HOOK, { value: hook });
+  if (findHook() === undefined)
+    Object.defineProperty(globalThis, HOOK, { value: { listener: null, removals: [] } });
+  const hook = findHook()!;
+  const { removals } = hook;
+  // An earlier release of the library installs its wrappers for good.
+  if (removals === undefined || removals.length > 0) return false;
   const apply = (target: () => unknown, self: unknown, args: unknown[]): unknown => {
     const result: unknown = Reflect.apply(target, self, args);
     return hook.listener === null ? result : hook.listener(result, args);
   };
   const wrap = (owner: object, name: string): void => {
     const original: unknown = Reflect.get(owner, name);
-    if (typeof original === "function") Reflect.set(owner, name, new Proxy(original, { apply }));
+    if (typeof original !== "function") return;
+    const wrapper = new Proxy(original, { apply });
+    Reflect.set(owner, name, wrapper);
+    removals.push(() => Reflect.get(owner, name) === wrapper && Reflect.set(owner, name, original));
   };
   for (const name of FUNCTIONS) wrap(crypto, name);
   for (const name of WEB_METHODS) wrap(Object.getPrototypeOf(crypto.webcrypto) as object, name);
   return true;
 }
+
+/** Restores the original functions, except those that other code has replaced in the meantime. */
+export function unwrapSecureRandom(): void {
+  for (const remove of findHook()?.removals?.splice(0) ?? []) remove();
+}
+
+const findHook = (): Hook | undefined => (globalThis as { [HOOK]?: Hook })[HOOK];
 
 /**
  * Calls `run`, and calls it again if it has used a wrapped function. Returns the last value.
@@ -55,7 +70,7 @@ export function wrapSecureRandom(crypto: { readonly webcrypto: object }): boolea
  * @throws TypeError if the two runs have different results, errors or changes
  */
 export function runRepeatably<Value>(run: () => Value, effectsOf: () => unknown): Value {
-  const hook = (globalThis as { [HOOK]?: Hook })[HOOK];
+  const hook = findHook();
   if (hook === undefined) return run();
   const start = recorded.length;
   const first = attempt(hook, run, record);

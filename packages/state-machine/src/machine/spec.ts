@@ -18,18 +18,18 @@ export interface StateMachineSpec<
    */
   readonly name: string;
   /**
-   * Defaults to 1. Raise it whenever `initial` or the effect of `apply` changes. The cluster switches
-   * to the new version at one log index, once every member has it.
+   * Defaults to 1. Raise it whenever `initial`, the shape of the state or that of scheduled commands
+   * changes. The cluster switches to the new version at one log index, once every member has it.
    */
   readonly version?: number;
   /**
-   * The unchanged definition of the previous version. It applies commands and answers queries until
+   * The definition of the previous version. It applies commands and answers queries until
    * the cluster switches to this version.
    */
   readonly previous?: { readonly initial: () => Before; create(): DefinedStateMachine };
   /**
    * Converts the state of `previous` to this version's state. By default, the state stays as it is.
-   * Like `apply`, it must depend only on its arguments. A node passes one context, which a unit test
+   * Every node runs it, so it must depend only on its arguments. A node passes one context, which a unit test
    * may omit.
    */
   readonly migrate?: (
@@ -39,9 +39,9 @@ export interface StateMachineSpec<
   /** Returns the state before the first command. */
   readonly initial: () => State;
   /**
-   * Changes the state in place, and returns the result for the proposer. It must depend only on its
-   * arguments: no I/O or outer variables, and the time and random numbers only from `context`. If it
-   * throws, its changes are discarded and the proposer gets the error.
+   * Changes the state in place, and returns the result for the proposer. Only the leader runs it, and
+   * may do so for a command that never commits, so it must have no side effects. If it throws, its
+   * changes are discarded and the proposer gets the error.
    */
   readonly apply: (
     state: State,
@@ -87,6 +87,9 @@ export interface SpecArgument<
   // A typed context would fix `Command` as unknown whenever `migrate` precedes `apply`.
   readonly migrate?: NoInfer<(state: Before, context: MigrationContext) => State>;
 }
+
+/** A spec of any types. */
+export type Spec = StateMachineSpec<object, unknown, unknown, unknown, unknown, object>;
 
 /** One replica of a definition. Its commands, queries and results are encoded values. */
 export interface DefinedStateMachine extends StateMachine {

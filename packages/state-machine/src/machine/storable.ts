@@ -1,4 +1,5 @@
 /** Finds the values that the state could hold only in a changed form. They are rejected from cluster version 4. */
+import { isContextFunction } from "./context.ts";
 import { formatValue } from "./display.ts";
 import { isLongPlainArray } from "./long-arrays.ts";
 import { deepCopy, isLeaf, isObject, objectKindOrNull, unsupportedValueError } from "./values.ts";
@@ -83,7 +84,10 @@ export function assertStorable(state: object, resolve = (value: object): object 
         visit(child, key);
       }
     } else if (kind === "array" || kind === "set") [...(value as unknown[])].forEach(visit);
-    else if (!isLeaf(kind)) for (const [key, child] of Object.entries(value)) visit(child, key);
+    else if (!isLeaf(kind)) {
+      for (const [key, child] of Object.entries(value))
+        if (!isContextFunction(key, child)) visit(child, key);
+    }
   }
 }
 
@@ -105,15 +109,17 @@ export function refuseLoss(value: object, kind: ObjectKind): void {
 
 const MAP_KEY = Symbol("key");
 /** A rejection's message is cut off, and must keep its remedy. */
-const PATH_CHARACTERS_MAX = 300;
+export const PATH_CHARACTERS_MAX = 300;
 
 function refuse(place: Place, problem: string): never {
   let path = "";
-  for (let each = place; each.parent !== null; each = each.parent) path = formatStep(each) + path;
+  for (let each = place; each.parent !== null; each = each.parent)
+    path = formatStep(each.key, each.parentKind) + path;
   throw new TypeError(`cannot store state${path.slice(0, PATH_CHARACTERS_MAX)}: ${problem}`);
 }
 
-function formatStep({ key, parentKind }: Place): string {
+/** Returns the part of a path that leads to a child, such as `.get("ann")`. */
+export function formatStep(key: unknown, parentKind: ObjectKind | null): string {
   if (parentKind === "map") return key === MAP_KEY ? ".keys()" : `.get(${formatValue(key)})`;
   return typeof key === "number" ? `[${key}]` : `.${key as string}`;
 }

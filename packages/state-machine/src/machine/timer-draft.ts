@@ -1,28 +1,47 @@
 /** Implements `schedule`, `cancel` and `timers` of a context. Like a draft of the state, it only records changes. */
-import type { PendingTimer, TimerAccess } from "@raftarium/node";
-import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
-import type { Timer } from "../replica/versions.ts";
+import { CLUSTER_VERSION, type PendingTimer, type TimerAccess } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import type { LoggedContext } from "./context.ts";
 import { formatValue } from "./display.ts";
 import { decodeValue, toJson, toUtf8 } from "./encoding.ts";
-import type { LoggedContext } from "./logged-globals.ts";
 import { findLoss } from "./storable.ts";
-import type { TimerChanges } from "./timers.ts";
-import { objectKindOf, type ObjectKind } from "./values.ts";
+import type { Timer, TimerChanges, TimerQueue } from "./timers.ts";
+import { contentsOf, objectKindOf, type ObjectKind } from "./values.ts";
 
-/** The command becomes a log entry. The limit is fixed, because all replicas must agree on it. */
+/** The limits are fixed, because entries before cluster version 5 and migrations depend on them. */
 const COMMAND_BYTES_MAX = 1024 * 1024;
+/** The error for a command of up to this size names its exact size. The copy of a larger one is abandoned. */
+const COPIED_BYTES_MAX = 4 * COMMAND_BYTES_MAX;
+/** V8 hashes a much longer string by its length alone, so a Map of such keys takes quadratic time. */
+const KEY_CHARACTERS_MAX = 1024;
+/** This time is in 1973. A lower positive number is a delay, or a time in seconds. */
+const TIME_MS_MIN = 1e11;
 const NO_CHANGES: TimerChanges = new Map();
 
 export class TimerDraft implements TimerAccess {
   readonly #context: LoggedContext;
+  readonly #table: Pick<TimerQueue, "get"> | null;
   /** The timers before the changes, or null if they must not be listed. */
   readonly #base: readonly Timer[] | null;
+  /** The timer whose command is running, from cluster version 5. */
+  readonly #fired: Timer | undefined;
+  /** The times of `#base`, once a migration has used an implausible one. */
+  #baseTimes: Set<number> | null = null;
   #changes: Map<string, Timer | null> | null = null;
   #isEnded = false;
 
-  constructor(context: LoggedContext, base: readonly Timer[] | null = null) {
+  /** @param base the pending timers, for a migration */
+  constructor(
+    context: LoggedContext,
+    table: Pick<TimerQueue, "get"> | null = null,
+    base: readonly Timer[] | null = null,
+  ) {
     this.#context = context;
+    this.#table = table;
     this.#base = base;
+    const { timerKey } = context;
+    this.#fired = timerKey === undefined ? undefined : table?.get(timerKey);
+    if (this.#fired !== undefined) this.#change(this.#fired.key, null);
   }
 
   schedule(key: string, atMs: number, command: unknown): void {
@@ -30,16 +49,19 @@ export class TimerDraft implements TimerAccess {
     if (!Number.isFinite(atMs)) {
       refuse("time to be a finite number of milliseconds, such as context.timeMs + 1000", atMs);
     }
-    const text = JSON.stringify(toJson(command, 0, exactKindOf));
-    const bytes = toUtf8(text);
-    if (bytes.length > COMMAND_BYTES_MAX) {
-      throw new RangeError(
-        `expected a timer's command to have at most ${COMMAND_BYTES_MAX} bytes, got ${bytes.length}; ` +
-          "keep the data in the state, and put its id into the command",
-      );
-    }
-    // The addition turns -0 into 0, as a snapshot would.
-    this.#change(key, { key, atMs: atMs + 0, command: text });
+    const { timeMs } = this.#context;
+    const { keepsFailedTimers } = rulesFor(this.#context);
+    if (keepsFailedTimers) this.#checkPlausible(key, atMs);
+    // A timer that does not advance would otherwise stay ahead of all others forever.
+    const isStalling = this.#fired !== undefined && atMs <= this.#fired.atMs;
+    this.#change(key, {
+      key,
+      // The addition turns -0 into 0, as a snapshot would.
+      atMs: isStalling ? timeMs : atMs + 0,
+      command: encodeCommand(command),
+      setMs: keepsFailedTimers ? timeMs : 0,
+      failure: null,
+    });
   }
 
   cancel(key: string): void {
@@ -79,11 +101,26 @@ export class TimerDraft implements TimerAccess {
     if (typeof key !== "string") refuse("key to be a string", key);
   }
 
+  /** Stored timers are exempt where a program passes them on, because earlier releases accepted them. */
+  #checkPlausible(key: string, atMs: number): void {
+    if (key.length > KEY_CHARACTERS_MAX && this.#table?.get(key) === undefined) {
+      throw new RangeError(
+        `expected a timer's key to have at most ${KEY_CHARACTERS_MAX} characters, got ${key.length}; ` +
+          "use an id as the key, and put the data into the command",
+      );
+    }
+    if (atMs <= 0 || atMs >= TIME_MS_MIN) return;
+    if ((this.#baseTimes ??= new Set(this.#base?.map((timer) => timer.atMs))).has(atMs)) return;
+    throw new RangeError(
+      `expected a timer's time in milliseconds since 1970, got ${atMs}; for a delay, write ` +
+        `context.timeMs + ${atMs}, and multiply a time in seconds by 1000`,
+    );
+  }
+
   #checkUsable(): void {
-    // Only a wrapper passes a context without these fields.
-    const { clusterVersion = LATEST_CLUSTER_VERSION, isByteLevel = true } = this.#context;
-    if (clusterVersion < CLUSTER_VERSION.deterministicGlobals)
-      throw timersUnavailableError(clusterVersion);
+    // Only a wrapper passes a context without `isByteLevel`.
+    const { clusterVersion, isByteLevel = true } = this.#context;
+    if (!rulesFor(this.#context).hasTimers) throw timersUnavailableError(clusterVersion!);
     if (isByteLevel) {
       throw new Error(
         "cannot use timers: expected the node to run the definition, found it inside a byte-level state " +
@@ -108,11 +145,32 @@ function timersUnavailableError(clusterVersion: number): Error {
   );
 }
 
-function exactKindOf(value: object): ObjectKind {
-  const kind = objectKindOf(value);
-  const loss = findLoss(value, kind);
-  if (loss === null) return kind;
-  throw new TypeError(`expected a timer's command to be plain data, got ${loss}`);
+/** Counts a command's size while it is copied, because shared references can make it exponential. */
+function encodeCommand(command: unknown): string {
+  let bytesMin = 0;
+  const checkKind = (value: object): ObjectKind => {
+    const kind = objectKindOf(value);
+    const loss = findLoss(value, kind);
+    if (loss !== null)
+      throw new TypeError(`expected a timer's command to be plain data, got ${loss}`);
+    bytesMin += 2;
+    for (const item of contentsOf(value, kind))
+      bytesMin += typeof item === "string" || item instanceof Uint8Array ? item.length + 1 : 1;
+    if (bytesMin > COPIED_BYTES_MAX) throw commandSizeError(`more than ${COPIED_BYTES_MAX}`);
+    return kind;
+  };
+  const text = JSON.stringify(toJson(command, 0, checkKind));
+  // A UTF-16 code unit needs at most three bytes.
+  const bytes = 3 * text.length > COMMAND_BYTES_MAX ? toUtf8(text).length : 0;
+  if (bytes > COMMAND_BYTES_MAX) throw commandSizeError(String(bytes));
+  return text;
+}
+
+function commandSizeError(found: string): RangeError {
+  return new RangeError(
+    `expected a timer's command to have at most ${COMMAND_BYTES_MAX} bytes, got ${found}; ` +
+      "keep the data in the state, and put its id into the command",
+  );
 }
 
 function refuse(expected: string, found: unknown): never {

@@ -5,6 +5,7 @@
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 import { StorableContext } from "@raftarium/node";
+import { isContextFunction } from "./context.ts";
 
 /** The kinds of object. A dictionary is an object without a prototype. */
 export type ObjectKind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
@@ -115,7 +116,10 @@ export function contentsOf(value: object, kind: ObjectKind): unknown[] {
   switch (kind) {
     case "object":
     case "dictionary":
-      for (const key of Object.keys(value)) contents.push(key, (value as PlainObject)[key]);
+      for (const key of Object.keys(value)) {
+        const field = (value as PlainObject)[key];
+        if (!isContextFunction(key, field)) contents.push(key, field);
+      }
       return contents;
     case "map":
       for (const [key, item] of value as Map<unknown, unknown>) contents.push(key, item);

@@ -1,6 +1,6 @@
 /** Decides from the members' reports what the leader's next checkpoint records. */
 import { votersOf, type Configuration, type NodeId } from "@raftarium/raft";
-import { CLUSTER_VERSION } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
 import { UNKNOWN_CHECKSUM, differ } from "./checksums.ts";
 import type { Checkpoint, IndexRange } from "./entries.ts";
 import { isQuorum, type Poll, type Report } from "./ports.ts";
@@ -53,7 +53,7 @@ export function decideCheckpoint(
   const startsHash =
     isHashDue && !isHashing && [...reports.values()].some((each) => each.needsHash);
 
-  const canRecordTies = state.clusterVersion >= CLUSTER_VERSION.stateHashes;
+  const canRecordTies = rulesFor(state).comparesStates;
   let { tiedIndex } = state;
   let checksums = outcomes.values;
   if (hashes.tiedAt >= 0 && !isHashing) tiedIndex ||= verifier.unverifiedIndex || state.hashIndex;

@@ -63,6 +63,7 @@ class Rig {
       clusterMs: now,
       monotonicMs: now,
       wallMs: now,
+      heap: () => ({ usedBytes: 0, limitBytes: Infinity }),
       randomSeed: () => 1,
       defer: (task) => void this.#tasks.push(task),
       after: () => () => {},

@@ -3,28 +3,29 @@
  * repairs. On the leader it also adds timestamps to proposals, and runs a `ReplicaLeader`.
  */
 import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
-import type { ProposalOutcome } from "@raftarium/node";
-import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
-import type { SessionNotice } from "@raftarium/node";
+import { LATEST_CLUSTER_VERSION, type ProposalOutcome, type SessionNotice } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import { NO_EFFECT } from "./batch-applier.ts";
 import { CHANGED_CHECKSUM, UNKNOWN_CHECKSUM } from "./checksums.ts";
 import { CLOCK_TOLERANCE_MS } from "./clock.ts";
 import { timestampedEntry } from "./entries.ts";
 import { ReplicaLeader } from "./leader.ts";
 import { INTERVAL_MS } from "./polls.ts";
-import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
+import { PEER_TIMEOUT_MS, Refusal, TRY_AGAIN } from "./ports.ts";
 import type { CoordinatorPorts, Override, Poll, ReplicaNode, ReplicaPeer } from "./ports.ts";
 import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
 import type { Replica } from "./replica.ts";
-import { MigrationTrial } from "./switches.ts";
+import { MigrationTrial, estimateHeapNeed } from "./switches.ts";
 import { isCovered } from "./verifier.ts";
 
 type Outcome = ProposalOutcome<Uint8Array | SessionNotice>;
 
-/** A refusal after which the client tries again. */
-const TRY_AGAIN: Outcome = { kind: "refused", reason: "transferring", leaderId: null };
 /** A blocked switch is logged only after this long, so that an ordinary restart is not logged. */
 const OBSTACLE_LOG_MS = 2000;
+
+const wasIgnored = (outcome: Outcome): boolean =>
+  outcome.kind === "applied" && outcome.result === NO_EFFECT;
 
 interface Waiter {
   readonly isReady: () => boolean;
@@ -39,7 +40,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
   readonly #trial: MigrationTrial;
   readonly #sender: StateSender;
   #leader: ReplicaLeader | null = null;
-  /** The proposals that wait for a switch or for the voters' clocks, in order. */
+  /** The proposals that wait for a switch, a tip or the voters' clocks, in order. */
   #held: Parameters<ReplicaNode["propose"]>[] = [];
   #heldSinceMs = 0;
   #waiters: Waiter[] = [];
@@ -60,7 +61,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
     this.#trial = new MigrationTrial(replica, ports);
     this.#sender = new StateSender(replica, ports);
     node.follow(() => {
-      const hasNewTimer = this.#leader?.timers.needsStep === true;
+      const hasNewTimer = !replica.storesEffects && this.#leader?.timers.needsStep === true;
       if (this.#waiters.length > 0 || this.#hasUnreportedTie || hasNewTimer) this.#wake();
     });
     replica.listeners.add({
@@ -95,14 +96,19 @@ export class ReplicaCoordinator implements ReplicaPeer {
       });
     }
     if (verifier.lacksMajority) return done(TRY_AGAIN);
+    if (leader.batches.hasTip && this.#held.length === 0)
+      return leader.batches.propose(command, done, onAccepted);
     const timeMs = this.#held.length > 0 ? null : leader.timestamp();
     if (timeMs === null) {
       if (this.#held.push([command, done, onAccepted]) === 1)
         this.#heldSinceMs = this.#ports.clusterMs();
       return this.#wake();
     }
-    if (state.version === 0) return this.#node.propose(command, done, onAccepted);
-    const finish = (outcome: Outcome): void => this.#confirm(leader, outcome, done);
+    if (state.version === 0) {
+      const relay = (outcome: Outcome): void => done(wasIgnored(outcome) ? TRY_AGAIN : outcome);
+      return this.#node.propose(command, relay, onAccepted);
+    }
+    const finish = (outcome: Outcome): void => this.#confirm(outcome, done);
     this.#node.propose(timestampedEntry(timeMs, command), finish, onAccepted);
   };
 
@@ -281,7 +287,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
     }
     this.#trial.request(poll.trialVersion);
     let checksums = isQuarantined ? [] : verifier.pending.slice(poll.firstIndex, poll.count);
-    if (state.clusterVersion < CLUSTER_VERSION.stateHashes) {
+    if (!rulesFor(state).comparesStates) {
       // Raftarium 0.3.0 would take this value for a hash that differs from its own.
       checksums = checksums.map((each) => (each === CHANGED_CHECKSUM ? UNKNOWN_CHECKSUM : each));
     }
@@ -300,26 +306,34 @@ export class ReplicaCoordinator implements ReplicaPeer {
       acknowledged: verifier.acknowledged,
       isUnverifiable: verifier.isUnverifiable,
       isAheadOfLog: this.#appliedIndex < this.#replica.startIndex,
-      sourceHash: this.#replica.sourceHash,
-      moduleHash: this.#replica.moduleHash,
+      ...this.#reportHeap(),
     };
   };
 
+  /** Only the switch to cluster version 5 depends on these figures. */
+  #reportHeap(): Pick<Report, "heapNeededBytes" | "heapLimitBytes"> {
+    const { defined, storesEffects } = this.#replica;
+    if (defined === null || storesEffects) return { heapNeededBytes: 0, heapLimitBytes: 0 };
+    const { usedBytes, limitBytes } = this.#ports.heap();
+    const heapNeededBytes = estimateHeapNeed(defined.heapBytes(), usedBytes);
+    return { heapNeededBytes, heapLimitBytes: limitBytes };
+  }
+
   /**
-   * Delays a rejection until a checkpoint confirms it, because other replicas may apply the command.
-   * A success waits too while they may run other code, and therefore reject the command.
+   * Delays the outcome of a command that every replica runs until a checkpoint confirms it. The others
+   * may run other code of a definition, and therefore reject the command or apply it.
    */
-  #confirm(leader: ReplicaLeader, outcome: Outcome, done: (outcome: Outcome) => void): void {
+  #confirm(outcome: Outcome, done: (outcome: Outcome) => void): void {
+    if (wasIgnored(outcome)) return done(TRY_AGAIN);
     if (outcome.kind !== "applied") return done(outcome);
-    const { verifier, sourceHash } = this.#replica;
+    const { verifier, defined } = this.#replica;
     const unknown = { kind: "unknown", leaderId: null } as const;
     if (outcome.index <= verifier.storedIndex || verifier.isQuarantined) return done(unknown);
     if (!(outcome.result instanceof Uint8Array)) return done(outcome);
     const isRejection = this.#replica.isRejection(outcome.result);
     if (!isRejection) {
       verifier.recordAcknowledgment(outcome.index);
-      if (leader.sharesSource || sourceHash === 0 || !verifier.stopsOnDivergence)
-        return done(outcome);
+      if (defined === null || !verifier.stopsOnDivergence) return done(outcome);
     }
     verifier.whenSettled(outcome.index, (agrees) =>
       done(agrees && (isRejection || verifier.isAccepted(outcome.index)) ? outcome : unknown),

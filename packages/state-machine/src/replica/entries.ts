@@ -9,11 +9,13 @@
  *     0 9   node  disputed index      the operator names the node whose state all others copy
  *     0 10  time                      the operator resets the time
  *     0 11  time  command             the command of a timer that is due (see timer-proposer.ts)
+ *     0 12  …                         a part of a batch of commands with their effects (see batches.ts)
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */
 import { EMPTY, allocatePooled, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
-import { CLUSTER_VERSION } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import { BATCH_TYPE, readBatchPart, type BatchPart } from "./batches.ts";
 import { packVersions, unpackVersions, type Versions } from "./versions.ts";
 
 /** Consecutive log entries, including both ends. */
@@ -60,6 +62,7 @@ export type ReplicaEntry =
   /** `timeMs` is 0 for an entry without a timestamp. */
   | { readonly kind: "command"; readonly timeMs: number; readonly bytes: Uint8Array }
   | { readonly kind: "timer"; readonly timeMs: number; readonly command: Uint8Array }
+  | ({ readonly kind: "batch" } & BatchPart)
   | ({ readonly kind: "switch" } & VersionSwitch)
   | ({ readonly kind: "checkpoint" } & Checkpoint)
   /** `disputedIndex` is the index from which the source had diverged, or 0. */
@@ -87,7 +90,7 @@ export function versionSwitchEntry(versions: Versions, seed: number, timeMs: num
 
 export function checkpointEntry(checkpoint: Checkpoint, clusterVersion: number): Uint8Array {
   const checksums = encodeChecksums(checkpoint.checksums);
-  if (clusterVersion < CLUSTER_VERSION.stateHashes) {
+  if (!rulesFor({ clusterVersion }).comparesStates) {
     return entryOfNumbers(CHECKSUMS, [checkpoint.firstIndex], checksums);
   }
   const { firstIndex, hashIndex, hash, startsHash, tiedIndex, disputed } = checkpoint;
@@ -138,11 +141,13 @@ export function readReplicaEntry(bytes: Uint8Array): ReplicaEntry {
 function readRareEntry(bytes: Uint8Array): ReplicaEntry {
   const number = (at: number): number => getU64(bytes, offsetOf(at));
   switch (bytes[0] === 0 ? bytes[1] : null) {
+    case BATCH_TYPE:
+      return { kind: "batch", ...readBatchPart(bytes) };
     case TIMER:
       return { kind: "timer", timeMs: number(0), command: bytes.subarray(offsetOf(1)) };
     case SWITCH: {
       const versions = unpackVersions(number(0));
-      const timeMs = versions.clusterVersion < CLUSTER_VERSION.stateHashes ? 0 : number(2);
+      const timeMs = rulesFor(versions).comparesStates ? number(2) : 0;
       return { kind: "switch", ...versions, seed: number(1), timeMs };
     }
     case CHECKSUMS: {

@@ -1,10 +1,8 @@
-/** Counts a state machine's exceptions, and reports its bugs and rejected timers at a bounded rate. */
-import type { LogIndex } from "@raftarium/raft";
+/** Counts a state machine's exceptions, and reports its bugs at a bounded rate. */
 import { isProgrammingError } from "../machine/bugs.ts";
 
 /** Each window reports this many different stacks, and each of them once. */
 const REPORTS_PER_WINDOW_MAX = 10;
-const TIMERS_PER_WINDOW_MAX = 100;
 const WINDOW_MS = 60_000;
 /** The message is cut to this length, because it may quote a command. */
 const MESSAGE_CHARACTERS_MAX = 1000;
@@ -12,18 +10,16 @@ const MESSAGE_CHARACTERS_MAX = 1000;
 export interface ExceptionListener {
   /** @param error has the name, the message and the stack of the exception */
   onBug?(message: string, error: Error): void;
-  /** The command of a timer has thrown, and the timer was removed. */
-  onTimerRejected?(index: LogIndex, key: string, result: Uint8Array): void;
 }
 
 export class ExceptionMonitor {
-  /** The counts since the node started, which include the replay of its log. */
+  /** The count since the node started, which includes the replay of its log. */
   rejectedCount = 0;
+  /** The bugs of `apply` count where it runs, which is on the leader from cluster version 5. */
   readonly bugCounts = { apply: 0, query: 0 };
   readonly #listeners: Iterable<ExceptionListener>;
   readonly #monotonicMs: () => number;
   readonly #reportedStacks = new Set<string>();
-  #reportedTimerCount = 0;
   #windowEndMs = -Infinity;
 
   constructor(listeners: Iterable<ExceptionListener>, monotonicMs: () => number) {
@@ -33,7 +29,6 @@ export class ExceptionMonitor {
 
   /** Records a value that the state machine has thrown, which can be anything. */
   record(source: "apply" | "query", thrown: unknown): void {
-    if (source === "apply") this.rejectedCount += 1;
     const bug = copyBug(thrown);
     if (bug === null) return;
     this.bugCounts[source] += 1;
@@ -45,19 +40,11 @@ export class ExceptionMonitor {
     for (const listener of this.#listeners) listener.onBug?.(message, bug);
   }
 
-  reportTimer(index: LogIndex, key: string, result: Uint8Array): void {
-    this.#advanceWindow();
-    if (this.#reportedTimerCount >= TIMERS_PER_WINDOW_MAX) return;
-    this.#reportedTimerCount += 1;
-    for (const listener of this.#listeners) listener.onTimerRejected?.(index, key, result);
-  }
-
   #advanceWindow(): void {
     const nowMs = this.#monotonicMs();
     if (nowMs < this.#windowEndMs) return;
     this.#windowEndMs = nowMs + WINDOW_MS;
     this.#reportedStacks.clear();
-    this.#reportedTimerCount = 0;
   }
 }
 

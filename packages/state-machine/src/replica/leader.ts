@@ -4,7 +4,9 @@
  */
 import { knob } from "@raftarium/bytes";
 import { membersOf, votersOf, type LogIndex, type NodeId, type Term } from "@raftarium/raft";
-import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import { BatchProposer } from "./batch-proposer.ts";
 import { decideCheckpoint, type Survey } from "./checkpoints.ts";
 import { CLOCK_TOLERANCE_MS, agreedOffsetOf, clockOffsetOf } from "./clock.ts";
 import { checkpointEntry, sourceEntry, timeResetEntry, versionSwitchEntry } from "./entries.ts";
@@ -34,9 +36,8 @@ export class ReplicaLeader {
   readonly term: Term;
   /** True if the next checkpoint is due at once and at any cost, because the node is stopping. */
   isHurried = false;
-  /** True while a majority of the voters reports this node's source text, and no voter reports another. */
-  sharesSource = false;
   readonly timers: TimerProposer;
+  readonly batches: BatchProposer;
   readonly #id: NodeId;
   readonly #host: LeaderHost;
   #polls: Polls;
@@ -44,6 +45,8 @@ export class ReplicaLeader {
   #poll: Poll = { appliedIndex: 0, firstIndex: 0, count: 0, trialVersion: 0, switchObstacle: "" };
   /** True while a read or an entry of this class is in flight. */
   #isBusy = false;
+  /** True while that entry changes the state or the time, which would outdate a tip. */
+  #isChanging = false;
   /** The cluster times of the last events of their kind. */
   readonly #lastMs = {
     failure: -Infinity,
@@ -61,6 +64,8 @@ export class ReplicaLeader {
     this.#host = host;
     this.timers = new TimerProposer(host);
     ({ id: this.#id, term: this.term } = host.node.basicStatus());
+    const timestamp = (): number | null => this.#agreedTime();
+    this.batches = new BatchProposer({ ...host, mayRun: this.#mayRun, timestamp }, this.term);
     this.#polls = new Polls(host.ports, host.wake);
     this.#epochMs = host.ports.wallMs() - host.ports.monotonicMs();
   }
@@ -79,13 +84,28 @@ export class ReplicaLeader {
 
   /** Returns the timestamp for a proposal, or null if the proposal has to wait. */
   timestamp(): number | null {
-    const { ports, replica } = this.#host;
-    const { clusterVersion } = replica.state;
-    if (this.timers.holdsProposals) return null;
-    // Commands get the latest rules from the start, unless a member is known to prevent that.
-    if (clusterVersion < LATEST_CLUSTER_VERSION && this.#poll.switchObstacle === "") return null;
-    return clusterVersion < CLUSTER_VERSION.stateHashes ? ports.wallMs() : this.#agreedTime();
+    const isWaiting = this.#host.replica.storesEffects
+      ? !this.batches.hasTip
+      : this.timers.holdsProposals;
+    return isWaiting ? null : this.#entryTime();
   }
+
+  #entryTime(): number | null {
+    const { ports, replica } = this.#host;
+    const { state } = replica;
+    // Commands get the latest rules from the start, unless a member is known to prevent that.
+    if (state.clusterVersion < LATEST_CLUSTER_VERSION && this.#poll.switchObstacle === "")
+      return null;
+    return rulesFor(state).comparesStates ? this.#agreedTime() : ports.wallMs();
+  }
+
+  /** A tip must begin with all entries of earlier leaders, and with the state that a majority has. */
+  readonly #mayRun = (): boolean => {
+    const { node, replica } = this.#host;
+    const { role, term } = node.basicStatus();
+    const isCaughtUp = role === "leader" && term === this.term && this.#poll.appliedIndex > 0;
+    return isCaughtUp && !this.#isChanging && replica.verifier.isBaseConfirmed;
+  };
 
   override(request: Override, reply: Reply<LogIndex>): void {
     this.#overrides.push({ request, reply });
@@ -94,6 +114,7 @@ export class ReplicaLeader {
 
   close(): void {
     this.timers.close();
+    this.batches.discardTip();
     for (const { reply } of this.#overrides.splice(0)) reply(new Refusal("the leader has changed"));
   }
 
@@ -101,14 +122,17 @@ export class ReplicaLeader {
   step(hasProposals: boolean): void {
     const { node, replica } = this.#host;
     this.#updateClock();
-    this.#compareSources();
     if (!this.#isBusy && this.#isDue("failure")) {
       if (this.#poll.appliedIndex === 0) this.#catchUp();
       // An empty cluster waits for its first proposal, so that its directories accept any state machine.
       else if (!replica.isEmpty || hasProposals || this.#overrides.length > 0) this.#decide();
     }
-    this.#proposeTimers();
-    if (replica.verifier.isQuarantined && (!this.#isBusy || replica.isPaused)) this.#handOver();
+    if (replica.storesEffects) this.batches.step();
+    else this.#proposeTimers();
+    // Effects from a state that differs would damage the other replicas, so no setting allows them.
+    const { isQuarantined, divergedIndex } = replica.verifier;
+    const mustYield = isQuarantined || (replica.storesEffects && divergedIndex !== null);
+    if (mustYield && (!this.#isBusy || replica.isPaused)) this.#handOver();
     // Reports must be fresh when the first proposal arrives, because members may still be starting.
     if (replica.isEmpty && !hasProposals && this.#overrides.length === 0) return;
     for (const id of membersOf(node.configuration())) {
@@ -143,8 +167,15 @@ export class ReplicaLeader {
     });
   }
 
+  #appendChange(entry: Uint8Array, reply?: Reply<LogIndex>): void {
+    this.#isChanging = true;
+    this.batches.discardTip();
+    this.#append(entry, reply);
+  }
+
   #finish(appliedIndex: LogIndex | null): void {
     this.#isBusy = false;
+    this.#isChanging = false;
     if (appliedIndex === null) this.#lastMs.failure = this.#host.ports.clusterMs();
     else this.#poll = { ...this.#poll, appliedIndex, firstIndex: 0, count: 0 };
     this.#host.wake();
@@ -158,7 +189,9 @@ export class ReplicaLeader {
     const { replica, ports } = this.#host;
     const { verifier, state } = replica;
     const { firstIndex, count } = verifier.pending;
-    const isUrgent = this.isHurried || (verifier.hasOutcomeWaiters && state.tiedIndex === 0);
+    const blocksCommands = replica.storesEffects && !verifier.isBaseConfirmed;
+    const isAwaited = verifier.hasOutcomeWaiters || blocksCommands;
+    const isUrgent = this.isHurried || (isAwaited && state.tiedIndex === 0);
     const isFull = count >= CHECKSUMS_MAX.value && state.tiedIndex === 0;
     if (this.#poll.count === 0 && count > 0 && (isUrgent || isFull || this.#isDue("checksums"))) {
       this.#poll = { ...this.#poll, firstIndex, count: Math.min(count, CHECKSUMS_MAX.value) };
@@ -169,7 +202,8 @@ export class ReplicaLeader {
     if (!this.#isBusy) this.#override(survey);
     if (this.#isBusy || state.version === 0) return;
 
-    const spacingMs = Math.max(INTERVAL_MS / 2, HASH_SPACING * verifier.hashCostMs);
+    const costMs = blocksCommands ? 0 : verifier.hashCostMs;
+    const spacingMs = Math.max(INTERVAL_MS / 2, HASH_SPACING * costMs);
     // While commands arrive, only their checkpoints start hashes, which halves the number of entries.
     const hasOccasion = survey.poll.count > 0 || count === 0;
     const isHashDue = hasOccasion && (this.isHurried || this.#isDue("hash", spacingMs));
@@ -207,23 +241,23 @@ export class ReplicaLeader {
     if (target === null) return;
     // Only a migration needs the time.
     const timeMs = trialVersion === 0 ? 0 : this.#agreedTime();
-    if (timeMs !== null) this.#append(versionSwitchEntry(target, ports.randomSeed(), timeMs));
+    if (timeMs !== null) this.#appendChange(versionSwitchEntry(target, ports.randomSeed(), timeMs));
   }
 
   #override({ reports, awaited }: Survey): void {
-    const timeMs = this.#overrides.length === 0 ? null : this.timestamp();
+    const timeMs = this.#overrides.length === 0 ? null : this.#entryTime();
     if (timeMs === null) return;
     const { request, reply } = this.#overrides[0]!;
     if (request.kind === "source" && awaited.includes(request.sourceId)) return;
     this.#overrides.shift();
-    if (this.#host.replica.state.clusterVersion < CLUSTER_VERSION.stateHashes) {
+    if (!rulesFor(this.#host.replica.state).comparesStates) {
       return reply(new Refusal(this.#poll.switchObstacle));
     }
-    if (request.kind === "time-reset") return this.#append(timeResetEntry(timeMs), reply);
+    if (request.kind === "time-reset") return this.#appendChange(timeResetEntry(timeMs), reply);
     const { sourceId } = request;
     const source = reports.get(sourceId);
     if (source?.isAheadOfLog === false)
-      return this.#append(sourceEntry(sourceId, source.divergedIndex), reply);
+      return this.#appendChange(sourceEntry(sourceId, source.divergedIndex), reply);
     const found = source === undefined ? "no response" : "a state on disk that is ahead of the log";
     reply(
       new Refusal(
@@ -237,7 +271,10 @@ export class ReplicaLeader {
     if (!this.#isDue("handover")) return;
     const { node, ports } = this.#host;
     const { configuration, reports } = this.#survey();
-    const successor = configuration.voters.find((id) => reports.get(id)?.isDiverged === false);
+    const successor = configuration.voters.find((id) => {
+      const report = reports.get(id);
+      return report?.isDiverged === false && report.divergedIndex === 0;
+    });
     if (successor === undefined) return;
     this.#lastMs.handover = ports.clusterMs();
     node.transferLeadership(successor);
@@ -254,15 +291,6 @@ export class ReplicaLeader {
       wake();
     }
     return this.#offsetMs === null ? null : wallMs + this.#offsetMs;
-  }
-
-  #compareSources(): void {
-    const { node, replica } = this.#host;
-    const configuration = node.configuration();
-    const reporting = votersOf(configuration).filter((id) => this.#polls.resultOf(id) !== null);
-    this.sharesSource =
-      isQuorum(configuration, [this.#id, ...reporting]) &&
-      reporting.every((id) => hasSameSource(this.#polls.resultOf(id)!.report, replica));
   }
 
   #updateClock(): void {
@@ -287,10 +315,4 @@ export class ReplicaLeader {
       this.#offsetMs = agreedOffsetOf([...offsets.values()], loggedOffsetMs, roundTripMs);
     }
   }
-}
-
-/** A node that was given its definition knows no module, and can share a cluster with nodes that do. */
-function hasSameSource({ sourceHash, moduleHash }: Report, own: Replica): boolean {
-  const isComparable = moduleHash !== 0 && own.moduleHash !== 0;
-  return sourceHash === own.sourceHash && (!isComparable || moduleHash === own.moduleHash);
 }

@@ -1,10 +1,16 @@
 /** The messages that replicas exchange, and the I/O that a `ReplicaCoordinator` needs. */
 import { quorumValue, type Configuration, type LogIndex, type NodeId } from "@raftarium/raft";
-import type { NodeApi } from "@raftarium/node";
-import type { SessionNotice } from "@raftarium/node";
+import type { NodeApi, ProposalOutcome, SessionNotice } from "@raftarium/node";
 import type { IndexRange } from "./entries.ts";
 
 export type ReplicaNode = NodeApi<Uint8Array | SessionNotice>;
+
+/** A refusal after which the client tries again. */
+export const TRY_AGAIN: ProposalOutcome<never> = {
+  kind: "refused",
+  reason: "transferring",
+  leaderId: null,
+};
 
 /** machine.proto documents the fields of these messages. */
 export interface Poll {
@@ -30,8 +36,8 @@ export interface Report {
   readonly acknowledged: IndexRange | null;
   readonly isUnverifiable: boolean;
   readonly isAheadOfLog: boolean;
-  readonly sourceHash: number;
-  readonly moduleHash: number;
+  readonly heapNeededBytes: number;
+  readonly heapLimitBytes: number;
 }
 
 export interface StateRequest {
@@ -81,6 +87,8 @@ export interface CoordinatorPorts {
   wallMs(): number;
   /** Returns a random integer below 2^47. */
   randomSeed(): number;
+  /** Returns the size of the JavaScript heap, and its limit. */
+  heap(): { readonly usedBytes: number; readonly limitBytes: number };
   defer(task: () => void): void;
   /** Runs `task` after a delay in real time. Returns a function that cancels it. */
   after(delayMs: number, task: () => void): () => void;

@@ -4,6 +4,8 @@
  */
 import { EMPTY, getU64, putU64 } from "@raftarium/bytes";
 import { CLUSTER_VERSION } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import { sizeOfParts, toCommandNumber, type CommandNumber, type PartialBatch } from "./batches.ts";
 import type { IndexRange } from "./entries.ts";
 import { packVersions, unpackVersions } from "./versions.ts";
 
@@ -16,6 +18,9 @@ export interface ReplicaState {
   timeMs: number;
   /** The index of the last command that reached the state machine, or of a later source entry. */
   commandIndex: number;
+  /** The last number that a batch or a switch has used. It is 0 before cluster version 5. */
+  commandNumber: CommandNumber;
+  partialBatch: PartialBatch | null;
   /** The index of the state whose hash awaits a majority, or 0. */
   hashIndex: number;
   /** The index from which the voters may differ without a majority for any of them, or 0. */
@@ -30,6 +35,8 @@ export const INITIAL_REPLICA_STATE: Readonly<ReplicaState> = {
   seed: 0,
   timeMs: 0,
   commandIndex: 0,
+  commandNumber: toCommandNumber(0),
+  partialBatch: null,
   hashIndex: 0,
   tiedIndex: 0,
   disputes: [],
@@ -39,11 +46,17 @@ export const INITIAL_REPLICA_STATE: Readonly<ReplicaState> = {
 export const DISPUTES_MAX = 8;
 
 const MAGIC = [0x52, 0x53, 0x56, 1] as const;
-/** The last field is the writer's hash of the state, or 0. */
+/** This field is the writer's hash of the state, or 0. */
 const HASH_FIELD = 6 + 2 * DISPUTES_MAX;
+/** From cluster version 5, the command number and the partial batch's term, serial and size follow, and then its bytes. */
+const [NUMBER_FIELD, PARTIAL_BYTES_FIELD] = [HASH_FIELD + 1, HASH_FIELD + 4];
 const offsetOf = (field: number): number => MAGIC.length + 8 * field;
-const fieldCountOf = (clusterVersion: number): number =>
-  clusterVersion < CLUSTER_VERSION.stateHashes ? 4 : HASH_FIELD + 1;
+
+function fieldCountOf(clusterVersion: number): number {
+  const { comparesStates, storesEffects } = rulesFor({ clusterVersion });
+  if (storesEffects) return PARTIAL_BYTES_FIELD + 1;
+  return comparesStates ? HASH_FIELD + 1 : 4;
+}
 
 /**
  * Prepends the header to a snapshot. Empty chunks pause the writer between the steps of the hash.
@@ -87,21 +100,31 @@ function encodeReplicaHeader(state: ReplicaState): Uint8Array {
   const { seed, timeMs, commandIndex, hashIndex, tiedIndex, disputes } = state;
   const fields = [packVersions(state), seed, timeMs, commandIndex, hashIndex, tiedIndex];
   for (const { firstIndex, lastIndex } of disputes) fields.push(firstIndex, lastIndex);
+  const { term = 0, serial = 0, parts = [] } = state.partialBatch ?? {};
+  fields.length = NUMBER_FIELD;
+  fields.push(state.commandNumber, term, serial, sizeOfParts(parts));
   const count = fieldCountOf(state.clusterVersion);
-  const bytes = new Uint8Array(offsetOf(count));
+  const bytes = new Uint8Array(offsetOf(count) + sizeOfParts(parts));
   bytes.set(MAGIC);
   for (let at = 0; at < count; at += 1) putU64(bytes, offsetOf(at), fields[at] ?? 0);
+  let offset = offsetOf(count);
+  for (const part of parts) {
+    bytes.set(part, offset);
+    offset += part.length;
+  }
   return bytes;
 }
 
 /**
  * Returns the size of the header with which a snapshot begins, or 0 if it has none. If `start` ends
- * within the first field, the result is a lower bound.
+ * within the header's fields, the result is a lower bound.
  */
 export function snapshotHeaderSize(start: Uint8Array): number {
   if (MAGIC.some((byte, at) => start[at] !== byte)) return 0;
   if (start.length < offsetOf(1)) return offsetOf(1);
-  return offsetOf(fieldCountOf(unpackVersions(getU64(start, offsetOf(0))).clusterVersion));
+  const size = offsetOf(fieldCountOf(unpackVersions(getU64(start, offsetOf(0))).clusterVersion));
+  const hasPartialBytes = size > offsetOf(PARTIAL_BYTES_FIELD) && start.length >= size;
+  return hasPartialBytes ? size + getU64(start, offsetOf(PARTIAL_BYTES_FIELD)) : size;
 }
 
 /** Returns the header's contents, null if there is no header, or undefined if `start` is too short. */
@@ -114,11 +137,15 @@ export function decodeReplicaHeader(start: Uint8Array): ReplicaState | null | un
   for (let at = 6; at < HASH_FIELD && field(at) > 0; at += 2) {
     disputes.push({ firstIndex: field(at), lastIndex: field(at + 1) });
   }
+  const partial = start.slice(size - field(PARTIAL_BYTES_FIELD), size);
+  const [term, serial] = [field(NUMBER_FIELD + 1), field(NUMBER_FIELD + 2)];
   return {
     ...unpackVersions(field(0)),
     seed: field(1),
     timeMs: field(2),
     commandIndex: field(3),
+    commandNumber: toCommandNumber(field(NUMBER_FIELD)),
+    partialBatch: partial.length === 0 ? null : { term, serial, parts: [partial] },
     hashIndex: field(4),
     tiedIndex: field(5),
     disputes,

@@ -1,8 +1,8 @@
 /** Decides when a cluster switches to a later cluster version or state machine version. */
-import { knob } from "@raftarium/bytes";
-import { membersOf } from "@raftarium/raft";
-import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
-import type { Steps } from "@raftarium/node";
+import { formatSize, knob } from "@raftarium/bytes";
+import { membersOf, votersOf } from "@raftarium/raft";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION, type Steps } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
 import type { Survey } from "./checkpoints.ts";
 import { isQuorum, type CoordinatorPorts, type Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
@@ -36,47 +36,98 @@ export function planFirstSwitch({ configuration, latest, awaited }: Survey): Swi
   return { ...NO_SWITCH, target: { clusterVersion, version: lowestOf(latest, "latestVersion") } };
 }
 
-export function planSwitch({ state, verifier }: Replica, survey: Survey): SwitchPlan {
-  const { configuration, latest, awaited } = survey;
+export function planSwitch(replica: Replica, survey: Survey): SwitchPlan {
+  const { state } = replica;
+  if (state.clusterVersion >= LATEST_CLUSTER_VERSION) return planMigration(replica, survey);
+  const { configuration, latest } = survey;
+  const isKnown = membersOf(configuration).every((id) => latest.has(id));
+  const supported = isKnown ? lowestOf(latest, "clusterVersion") : state.clusterVersion;
+  const wantsEffects =
+    replica.defined !== null && rulesFor({ clusterVersion: supported }).storesEffects;
+  const obstacle = wantsEffects ? findObstacleToEffects(replica, survey) : "";
+  const clusterVersion = obstacle === "" ? supported : CLUSTER_VERSION.effects - 1;
+  if (clusterVersion > state.clusterVersion)
+    return { ...NO_SWITCH, target: { clusterVersion, version: Math.max(1, state.version) } };
+  if (obstacle === "") {
+    const lacks = (report: Report): boolean => report.clusterVersion < LATEST_CLUSTER_VERSION;
+    return waitForMembers(survey, "this release of Raftarium", lacks);
+  }
+  // A migration may shrink the state.
+  const plan = planMigration(replica, survey);
+  return { ...plan, obstacle: [...new Set([obstacle, plan.obstacle || obstacle])].join("; ") };
+}
+
+const REPLICAS_DIFFER = "the replicas differ; roll back or repair them first";
+
+/** A switch would prevent the rollback that repairs replicas which differ. */
+function doReplicasDiffer({ state, verifier }: Replica, { latest }: Survey): boolean {
+  const isTied = state.tiedIndex > 0 && verifier.stopsOnDivergence;
+  return isTied || [...latest.values()].some(({ isDiverged }) => isDiverged);
+}
+
+/** Returns the reason why the leaders cannot work on a copy of the state yet, or an empty string. */
+function findObstacleToEffects(replica: Replica, survey: Survey): string {
+  // Effects need a majority with one state, also where nodes ignore a tie.
+  if (replica.state.tiedIndex > 0 || doReplicasDiffer(replica, survey)) return REPLICAS_DIFFER;
+  const reasons = votersOf(survey.configuration).flatMap((id) => {
+    const { heapNeededBytes, heapLimitBytes } = survey.latest.get(id)!;
+    if (heapNeededBytes === 0) return `node ${id} is measuring its state`;
+    if (heapNeededBytes <= heapLimitBytes) return [];
+    return (
+      `node ${id} needs a heap of ${formatSize(heapNeededBytes)} and has ${formatSize(heapLimitBytes)}, ` +
+      "so raise its --max-old-space-size or shrink the state"
+    );
+  });
+  if (reasons.length === 0) return "";
+  return `the cluster waits until every voter has room for a leader's copy of the state: ${reasons.join(", ")}`;
+}
+
+/** The copy takes this many times the state's size while it is made, because it indexes the objects. */
+const COPY_FACTOR = 1.5;
+/** The garbage collector needs the rest of the heap. */
+const USABLE_HEAP_SHARE = 0.85;
+/** The need is rounded up to this unit, so that its text does not change with every poll. */
+const HEAP_UNIT_BYTES = 64 * 1024 * 1024;
+
+/** Returns the heap that a node needs in order to lead with a copy of the state, or 0 if that is unknown. */
+export function estimateHeapNeed(stateBytes: number, usedBytes: number): number {
+  if (stateBytes === 0) return 0;
+  const bytes = (usedBytes + COPY_FACTOR * stateBytes) / USABLE_HEAP_SHARE;
+  return Math.ceil(bytes / HEAP_UNIT_BYTES) * HEAP_UNIT_BYTES;
+}
+
+function waitForMembers(
+  { configuration, latest, awaited }: Survey,
+  goal: string,
+  lacks: (report: Report) => boolean,
+): SwitchPlan {
+  const reasons = membersOf(configuration).flatMap((id) => {
+    const report = latest.get(id);
+    if (report === undefined) return awaited.includes(id) ? [] : `node ${id} is unreachable`;
+    return lacks(report) ? `node ${id} lacks it` : [];
+  });
+  const obstacle = `the cluster waits until every member has ${goal}: ${reasons.join(", ")}`;
+  return reasons.length === 0 ? NO_SWITCH : { ...NO_SWITCH, obstacle };
+}
+
+/** Plans the switch to a later version of the state machine, at the current cluster version. */
+function planMigration(replica: Replica, survey: Survey): SwitchPlan {
+  const { state } = replica;
+  const { configuration, latest } = survey;
   const members = membersOf(configuration);
   const isKnown = members.every((id) => latest.has(id));
-  const waitFor = (goal: string, lacks: (report: Report) => boolean): SwitchPlan => {
-    const reasons = members.flatMap((id) => {
-      const report = latest.get(id);
-      if (report === undefined) return awaited.includes(id) ? [] : `node ${id} is unreachable`;
-      return lacks(report) ? `node ${id} lacks it` : [];
-    });
-    const obstacle = `the cluster waits until every member has ${goal}: ${reasons.join(", ")}`;
-    return reasons.length === 0 ? NO_SWITCH : { ...NO_SWITCH, obstacle };
-  };
-
-  const clusterVersion = lowestOf(latest, "clusterVersion");
-  if (state.clusterVersion < LATEST_CLUSTER_VERSION) {
-    if (isKnown && clusterVersion > state.clusterVersion) {
-      return { ...NO_SWITCH, target: { clusterVersion, version: Math.max(1, state.version) } };
-    }
-    return waitFor(
-      "this release of Raftarium",
-      (each) => each.clusterVersion < LATEST_CLUSTER_VERSION,
-    );
-  }
-
   const lacksNext = (report: Report): boolean => report.latestVersion <= state.version;
   if ([...latest.values()].every(lacksNext)) return NO_SWITCH;
   const version = lowestOf(latest, "latestVersion");
   if (!isKnown || version <= state.version) {
-    return waitFor(`version ${state.version + 1} of the state machine`, lacksNext);
+    return waitForMembers(survey, `version ${state.version + 1} of the state machine`, lacksNext);
   }
-  // A switch would prevent the rollback that repairs replicas which differ.
-  const isTied = state.tiedIndex > 0 && verifier.stopsOnDivergence;
-  if (isTied || [...latest.values()].some(({ isDiverged }) => isDiverged)) {
-    return { ...NO_SWITCH, obstacle: "the replicas differ; roll back or repair them first" };
-  }
+  if (doReplicasDiffer(replica, survey)) return { ...NO_SWITCH, obstacle: REPLICAS_DIFFER };
   const tried = [...latest].filter(([, { triedVersion }]) => triedVersion === version);
   const failed = tried.filter(([, { trialError }]) => trialError !== "");
   const isReady = tried.length === members.length && failed.length === 0;
   return {
-    target: isReady ? { clusterVersion, version } : null,
+    target: isReady ? { clusterVersion: state.clusterVersion, version } : null,
     trialVersion: version,
     obstacle: failed.map(([id, { trialError }]) => `node ${id} ${trialError}`).join("; "),
   };

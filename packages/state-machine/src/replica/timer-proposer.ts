@@ -1,24 +1,22 @@
 /**
- * Appends a log entry for each timer that is due, during one leader's term. An entry fires the earliest
+ * Appends a log entry for each timer that is due, during one leader's term at cluster version 4. An entry fires the earliest
  * timer only if that one is due and has the entry's command. Otherwise the entry misses, and has no
  * effect. Each replica decides this from its own state, so a timer fires once whatever leaders append.
  */
 import { knob } from "@raftarium/bytes";
 import type { ProposalOutcome } from "@raftarium/node";
-import { encodeTimerCommand } from "../machine/timers.ts";
+import { encodeTimerCommand, type Timer } from "../machine/timers.ts";
+import { Alarm } from "./alarm.ts";
 import { timerEntry } from "./entries.ts";
 import { INTERVAL_MS } from "./polls.ts";
 import type { CoordinatorPorts, ReplicaNode } from "./ports.ts";
 import type { Replica } from "./replica.ts";
-import type { Timer } from "./versions.ts";
 
 /** These limits on the entries in flight keep a backlog from delaying proposals. */
 const WINDOW_MAX = knob("timers.windowMax", 256, [1, 3]);
 const IN_FLIGHT_CHARACTERS_MAX = 1024 * 1024;
 /** Proposals wait after this many rounds without a hit, because they keep replacing the earliest timer. */
 const MISSED_ROUNDS_MAX = 2;
-/** The host's timers cannot wait for weeks. */
-const ALARM_MS_MAX = 60_000;
 
 export interface TimerHost {
   readonly node: Pick<ReplicaNode, "propose">;
@@ -39,11 +37,11 @@ export class TimerProposer {
   #missedRounds = 0;
   /** The cluster time before which nothing is proposed, after a proposal has failed. */
   #retryAtMs = 0;
-  /** The wake-up call for the timer that is due next, or null if none is set. */
-  #alarm: { readonly atMs: number; readonly cancel: () => void } | null = null;
+  readonly #alarm: Alarm;
 
   constructor(host: TimerHost) {
     this.#host = host;
+    this.#alarm = new Alarm(host.ports, host.wake);
   }
 
   /** True if other proposals must wait, so that they do not starve the timers. */
@@ -55,7 +53,7 @@ export class TimerProposer {
   get needsStep(): boolean {
     const first = this.#host.replica.timers?.first;
     if (first === undefined) return false;
-    return this.#inFlight.size > 0 || first.atMs < (this.#alarm?.atMs ?? Infinity);
+    return this.#inFlight.size > 0 || first.atMs < this.#alarm.dueMs;
   }
 
   /** @param timeMs the timestamp for an entry that is appended now */
@@ -70,7 +68,7 @@ export class TimerProposer {
     if (!isAnyDue) this.#missedRounds = 0;
     for (const timer of replica.timers.earliest(this.#window, nowMs)) {
       if (this.#inFlight.has(timer)) continue;
-      if (timer.atMs > nowMs) return this.#setAlarm(timer.atMs, timer.atMs - timeMs);
+      if (timer.atMs > nowMs) return this.#alarm.set(timer.atMs, timeMs);
       if (this.#isFull) return;
       this.#inFlight.add(timer);
       this.#inFlightCharacters += timer.command.length;
@@ -81,7 +79,7 @@ export class TimerProposer {
   }
 
   close(): void {
-    this.#alarm?.cancel();
+    this.#alarm.cancel();
   }
 
   get #isFull(): boolean {
@@ -103,16 +101,5 @@ export class TimerProposer {
       this.#isDraining = true;
     }
     wake();
-  }
-
-  #setAlarm(atMs: number, delayMs: number): void {
-    if (atMs >= (this.#alarm?.atMs ?? Infinity)) return;
-    const { ports, wake } = this.#host;
-    this.#alarm?.cancel();
-    const cancel = ports.after(Math.min(Math.ceil(delayMs), ALARM_MS_MAX), () => {
-      this.#alarm = null;
-      wake();
-    });
-    this.#alarm = { atMs, cancel };
   }
 }

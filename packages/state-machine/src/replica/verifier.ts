@@ -4,9 +4,8 @@
  * docs/internals/safety.md lists the guarantees.
  */
 import type { Entry, LogIndex } from "@raftarium/raft";
-import { CLUSTER_VERSION } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
-import type { Steps } from "@raftarium/node";
+import type { StateMachine, Steps } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
 import { PendingChecksums, REJECTED_CHECKSUM, checksumOf } from "./checksums.ts";
 import { isCheckpoint, readReplicaEntry, type Checkpoint, type IndexRange } from "./entries.ts";
 import { DISPUTES_MAX, type ReplicaState } from "./snapshot-header.ts";
@@ -35,6 +34,8 @@ export class Verifier {
   stopsOnTie = false;
   /** The last index at which this process had the state that a majority confirmed, or 0. */
   verifiedIndex: LogIndex = 0;
+  /** The index of the last switch, restore or source entry, at which this node's state did not come from commands. */
+  baseIndex: LogIndex = 0;
   /** The index that a state on disk or from a repair already reflects, or 0. */
   storedIndex: LogIndex = 0;
   pending = new PendingChecksums();
@@ -97,9 +98,17 @@ export class Verifier {
     return this.isQuarantined || this.isStoppedByTie;
   }
 
+  /**
+   * True if a majority that includes this node has confirmed its state since `baseIndex`. Only then do
+   * the paths in its effects mean the same objects on the other replicas.
+   */
+  get isBaseConfirmed(): boolean {
+    const isAgreed = this.divergedIndex === null && this.#state.tiedIndex === 0;
+    return isAgreed && this.verifiedIndex > 0 && this.verifiedIndex >= this.baseIndex;
+  }
+
   get canHash(): boolean {
-    const isSupported = this.#state.clusterVersion >= CLUSTER_VERSION.stateHashes;
-    return isSupported && typeof this.#machine.stateHash === "function";
+    return rulesFor(this.#state).comparesStates && typeof this.#machine.stateHash === "function";
   }
 
   get needsHash(): boolean {
@@ -322,6 +331,7 @@ export class Verifier {
     this.abortHash();
     this.pending = new PendingChecksums();
     this.#changeIndex = index;
+    this.baseIndex = index;
     this.#unconfirmedIndex = index;
     this.#unverifiedIndex = 0;
     this.verifiedIndex = 0;

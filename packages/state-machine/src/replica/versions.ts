@@ -1,8 +1,8 @@
 /** The versions of a state machine that one node can run. */
-import type { ApplyContext } from "@raftarium/node";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
-import type { Steps } from "@raftarium/node";
+import type { Applied, ApplyContext, LogIndex, StateMachine, Steps } from "@raftarium/node";
+import type { EffectsJson } from "../effects/format.ts";
+import type { TimerQueue } from "../machine/timers.ts";
 
 export interface Versions {
   readonly clusterVersion: number;
@@ -26,28 +26,30 @@ export function unpackVersions(packed: number): Versions {
   return { clusterVersion, version: packed % CLUSTER_VERSION_UNIT };
 }
 
-/** A timer never changes, and is replaced instead. */
-export interface Timer {
-  readonly key: string;
-  readonly atMs: number;
-  /** The encoded command, as text. */
-  readonly command: string;
-}
-
-/** The pending timers, in the order in which they fire. */
-export interface TimerQueue {
-  readonly first: Timer | undefined;
-  get(key: string): Timer | undefined;
-  /** Returns the first timers. The list ends with the first one whose time is after `untilMs`. */
-  earliest(countMax: number, untilMs?: number): Timer[];
+/** The outcome of a definition's command. */
+export interface Executed extends Applied<Uint8Array> {
+  /** The JSON text of the command's effects. It is missing before cluster version 5. */
+  readonly effects?: string | undefined;
+  /** The value with which the definition has rejected the command. It is missing after a success. */
+  readonly thrown?: unknown;
 }
 
 /** The members that a machine of `defineStateMachine` has in addition to those of any other. */
 export interface VersionedMachine extends StateMachine {
   readonly versions: StateMachineVersions;
+  apply(command: Uint8Array, index: LogIndex, context?: ApplyContext): Executed;
   isRejection(result: Uint8Array): boolean;
-  /** Returns the current timers. `apply` removes the one that its context's `timerKey` names. */
+  /** Returns the current timers. `apply` fires the one that its context's `timerKey` names. */
   timers(): TimerQueue;
+  /** Returns an independent machine with a copy of the state and the timers, which must not change meanwhile. */
+  fork(): Steps<VersionedMachine>;
+  /**
+   * Makes the changes that `apply` has made on a fork. Returns false, and changes only the timers, if
+   * they do not fit the state.
+   */
+  applyEffects(effects: EffectsJson): boolean;
+  /** Returns an estimate of the heap that the state took at its last hash, or 0 before the first one. */
+  heapBytes(): number;
   /**
    * Returns a function that may be called twice. Each call migrates a copy of the same state, and hashes
    * the outcome.

@@ -7,7 +7,6 @@
  */
 
 const NO_SLOTS = /* @__PURE__ */ new Int32Array(0);
-const DELETED = Symbol("deleted");
 
 export class ArrayWrites {
   /** Each write has a slot, which is its index in the next three arrays. Slot 0 means no write. */
@@ -67,20 +66,18 @@ export class ArrayWrites {
     return writes;
   }
 
-  /** Adopts the new values in order, and returns a function that makes the writes. */
-  prepare(base: unknown[], adopt: (value: unknown) => unknown): () => void {
-    // oxlint-disable-next-line unicorn/no-new-array -- Growing a long array is several times slower.
-    const items = new Array<unknown>(this.#lastSlot + 1);
+  /** Adopts the new values in order. Returns the writes in the form of an `ItemsWrite`. */
+  prepare(adopt: (value: unknown) => unknown): { moves: number[]; written: unknown[] } {
+    const moves: number[] = [];
+    const written: unknown[] = [];
     for (let slot = 1; slot <= this.#lastSlot; slot += 1) {
+      const position = this.#positions[slot]!;
       const source = this.#sources[slot]!;
-      if (this.#slotOf(this.#positions[slot]!) !== slot) items[slot] = DELETED;
-      else items[slot] = source < 0 ? adopt(this.valueFrom(source)) : base[source];
+      if (this.#slotOf(position) !== slot) continue;
+      if (source < 0) written.push(position, adopt(this.valueFrom(source)));
+      else addMove(moves, position, source);
     }
-    return () => {
-      for (let slot = 1; slot < items.length; slot += 1) {
-        if (items[slot] !== DELETED) base[this.#positions[slot]!] = items[slot];
-      }
-    };
+    return { moves, written };
   }
 
   #slotOf(position: number): number {
@@ -103,6 +100,18 @@ export class ArrayWrites {
     this.#positions = extended(this.#positions, count);
     this.#sources = extended(this.#sources, count);
   }
+}
+
+/** Extends the last run at either end if possible. */
+function addMove(moves: number[], position: number, source: number): void {
+  const last = moves.length - 3;
+  const offset = last < 0 ? Number.NaN : position - moves[last]!;
+  if ((offset !== -1 && offset !== moves[last + 2]) || source - moves[last + 1]! !== offset) {
+    moves.push(position, source, 1);
+    return;
+  }
+  if (offset === -1) [moves[last], moves[last + 1]] = [position, source];
+  moves[last + 2]! += 1;
 }
 
 function extended(array: Int32Array, count: number): Int32Array {

@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeOutcome, defineStateMachine, encodeValue } from "../index.ts";
-import { FAST_LENGTH_MIN } from "./transaction.ts";
+import { FAST_LENGTH_MIN } from "./array-draft.ts";
 
 type List = unknown[];
 type Method = (...args: unknown[]) => unknown;

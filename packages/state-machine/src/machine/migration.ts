@@ -1,0 +1,139 @@
+/** Calls a definition's `initial` and `migrate`, and checks what they return. */
+import type { MigrationContext, Steps } from "@raftarium/node";
+import { rulesFor } from "../rules.ts";
+import { withContext, type LoggedContext } from "./context.ts";
+import { formatValue } from "./display.ts";
+import { rejectionOf } from "./rejections.ts";
+import type { Spec } from "./spec.ts";
+import { StateHasher } from "./state-hash.ts";
+import { assertStorable, copyExactly, refuseLoss } from "./storable.ts";
+import type { TimerDraft } from "./timer-draft.ts";
+import type { TimerChanges } from "./timers.ts";
+import {
+  assertLosslessCopy,
+  deepCopy,
+  isObject,
+  objectKindOf,
+  objectKindOrNull,
+  unsupportedValueError,
+  withFakeDateAdvice,
+} from "./values.ts";
+
+/** Calls a version's `migrate`. */
+export type CallMigrate = (spec: Spec, state: object, context: MigrationContext) => unknown;
+
+/**
+ * The key under which a definition's `migrate` names its version. It tells a migration that a later
+ * version has inherited through a spread from one that the version has chosen.
+ */
+export const MIGRATES_TO = Symbol.for("raftarium.migratesTo");
+
+export const versionOf = ({ version = 1 }: Spec): number => version;
+
+export const fieldsOf = (state: object): string[] =>
+  objectKindOf(state) === "object" ? Object.keys(state) : [];
+
+export function initialState(spec: Spec): object {
+  const context = `cannot create the state machine "${spec.name}"`;
+  const initial: unknown = spec.initial();
+  if (!isObject(initial)) {
+    throw new TypeError(
+      `${context}: expected initial() to return an object, got ${formatValue(initial)}; ` +
+        "apply changes the state in place, so wrap the value, as in { value: 0 }",
+    );
+  }
+  try {
+    return deepCopy(initial);
+  } catch (error) {
+    throw new TypeError(`${context}: ${withFakeDateAdvice((error as Error).message)}`, {
+      cause: error,
+    });
+  }
+}
+
+export function hasMigration(spec: Spec, context: LoggedContext): boolean {
+  if (spec.migrate === undefined) return false;
+  const target: unknown = Reflect.get(spec.migrate, MIGRATES_TO) ?? versionOf(spec);
+  return rulesFor(context).repeatsMigrations || target === versionOf(spec);
+}
+
+export const callWithContext: CallMigrate = (spec, state, context) => spec.migrate!(state, context);
+
+/**
+ * Omits the context if a `migrate` does not require it, and has not read it in an earlier call. A program
+ * for Raftarium 0.3.0 may have a second parameter of its own, whose default the context would replace.
+ */
+export function omittingUnreadContext(): CallMigrate {
+  const unread = new Set<Spec>();
+  return (spec, state, context) => {
+    if (spec.migrate!.length >= 2) return spec.migrate!(state, context);
+    if (unread.has(spec)) return spec.migrate!(state);
+    let isRead = false;
+    const get = (target: object, key: string | symbol): unknown => {
+      isRead ||= key in target && !(key in Object.prototype);
+      return Reflect.get(target, key);
+    };
+    const migrated = spec.migrate!(state, new Proxy<MigrationContext>(context, { get }));
+    if (!isRead) unread.add(spec);
+    return migrated;
+  };
+}
+
+/**
+ * Returns the migrated state. The migration may change `state`.
+ *
+ * @param copiesResult true to convert the result to plain data that the application cannot reach
+ */
+export function migrateTo(
+  spec: Spec,
+  state: object,
+  context: LoggedContext,
+  timers: TimerDraft,
+  call: CallMigrate,
+  copiesResult: boolean,
+): object {
+  const rules = rulesFor(context);
+  try {
+    let next = state;
+    if (hasMigration(spec, context)) {
+      const migrated = rules.repeatsMigrations
+        ? spec.migrate!(state)
+        : withContext(context, timers, (given) => call(spec, state, given));
+      if (!isObject(migrated)) {
+        throw new TypeError(`expected migrate to return the state, got ${formatValue(migrated)}`);
+      }
+      if (objectKindOrNull(migrated) === null) throw unsupportedValueError(migrated);
+      const check = rules.refusesConversions ? assertLosslessCopy : undefined;
+      if (!copiesResult) next = migrated;
+      else if (rules.isExact) next = copyExactly(migrated);
+      else next = deepCopy(migrated, undefined, check);
+    }
+    const missing = fieldsOf(spec.initial()).filter((field) => !Object.hasOwn(next, field));
+    if (missing.length === 0) return next;
+    throw new TypeError(
+      `expected migrate to add every field of initial(), found no ${missing.join(", ")}`,
+    );
+  } catch (cause) {
+    throw migrationError(versionOf(spec), cause);
+  }
+}
+
+/** Hashes the outcome of a trial, and rejects the values that the switch would reject. */
+export function* hashMigrated(
+  state: object,
+  timers: TimerChanges,
+  context: LoggedContext,
+): Steps<number> {
+  const { isExact } = rulesFor(context);
+  try {
+    return yield* new StateHasher(isExact ? refuseLoss : undefined).hash([state, timers]);
+  } catch (error) {
+    if (isExact) assertStorable(state);
+    throw error;
+  }
+}
+
+export function migrationError(version: number, cause: unknown): Error {
+  const reason = withFakeDateAdvice(rejectionOf(cause).message);
+  return new Error(`cannot migrate to version ${version}: ${reason}`, { cause });
+}

@@ -1,0 +1,199 @@
+/** Runs a definition's functions on drafts of its state, by the rules of a cluster version. */
+import type { Steps } from "@raftarium/node";
+import { TransactionRunner } from "../drafts/transaction.ts";
+import { encodeEffects } from "../effects/encode.ts";
+import { rulesFor } from "../rules.ts";
+import { AnswerWriter } from "./answers.ts";
+import { withContext, type LoggedContext } from "./context.ts";
+import { decodeValue, encodeResult } from "./encoding.ts";
+import { withLoggedGlobals } from "./logged-globals.ts";
+import { refusePromise } from "./rejections.ts";
+import { runRepeatably } from "./secure-random.ts";
+import { copyExactly } from "./storable.ts";
+import { TimerDraft } from "./timer-draft.ts";
+import type { TimerChanges } from "./timers.ts";
+import { assertLosslessCopy, deepCopy, isObject } from "./values.ts";
+import type { VersionedState } from "./versioned-state.ts";
+
+/** The outcome of `apply` besides its changes of the state. */
+export interface ApplyOutcome {
+  readonly result: Uint8Array;
+  readonly timerChanges: TimerChanges;
+}
+
+/** A command that has changed the state, but not yet the timers. */
+export interface Committed extends ApplyOutcome {
+  readonly hasWritten: boolean;
+  readonly effects?: string;
+}
+
+/** A function that keeps asking for other copies gets a copy of the whole state after this many runs. */
+const PARTIAL_COPY_RUNS_MAX = 3;
+
+export class Runner {
+  readonly #current: VersionedState;
+  readonly #transactions = new TransactionRunner();
+
+  constructor(current: VersionedState) {
+    this.#current = current;
+  }
+
+  /** True while a command of an earlier cluster version runs, which can make a query at once. */
+  get isInEarlierCommand(): boolean {
+    return !this.#transactions.isExact;
+  }
+
+  /** Calls `work` with a draft of the state, and discards its changes. */
+  read<Value>(work: (view: object) => Value): Value {
+    const transactions = this.#transactions;
+    const wasExact = transactions.isExact;
+    transactions.isExact = true;
+    try {
+      return this.#runWithCopies(work, false);
+    } finally {
+      transactions.end();
+      transactions.isExact = wasExact;
+    }
+  }
+
+  *answer(bytes: Uint8Array): Steps<Uint8Array> {
+    const { query } = this.#current.spec;
+    const [writer, answer] = this.read((view): [AnswerWriter, unknown] => {
+      const value = query === undefined ? view : query(view, decodeValue(bytes));
+      const created = new AnswerWriter();
+      this.#transactions.forEachChanged((base, changed) => created.preserve(base, changed));
+      return [created, refusePromise(value)];
+    });
+    return yield* this.#current.read(writer, writer.write(answer));
+  }
+
+  /** Runs a command, and writes its changes to the state. If it throws, the state is unchanged. */
+  execute(command: Uint8Array, context: LoggedContext): Committed {
+    const work = (view: object): ApplyOutcome => {
+      const outcome = this.callApply(view, command, context);
+      if (context.wasRejected !== true) return outcome;
+      throw new Error("an earlier release of the state machine rejected this command");
+    };
+    if (!rulesFor(context).storesEffects) return this.#executeEarlier(work, context);
+    const transactions = this.#transactions;
+    try {
+      const { result, timerChanges } = this.#runWithCopies(work, true);
+      const writes = transactions.prepare(this.#current.state, false);
+      const effects = encodeEffects(writes, timerChanges, transactions);
+      this.#current.write(writes);
+      return { result, timerChanges, hasWritten: writes.length > 0, effects };
+    } finally {
+      transactions.end();
+    }
+  }
+
+  /** Calls the application's `apply`, and encodes its result. */
+  callApply(state: object, bytes: Uint8Array, context: LoggedContext): ApplyOutcome {
+    const { spec, timers: table } = this.#current;
+    const command = decodeValue(bytes);
+    const timers = new TimerDraft(context, table);
+    const result = withLoggedGlobals(context, () =>
+      withContext(context, timers, (given) =>
+        encodeResult(refusePromise(spec.apply(state, command, given))),
+      ),
+    );
+    return { result, timerChanges: timers.end() };
+  }
+
+  /**
+   * Runs `work`, and runs it again with real copies of the objects that it could not read as proxies.
+   * The transaction of the last run stays open.
+   */
+  #runWithCopies<Value>(work: (view: object) => Value, recordsPlaces: boolean): Value {
+    const transactions = this.#transactions;
+    const { state } = this.#current;
+    let copied = null as Set<object> | null;
+    let replacesClone = false;
+    for (let count = 1; ; count += 1) {
+      const isLast = copied?.has(state) === true;
+      try {
+        const view = transactions.begin(state, recordsPlaces, copied);
+        const value = replacesClone ? withCloneOfDrafts(() => work(view)) : work(view);
+        if (isLast || transactions.requestedCopies === null) return value;
+      } catch (error) {
+        if (isLast || (!isCloneError(error) && transactions.requestedCopies === null)) throw error;
+        // If replacing the global has not helped, the application has its own reference to it.
+        if (isCloneError(error) && replacesClone) copied = new Set([state]);
+        replacesClone ||= isCloneError(error);
+      }
+      for (const each of transactions.requestedCopies ?? [])
+        (copied ??= new Set()).add(count < PARTIAL_COPY_RUNS_MAX ? each : state);
+    }
+  }
+
+  /** Runs a command before cluster version 5. If `structuredClone` refuses a proxy, it is run again. */
+  #executeEarlier(work: (view: object) => ApplyOutcome, context: LoggedContext): Committed {
+    const { isExact, checksSecureRandom, refusesConversions } = rulesFor(context);
+    const isStrict = refusesConversions && context.timeMs !== 0;
+    const current = this.#current;
+    const transactions = this.#transactions;
+    const runOnDrafts = (): Committed => {
+      const wasExact = transactions.isExact;
+      transactions.isExact = isExact;
+      try {
+        const run = (): ApplyOutcome => work(transactions.begin(current.state, false, null));
+        let numbers: Map<object, number> | undefined;
+        const listChanges = (): unknown => transactions.listChanges((numbers ??= new Map()));
+        const { result, timerChanges } = checksSecureRandom
+          ? runRepeatably(run, listChanges)
+          : run();
+        const writes = transactions.prepare(current.state, isStrict);
+        current.write(writes);
+        return { result, timerChanges, hasWritten: writes.length > 0 };
+      } finally {
+        transactions.end();
+        transactions.isExact = wasExact;
+      }
+    };
+    for (const attempt of [runOnDrafts, () => withCloneOfDrafts(runOnDrafts)]) {
+      try {
+        return attempt();
+      } catch (error) {
+        if (!isCloneError(error)) throw error;
+      }
+    }
+    // The application holds its own reference to `structuredClone`, so replacing the global did not
+    // help. Run `work` on a full copy of the state instead.
+    let copy = current.state;
+    const runOnCopy = (): ApplyOutcome => work((copy = deepCopy(current.state)));
+    const outcome = checksSecureRandom
+      ? runRepeatably(runOnCopy, () => copyExactly(copy))
+      : runOnCopy();
+    const check = isStrict ? assertLosslessCopy : undefined;
+    current.state = isExact ? copyExactly(copy) : deepCopy(copy, undefined, check);
+    return { ...outcome, hasWritten: true };
+  }
+}
+
+const isCloneError = (error: unknown): boolean =>
+  isObject(error) && (error as Error).name === "DataCloneError";
+
+/** Replaces the global `structuredClone`, during `run`, by one that also accepts drafts. */
+function withCloneOfDrafts<Value>(run: () => Value): Value {
+  type Clone = (value: unknown, options?: unknown) => unknown;
+  const original = Reflect.get(globalThis, "structuredClone") as Clone;
+  const clone: Clone = (value, options) => {
+    try {
+      return original(value, options);
+    } catch (error) {
+      if (!isCloneError(error)) throw error;
+      try {
+        // The copy is cloned too, so that the result is the one that earlier releases have stored.
+        return original(deepCopy(value));
+      } catch {
+        throw error;
+      }
+    }
+  };
+  Reflect.set(globalThis, "structuredClone", clone);
+  try {
+    return run();
+  } finally {
+    Reflect.set(globalThis, "structuredClone", original);
+  }
+}

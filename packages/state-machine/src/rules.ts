@@ -1,0 +1,85 @@
+/**
+ * The rules by which each cluster version applies an entry. Logs are replayed with them, so a row never
+ * changes. To change a rule, add a version to `CLUSTER_VERSION` and a row here.
+ */
+import { CLUSTER_VERSION } from "@raftarium/node";
+
+export interface Rules {
+  /**
+   * The enumerable fields of a definition's context, which a command can copy or store: only `index`,
+   * those of the node's `EntryContext`, the three numbers, or those numbers and the functions.
+   */
+  readonly contextFields: "index" | "entry" | "numbers" | "all";
+  /** A command or a migration fails if a stored value would be converted, such as a getter's result. */
+  readonly refusesConversions: boolean;
+  /** `migrate` gets no context, and runs again in a version that has inherited it through a spread. */
+  readonly repeatsMigrations: boolean;
+  /** Replicas compare hashes of their states. Ties, repairs, the voters' time and failed migrations depend on that. */
+  readonly comparesStates: boolean;
+  /** A query from `apply` runs after the command, and a wrapped `DataCloneError` is explained. */
+  readonly defersQueries: boolean;
+  /** The state behaves as in plain JavaScript, or the command fails. */
+  readonly isExact: boolean;
+  /** The clock and `Math.random` follow the log. */
+  readonly hasLoggedGlobals: boolean;
+  readonly hasTimers: boolean;
+  /** A command fails if it depends on the random values of `node:crypto`. */
+  readonly checksSecureRandom: boolean;
+  /** Only the leader runs a definition's `apply`, and the log stores its effects. */
+  readonly storesEffects: boolean;
+  /** A timer whose command throws is kept, and `schedule` checks that times and keys are plausible. */
+  readonly keepsFailedTimers: boolean;
+}
+
+const PLAIN: Rules = {
+  contextFields: "index",
+  refusesConversions: false,
+  repeatsMigrations: false,
+  comparesStates: false,
+  defersQueries: false,
+  isExact: false,
+  hasLoggedGlobals: false,
+  hasTimers: false,
+  checksSecureRandom: false,
+  storesEffects: false,
+  keepsFailedTimers: false,
+};
+const TIMESTAMPS: Rules = {
+  ...PLAIN,
+  contextFields: "entry",
+  refusesConversions: true,
+  repeatsMigrations: true,
+};
+const STATE_HASHES: Rules = { ...PLAIN, contextFields: "numbers", comparesStates: true };
+const DEFERRED_QUERIES: Rules = { ...STATE_HASHES, defersQueries: true };
+const DETERMINISTIC_GLOBALS: Rules = {
+  ...DEFERRED_QUERIES,
+  isExact: true,
+  hasLoggedGlobals: true,
+  hasTimers: true,
+  checksSecureRandom: true,
+};
+const EFFECTS: Rules = {
+  ...DETERMINISTIC_GLOBALS,
+  contextFields: "all",
+  checksSecureRandom: false,
+  storesEffects: true,
+  keepsFailedTimers: true,
+};
+
+const RULES: Readonly<Record<number, Rules>> = {
+  [CLUSTER_VERSION.plain]: PLAIN,
+  [CLUSTER_VERSION.timestamps]: TIMESTAMPS,
+  [CLUSTER_VERSION.stateHashes]: STATE_HASHES,
+  [CLUSTER_VERSION.deferredQueries]: DEFERRED_QUERIES,
+  [CLUSTER_VERSION.deterministicGlobals]: DETERMINISTIC_GLOBALS,
+  [CLUSTER_VERSION.effects]: EFFECTS,
+};
+
+/** A context that a byte-level wrapper has copied has no version. Every release gives it these rules. */
+const COPIED_CONTEXT: Rules = { ...DEFERRED_QUERIES, hasTimers: true };
+
+/** A later version than this release knows gets the latest rules, until `requireVersions` refuses it. */
+export function rulesFor({ clusterVersion }: { readonly clusterVersion?: number }): Rules {
+  return clusterVersion === undefined ? COPIED_CONTEXT : (RULES[clusterVersion] ?? EFFECTS);
+}
