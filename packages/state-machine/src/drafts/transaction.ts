@@ -254,7 +254,7 @@ export class TransactionRunner {
   }
 
   #addCopy(draft: Draft): Draft {
-    (this.#copies ??= new Map()).set(draft.base, draft).set(draft.view, draft);
+    if (this.#isOpen) (this.#copies ??= new Map()).set(draft.base, draft).set(draft.view, draft);
     this.touch(draft);
     return draft;
   }

@@ -1,17 +1,17 @@
 import crypto from "node:crypto";
-import { expect, test } from "vitest";
-import { EntryContext, type CommandContext } from "@raftarium/node";
+import { beforeAll, expect, test } from "vitest";
+import { CLUSTER_VERSION, EntryContext, type CommandContext } from "@raftarium/node";
 import type { DefinedReplica } from "./defined-replica.ts";
 import { decodeOutcome, defineStateMachine, encodeValue } from "../index.ts";
-import { wrapSecureRandom } from "./secure-random.ts";
+import { unwrapSecureRandom, wrapSecureRandom } from "./secure-random.ts";
 
-wrapSecureRandom(crypto);
+beforeAll(() => void wrapSecureRandom(crypto));
 
 const savedClone = structuredClone;
 const initial = () => ({ id: "", twins: [{ n: 0 }, { n: 0 }], ids: new Set(), at: new Date(0) });
 type Command = (state: ReturnType<typeof initial>, context: CommandContext) => unknown;
 
-function run(command: Command, clusterVersion?: number) {
+function run(command: Command, clusterVersion: number = CLUSTER_VERSION.deterministicGlobals) {
   const definition = defineStateMachine({
     name: "a",
     initial,
@@ -62,4 +62,17 @@ test("a command whose logger creates an id takes effect once", () => {
 
 test("a command of cluster version 3 may still store a UUID", () => {
   expect(run((state) => (state.id = crypto.randomUUID()).length, 3).outcome).toEqual({ value: 36 });
+});
+
+test("from cluster version 5, a command may store secure randomness", () => {
+  const { state } = run((draft) => (draft.id = crypto.randomUUID()), CLUSTER_VERSION.effects);
+  expect(state).toMatchObject({ id: expect.stringMatching(/^[\da-f-]{36}$/) });
+});
+
+test("the wrappers can be removed and installed again", () => {
+  const { isProxy } = process.getBuiltinModule("node:util").types;
+  unwrapSecureRandom();
+  expect(isProxy(crypto.randomUUID)).toBe(false);
+  expect([wrapSecureRandom(crypto), wrapSecureRandom(crypto)]).toEqual([true, false]);
+  expect(run(() => crypto.randomUUID()).outcome).toHaveProperty("rejection");
 });

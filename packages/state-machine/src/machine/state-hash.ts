@@ -8,6 +8,7 @@
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 import { crc32c, knob } from "@raftarium/bytes";
 import type { Steps } from "@raftarium/node";
+import { isContextFunction } from "./context.ts";
 import {
   isObject,
   objectKindOf,
@@ -139,7 +140,8 @@ export class StateHasher {
     switch (kind) {
       case "object":
       case "dictionary": {
-        const keys = Object.keys(object);
+        // Only the application's own objects, which are checked, can be copies of a context.
+        const keys = this.#check === undefined ? Object.keys(object) : listDataKeys(object);
         const last = this.#shape.keys;
         const isSame = keys.length === last.length && keys.every((key, at) => key === last[at]);
         if (!isSame) this.#shape = shapeOf(keys);
@@ -170,6 +172,9 @@ export class StateHasher {
     }
   }
 }
+
+const listDataKeys = (object: object): string[] =>
+  Object.keys(object).filter((key) => !isContextFunction(key, (object as PlainObject)[key]));
 
 function shapeOf(keys: string[]): { keys: string[]; sorted: string[]; hash: number } {
   const sorted = keys.toSorted();

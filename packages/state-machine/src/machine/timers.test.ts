@@ -1,20 +1,19 @@
-/** Tests timers as a replica applies them. replica/timer-proposer.test.ts covers the leader. */
+/** Tests timers as a replica applies them at cluster version 4. timer-rules.test.ts covers the later rules. */
 import crypto from "node:crypto";
 import { expect, test, vi } from "vitest";
 import { EntryContext, type CommandContext, type MigrationContext } from "@raftarium/node";
-import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { CLUSTER_VERSION } from "@raftarium/node";
 import { createRandom } from "@raftarium/node";
-import { REJECTED_CHECKSUM } from "../replica/checksums.ts";
-import { EMPTY_CHECKPOINT, checkpointEntry } from "../replica/entries.ts";
 import { timerEntry, timestampedEntry, versionSwitchEntry } from "../replica/entries.ts";
 import { Replica } from "../replica/replica.ts";
-import type { Timer } from "../replica/versions.ts";
 import { runSteps } from "@raftarium/node";
 import { defineStateMachine } from "./define.ts";
 import type { DefinedReplica } from "./defined-replica.ts";
 import { decodeOutcome, decodeValue, encodeValue, type CommandOutcome } from "./encoding.ts";
 import { wrapSecureRandom } from "./secure-random.ts";
-import { TimerTable } from "./timers.ts";
+import { TimerTable, type Timer } from "./timers.ts";
+
+const WITH_TIMERS: number = CLUSTER_VERSION.deterministicGlobals;
 
 type Action = (context: CommandContext, state: { fired: string[] }) => unknown;
 
@@ -23,13 +22,9 @@ class Rig {
   readonly machine: DefinedReplica;
   readonly replica: Replica;
   index = 0;
-  monotonicMs = 0;
   #action: Action = () => {};
 
-  constructor(
-    clusterVersion = LATEST_CLUSTER_VERSION,
-    migrate?: (context: MigrationContext) => void,
-  ) {
+  constructor(clusterVersion = WITH_TIMERS, migrate?: (context: MigrationContext) => void) {
     const first = defineStateMachine({
       name: "alarms",
       initial: () => ({ fired: [] as string[] }),
@@ -51,7 +46,7 @@ class Rig {
     this.replica = new Replica(this.machine, {
       nodeId: 1,
       isDefined: true,
-      monotonicMs: () => this.monotonicMs,
+      monotonicMs: () => 0,
     });
     this.apply(versionSwitchEntry({ clusterVersion, version: 1 }, 9, 0));
   }
@@ -78,7 +73,7 @@ class Rig {
   }
 
   upgrade(): void {
-    this.apply(versionSwitchEntry({ clusterVersion: LATEST_CLUSTER_VERSION, version: 2 }, 9, 1));
+    this.apply(versionSwitchEntry({ clusterVersion: WITH_TIMERS, version: 2 }, 9, 1));
   }
 
   hash(): number {
@@ -135,40 +130,18 @@ test("a rejection undoes schedule and cancel, also if the state refuses a value"
 
 test("a timer whose command throws is reported and removed, and its changes are undone", () => {
   const rig = new Rig();
-  const onTimerRejected = vi.fn<() => void>();
-  rig.replica.listeners.add({ onTimerRejected });
+  const onTimer = vi.fn<() => void>();
+  rig.replica.listeners.add({ onTimer });
   rig.run(({ schedule }) => schedule("key", 10, "fail"));
   rig.fire(10, "fail");
   expect([rig.fired, rig.keys]).toEqual([[], []]);
-  expect(onTimerRejected).toHaveBeenCalledExactlyOnceWith(3, "key", expect.any(Uint8Array));
-});
-
-test("at most 100 rejected timers are reported per minute, and all are removed and counted", () => {
-  const rig = new Rig();
-  const onTimerRejected = vi.fn<() => void>();
-  rig.replica.listeners.add({ onTimerRejected });
-  rig.run(({ schedule }) => {
-    for (let key = 0; key < 150; key += 1) schedule(String(key), 10, "fail");
-  });
-  for (let count = 0; count < 149; count += 1) rig.fire(10, "fail");
-  expect(onTimerRejected).toHaveBeenCalledTimes(100);
-  rig.monotonicMs += 60_000;
-  rig.fire(10, "fail");
-  expect(onTimerRejected).toHaveBeenCalledTimes(101);
-  expect([rig.keys, rig.replica.exceptions.rejectedCount]).toEqual([[], 150]);
-});
-
-test("a replay removes a timer whose rejection the log records, without reporting it again", () => {
-  const rig = new Rig();
-  const onTimerRejected = vi.fn<() => void>();
-  rig.replica.listeners.add({ onTimerRejected });
-  rig.run(({ schedule }) => schedule("key", 10, "fail"));
-  const checkpoint = { ...EMPTY_CHECKPOINT, firstIndex: 3, checksums: [REJECTED_CHECKSUM] };
-  const data = checkpointEntry(checkpoint, LATEST_CLUSTER_VERSION);
-  rig.replica.appended([{ kind: "command", index: 4, term: 1, data }]);
-  rig.fire(10, "fail");
-  expect(rig.keys).toEqual([]);
-  expect(onTimerRejected).not.toHaveBeenCalled();
+  expect(onTimer).toHaveBeenCalledExactlyOnceWith(
+    3,
+    "key",
+    encodeValue("fail"),
+    expect.any(Uint8Array),
+  );
+  expect(rig.replica.exceptions.rejectedCount).toBe(1);
 });
 
 test("a definition inside a byte-level state machine cannot set a timer, which would never fire", () => {
@@ -182,7 +155,7 @@ test("a definition inside a byte-level state machine cannot set a timer, which w
     isDefined: false,
     monotonicMs: () => 0,
   });
-  const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: 1 };
+  const versions = { clusterVersion: WITH_TIMERS, version: 1 };
   replicated.apply(versionSwitchEntry(versions, 9, 0), 1);
   const { result } = replicated.apply(timestampedEntry(1, encodeValue("a")), 2);
   expect(messageOf(decodeOutcome(result as Uint8Array))).toContain("byte-level state machine");
@@ -216,7 +189,7 @@ test("a command is rejected if its timers depend on cryptographic randomness", (
   const outcome = rig.run(({ schedule }) => schedule("a", 1, crypto.randomUUID()));
   expect(messageOf(outcome)).toContain("cryptographic randomness");
   rig.run(({ schedule }) => void [crypto.randomUUID(), schedule("b", Date.now(), "b")]);
-  expect(rig.replica.timers!.earliest(2)).toEqual([{ key: "b", atMs: 1, command: '"b"' }]);
+  expect(rig.replica.timers!.earliest(2)).toMatchObject([{ key: "b", atMs: 1, command: '"b"' }]);
 });
 
 test("a context refuses timers after its command has ended", () => {
@@ -276,7 +249,7 @@ test("a snapshot has the timers of its start, in their order, and replaces those
 test("migrate lists, schedules and cancels timers, and neither a trial nor a throw changes them", () => {
   let fails = true;
   const lists: unknown[] = [];
-  const rig = new Rig(LATEST_CLUSTER_VERSION, ({ timers, schedule, cancel }) => {
+  const rig = new Rig(WITH_TIMERS, ({ timers, schedule, cancel }) => {
     cancel("a");
     schedule("c", 1, { new: 1n });
     lists.push(timers());
@@ -297,7 +270,7 @@ test("migrate lists, schedules and cancels timers, and neither a trial nor a thr
 
 test("the two runs of a trial differ if migrate sets different timers", () => {
   let atMs = 0;
-  const rig = new Rig(LATEST_CLUSTER_VERSION, ({ schedule }) => schedule("a", (atMs += 1), "a"));
+  const rig = new Rig(WITH_TIMERS, ({ schedule }) => schedule("a", (atMs += 1), "a"));
   const trial = rig.replica.prepareTrial(2, false);
   expect(runSteps(trial())).not.toBe(runSteps(trial()));
 });
@@ -333,7 +306,9 @@ test("the table orders timers as a stable sort does, through random changes", ()
   for (let count = 0; count < 2000; count += 1) {
     const key = String(random.integer(0, 60));
     const timer =
-      random.integer(0, 2) === 0 ? null : { key, atMs: random.integer(0, 20), command: "" };
+      random.integer(0, 2) === 0
+        ? null
+        : { key, atMs: random.integer(0, 20), command: "", setMs: 0, failure: null };
     table.commit(new Map([[key, timer]]));
     model = [...model.filter((each) => each.key !== key), ...(timer === null ? [] : [timer])];
     const countMax = random.integer(0, 50);
@@ -344,5 +319,7 @@ test("the table orders timers as a stable sort does, through random changes", ()
         .map((each) => each.key)
         .join(),
     ).toBe(expected.map((each) => each.key).join());
+    expect(table.find(() => true, countMax % 9)).toEqual(table.earliest(countMax % 9));
+    expect(table.countDue(9)).toBe(model.filter(({ atMs }) => atMs <= 9).length);
   }
 });

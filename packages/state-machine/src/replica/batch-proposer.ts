@@ -94,8 +94,9 @@ export class BatchProposer {
   /** Makes or discards the tip, and resumes the work that has had to wait. */
   step(): void {
     if (!this.#host.mayRun()) return this.discardTip();
-    if (this.#tip !== null) return this.#flushSoon();
-    if (this.#copying !== null || this.#pendingEntryCount > 0) return;
+    const hasWork = this.#blocked !== null || (this.#tip?.machine.timers().size ?? 0) > 0;
+    if (hasWork) this.#flushSoon();
+    if (this.#tip !== null || this.#copying !== null || this.#pendingEntryCount > 0) return;
     this.#copying = this.#host.replica.copyTip(this.#term);
     this.#continueCopy(this.#copying);
   }

@@ -10,14 +10,14 @@ function createMonitor() {
 
 const createBug = (name: string): Error => new ReferenceError(`${name} is not defined`);
 
-test("a deliberate rejection is counted, but is no bug", () => {
+test("a deliberate rejection is no bug", () => {
   const { monitor, reported } = createMonitor();
   const { proxy, revoke } = Proxy.revocable({}, {});
   revoke();
   for (const thrown of [new TypeError("expected an id"), "no", undefined, proxy])
     monitor.record("apply", thrown);
   monitor.record("query", new Error("unknown query"));
-  expect(monitor).toMatchObject({ rejectedCount: 4, bugCounts: { apply: 0, query: 0 } });
+  expect(monitor.bugCounts).toEqual({ apply: 0, query: 0 });
   expect(reported).toEqual([]);
 });
 

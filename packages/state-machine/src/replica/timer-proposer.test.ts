@@ -1,7 +1,7 @@
-/** Tests when a leader appends timers, with a fake node whose entries commit after a delay. */
+/** Tests when a leader appends timers at cluster version 4, with a fake node whose entries commit after a delay. */
 import { expect, test } from "vitest";
 import type { ProposalOutcome } from "@raftarium/node";
-import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { CLUSTER_VERSION } from "@raftarium/node";
 import { decodeValue, defineStateMachine, encodeValue } from "../index.ts";
 import { readReplicaEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
 import { INTERVAL_MS } from "./polls.ts";
@@ -39,7 +39,7 @@ class Rig {
 
   constructor(commitMs = 1) {
     this.#commitMs = commitMs;
-    const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: 1 };
+    const versions = { clusterVersion: CLUSTER_VERSION.deterministicGlobals, version: 1 };
     this.replica.replicated.apply(versionSwitchEntry(versions, 1, 0), 1);
     const host = {
       replica: this.replica,

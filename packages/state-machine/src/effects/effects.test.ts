@@ -1,0 +1,301 @@
+/** Tests that a command's effects build the leader's state on a replica that never runs it. */
+import { describe, expect, test } from "vitest";
+import { EntryContext, createRandom, runSteps, type CommandContext } from "@raftarium/node";
+import { defineStateMachine } from "../machine/define.ts";
+import type { DefinedReplica } from "../machine/defined-replica.ts";
+import { decodeOutcome, encodeValue } from "../machine/encoding.ts";
+import { SnapshotWriter } from "../machine/snapshots.ts";
+import { deepCopy, isObject } from "../machine/values.ts";
+import type { VersionedMachine } from "../replica/versions.ts";
+import { EFFECTS_BYTES_MAX } from "./encode.ts";
+
+const TIME_MS = 2e12;
+const savedClone = structuredClone;
+const textOf = (chunks: Iterable<Uint8Array>): string => Buffer.concat([...chunks]).toString();
+
+/** A leader's tip, and the committed state from which it was forked. */
+class Pair<State extends object> {
+  readonly replica: DefinedReplica;
+  tip: VersionedMachine;
+  effects = "";
+  #action: (state: State, context: CommandContext) => unknown = () => {};
+  #number = 0;
+
+  constructor(initial: () => State) {
+    this.replica = defineStateMachine({
+      name: "pair",
+      initial,
+      apply: (state, _command: null, context) => this.#action(state, context),
+    }).create() as DefinedReplica;
+    this.tip = runSteps(this.replica.fork());
+  }
+
+  get state(): State {
+    return this.replica.copyState() as State;
+  }
+
+  /** Returns the result, or the message of the rejection. */
+  run(action: (state: State, context: CommandContext) => unknown): unknown {
+    this.#action = action;
+    const context = new EntryContext((this.#number += 1), 1, TIME_MS);
+    const { result, effects } = this.tip.apply(encodeValue(null), context.index, context);
+    this.effects = effects!;
+    expect(this.replica.applyEffects(JSON.parse(this.effects))).toBe(true);
+    expect(textOf(this.replica.snapshot())).toBe(textOf(this.tip.snapshot()));
+    const outcome = decodeOutcome(result);
+    return "value" in outcome ? outcome.value : outcome.rejection.message;
+  }
+}
+
+const isContainer = (value: unknown): value is object =>
+  isObject(value) && !(value instanceof Date || value instanceof Uint8Array);
+
+/** Makes the same random changes to any state that has the same contents. */
+function changeRandomly(state: object, seed: number): void {
+  const random = createRandom(seed);
+  const below = (count: number): number => random.integer(0, count - 1);
+  const pick = <Item>(items: readonly Item[]): Item => items[below(items.length)]!;
+  const walk = (): object => {
+    let found = state;
+    for (let depth = below(5); depth > 0 && isContainer(found); depth -= 1) {
+      const isIterable = found instanceof Map || found instanceof Set;
+      const children = isIterable
+        ? [...(found as Map<0, 0>).entries()].flat()
+        : Object.values(found);
+      if (children.some(isObject)) found = pick(children.filter(isObject));
+    }
+    return found;
+  };
+  const value = (depth = 0): unknown => {
+    const child = (): unknown => value(depth + 1);
+    const existing = [() => below(9), () => `s${below(9)}\ud800`, walk, walk];
+    const special = () => pick([undefined, null, -0, Number.NaN, 5n, true]);
+    const derived = (): unknown => {
+      const found = walk();
+      return Array.isArray(found) ? found.filter(() => below(5) > 0) : { $date: "data" };
+    };
+    const created = [
+      () => ({ b: child(), a: child() }),
+      () => Object.assign(Object.create(null), { a: child() }),
+      () => Array.from({ length: pick([0, 2, 3, 20]) }, child),
+      () => new Map([[child(), child()]]),
+      () => new Set([child(), child()]),
+      () => new Date(below(99)),
+      () => Uint8Array.of(below(3), 2, 3),
+      derived,
+    ];
+    return pick([...existing, special, ...(depth > 1 ? [] : created)])();
+  };
+  for (let count = 1 + below(4); count > 0; count -= 1) {
+    const target = walk();
+    if (target instanceof Date) target.setTime(below(99));
+    else if (target instanceof Uint8Array) target[below(3)] = below(3);
+    else if (target instanceof Map || target instanceof Set) {
+      if (below(10) === 0) void target.constructor;
+      const key = target.size > 0 && below(2) === 0 ? pick([...target.keys()]) : value();
+      if (below(3) === 0) target.delete(key);
+      if (below(4) === 0) continue;
+      // A Map turns the key -0 into 0.
+      const stored = key === 0 ? 0 : key;
+      if (target instanceof Map) target.set(stored, value());
+      else target.add(stored);
+    } else if (Array.isArray(target)) {
+      pick([
+        () => target.push(value()),
+        () => target.shift(),
+        () => target.pop(),
+        () => target.unshift(value()),
+        () => target.splice(below(target.length + 1), below(3), value()),
+        // oxlint-disable-next-line unicorn/no-array-reverse -- The state is changed in place.
+        () => target.reverse(),
+        () => (target[below(target.length + 1)] = value()),
+        () => target.splice(0, Infinity, ...target.slice(1)),
+      ])();
+    } else {
+      const key = pick(["a", "b", "c", "d", "1", "0", "__proto__"]);
+      if (below(4) === 0) Reflect.deleteProperty(target, key);
+      const field = { value: value(), writable: true, enumerable: true, configurable: true };
+      if (below(5) > 0) Object.defineProperty(target, key, field);
+    }
+  }
+}
+
+test.for([
+  ["drafts", (): void => {}],
+  ["a copy of the whole state", (state: object): void => void savedClone(state)],
+] as const)("random commands on %s give the state that plain objects get", ([, prepare]) => {
+  const initial = () => ({ map: new Map(), list: [], set: new Set() });
+  for (let seed = 0; seed < 60; seed += 1) {
+    const pair = new Pair<object>(initial);
+    const plain = initial();
+    for (let step = 0; step < 30; step += 1) {
+      const isRejected = step % 7 === 3;
+      const result = pair.run((state) => {
+        prepare(state);
+        changeRandomly(state, 100 * seed + step);
+        if (isRejected) throw new Error("rejected");
+      });
+      expect(result).toBe(isRejected ? "rejected" : undefined);
+      if (!isRejected) changeRandomly(plain, 100 * seed + step);
+      if (step === 15) pair.tip = runSteps(pair.replica.fork());
+    }
+    expect(textOf(pair.replica.snapshot())).toBe(textOf(new SnapshotWriter(plain, 1, () => {})));
+  }
+});
+
+describe("the size of the effects follows the change", () => {
+  const numbers = Array.from({ length: 1000 }, (_, at) => at);
+  const initial = () => ({
+    records: numbers.map((id) => ({ id })),
+    ids: numbers.map(String),
+    bytes: new Uint8Array(10_000),
+    byId: new Map(numbers.map((id) => [id, { total: 0 }])),
+  });
+  type Change = (state: ReturnType<typeof initial>) => unknown;
+  test.for<[string, Change]>([
+    [
+      "a filter of records",
+      (state) => (state.records = state.records.filter(({ id }) => id !== 7)),
+    ],
+    ["a filter of strings", (state) => (state.ids = state.ids.filter((id) => id !== "7"))],
+    ["a spread with a new item", (state) => (state.ids = ["new", ...state.ids.slice(100)])],
+    ["a splice", ({ records }) => records.splice(7, 1)],
+    ["an unshift", ({ ids }) => ids.unshift("new")],
+    ["one byte", ({ bytes }) => (bytes[5000] = 1)],
+    ["one record", ({ byId }) => (byId.get(7)!.total += 1)],
+    ["one record of a copy", (state) => (savedClone(state), (state.byId.get(7)!.total += 1))],
+  ])("for %s", ([, change]) => {
+    const pair = new Pair(initial);
+    pair.run((state) => void change(state));
+    const expected = initial();
+    change(expected);
+    expect(pair.state).toEqual(expected);
+    expect(pair.effects.length).toBeLessThan(120);
+  });
+});
+
+test("a long linked list is created and changed without a recursion", () => {
+  type Link = { next: Link | null; value?: number };
+  const pair = new Pair<Link>(() => ({ next: null }));
+  pair.run((state) => {
+    for (let count = 0; count < 20_000; count += 1) state.next = { next: state.next };
+  });
+  const result = pair.run((state) => {
+    let last = state;
+    while (last.next !== null) last = last.next;
+    return (last.value = 1);
+  });
+  expect(result).toBe(1);
+});
+
+describe("a command whose changes are too large is rejected, and names the largest path", () => {
+  const text = "x".repeat(EFFECTS_BYTES_MAX / 64);
+  const initial = () => ({
+    count: 0,
+    shop: { files: new Map(Array.from({ length: 70 }, (_, id) => [id, { text: "" }])) },
+  });
+  type Change = (state: ReturnType<typeof initial>, context: CommandContext) => void;
+  test.for<[string, Change]>([
+    ["state.shop.files", ({ shop }) => shop.files.forEach((file) => (file.text = text))],
+    ["state.shop.files.get(7).text", ({ shop }) => (shop.files.get(7)!.text = text.repeat(65))],
+    ["state.shop.files.get(0).text", ({ shop }) => (shop.files.get(0)!.text = "€".repeat(12e6))],
+    [
+      "the timers",
+      ({ shop }, { schedule }) => shop.files.forEach((_, id) => schedule(`${id}`, 0, text)),
+    ],
+  ])("%s", ([path, change]) => {
+    const pair = new Pair(initial);
+    const message = pair.run((state, context) => {
+      state.count += 1;
+      change(state, context);
+    });
+    expect(message).toContain("at most 32 MiB");
+    expect(message).toContain(`the largest part is in ${path};`);
+    expect([pair.state, pair.tip.timers().size]).toEqual([initial(), 0]);
+  });
+});
+
+test("a write through an object from an earlier command is rejected, also under a later tip", () => {
+  const pair = new Pair(() => ({ inner: { count: 0, deep: { count: 0 }, at: new Date(0) } }));
+  let kept = pair.state.inner;
+  pair.run(({ inner }) => void (kept = inner));
+  const writes = [() => (kept.count = 1), () => (kept.deep.count = 1), () => kept.at.setTime(1)];
+  for (const write of writes) expect(pair.run(write)).toContain("kept from an earlier call");
+  expect(pair.run(({ inner }) => (inner.count = kept.count + 2))).toBe(2);
+  pair.tip = runSteps(pair.replica.fork());
+  for (const write of [...writes, ...writes])
+    expect(pair.run(write)).toContain("kept from an earlier call");
+  expect(pair.state).toEqual({ inner: { count: 2, deep: { count: 0 }, at: new Date(0) } });
+});
+
+test("effects that do not fit a replica's state leave it unchanged", () => {
+  const pair = new Pair(() => ({ count: 0, byId: new Map([[1, { list: [1, 2] }]]) }));
+  pair.run((state) => void (state.count += state.byId.get(1)!.list.pop()!));
+  const states = [{ byId: new Map() }, { byId: [] }, { byId: new Map([[1, { list: {} }]]) }];
+  for (const state of states) {
+    const { replica } = new Pair(() => deepCopy(state));
+    expect(replica.applyEffects(JSON.parse(pair.effects))).toBe(false);
+    expect(replica.copyState()).toEqual(state);
+  }
+});
+
+test("a query sees an array that effects have changed behind its draft", () => {
+  const pair = new Pair(() => ({ list: [1] }));
+  const read = (): unknown => pair.replica.readState((state) => [...(state as { list: [] }).list]);
+  expect(read()).toEqual([1]);
+  pair.run(({ list }) => list.push(2));
+  expect(read()).toEqual([1, 2]);
+});
+
+describe("a copy of the context", () => {
+  const data = { index: 1, term: 1, timeMs: TIME_MS };
+
+  test("keeps its functions", () => {
+    const pair = new Pair(() => ({}));
+    const result = pair.run((_, context) => {
+      const copy = { ...context };
+      for (const key of ["a", "b"]) copy.schedule(key, TIME_MS, null);
+      copy.cancel("a");
+      return copy.random.integer(3, 3);
+    });
+    expect([result, pair.replica.timers().first?.key]).toEqual([3, "b"]);
+  });
+
+  test.for<[string, (context: CommandContext, target: object) => unknown]>([
+    ["itself", (context) => context],
+    ["a spread", (context) => ({ ...context })],
+    ["Object.assign", (context, target) => Object.assign(target, context)],
+    ["JSON", (context) => JSON.parse(JSON.stringify(context))],
+    ["structuredClone", (context) => structuredClone(context)],
+  ])("stores and returns only its data: %s", ([, copy]) => {
+    const pair = new Pair(() => ({ last: {} as unknown }));
+    const result = pair.run((state, context) => (state.last = copy(context, state.last as object)));
+    expect([result, pair.state.last]).toStrictEqual([data, data]);
+  });
+});
+
+/** Copies as lodash's `cloneDeep` does, which asks Node.js whether an object is a real Map or Set. */
+function cloneDeep(value: unknown): unknown {
+  if (!isObject(value)) return value;
+  const { types } = process.getBuiltinModule("node:util");
+  const copy = new (value.constructor as new () => object)();
+  if (types.isMap(value))
+    for (const [key, item] of value) (copy as typeof value).set(key, cloneDeep(item));
+  if (types.isSet(value)) for (const item of value) (copy as typeof value).add(cloneDeep(item));
+  for (const [key, item] of Object.entries(value)) Reflect.set(copy, key, cloneDeep(item));
+  return copy;
+}
+
+test("a deep clone gets the items of Maps and Sets, in a command and in a query", () => {
+  const cart = { items: new Map([["a", new Map([[1, new Set([2])]])]]), tags: new Set(["x"]) };
+  const pair = new Pair(() => ({ cart, orders: [] as unknown[], other: new Map() }));
+  const { types } = process.getBuiltinModule("node:util");
+  const isOtherProxy = pair.run((state) => {
+    state.orders.push(cloneDeep(state.cart));
+    state.cart.items.clear();
+    return types.isProxy(state.other);
+  });
+  expect(isOtherProxy).toBe(true);
+  expect([pair.state.orders, pair.state.cart.items.size]).toEqual([[cart], 0]);
+  expect(pair.replica.readState(cloneDeep)).toEqual(pair.state);
+});
