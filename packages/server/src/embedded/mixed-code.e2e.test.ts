@@ -1,12 +1,17 @@
-/** Tests acknowledgments while a release that has not raised its version runs on some members. */
-import { writeFileSync } from "node:fs";
+/** Tests acknowledgments while the members run different code, before and after cluster version 5. */
+import crypto from "node:crypto";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import { defineStateMachine } from "@raftarium/state-machine";
-import { importUserModule } from "@raftarium/system/user-module";
 import { expect, test, vi } from "vitest";
-import { SLOW_HOST_TIMING, expectRaftError, singleNodeOptions } from "../testing/embedded.ts";
-import { startCluster } from "./index.ts";
+import {
+  EXPECT_POLL_OPTIONS,
+  SLOW_HOST_TIMING,
+  expectRaftError,
+  holdAtClusterVersion4,
+  singleNodeOptions,
+} from "../testing/embedded.ts";
+import { startCluster, startNode } from "./index.ts";
 
 const older = defineStateMachine({
   name: "bank",
@@ -23,20 +28,20 @@ const newer = defineStateMachine({
   apply: (state, type: string) => (state.total += type === "bonus" ? 100 : 1),
 });
 
-/** Starts a cluster in which only node 1, the leader, has the given definition or module. */
-async function startRollout(nodes: number, leaders: unknown, others: unknown = older) {
-  const stateMachine = others as typeof older;
-  const cluster = await startCluster({ nodes, stateMachine, timing: SLOW_HOST_TIMING });
-  await cluster.restart(1, { stateMachine: leaders as typeof older });
+/** Starts a cluster in which only node 1, the leader, has the newer definition. */
+async function startRollout(nodes: number) {
+  const cluster = await startCluster({ nodes, stateMachine: older, timing: SLOW_HOST_TIMING });
+  await cluster.restart(1, { stateMachine: newer as typeof older });
   await cluster.node(1).propose("deposit");
   await (await cluster.leader()).transferLeadership(1);
   await cluster.node(1).waitForLeader();
   return cluster;
 }
 
-test("a leader with newer code does not acknowledge a command that the majority rejects", async () => {
+test("at cluster version 4, a leader does not acknowledge a command that the majority rejects", async () => {
+  holdAtClusterVersion4();
   using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  await using cluster = await startRollout(3, newer);
+  await using cluster = await startRollout(3);
   expect(await cluster.node(1).propose("deposit")).toBe(2);
   expect(await expectRaftError(cluster.node(1).propose("bonus"))).toMatchObject({
     code: "diverged",
@@ -45,56 +50,98 @@ test("a leader with newer code does not acknowledge a command that the majority 
   expect(await cluster.node(2).query()).toEqual({ total: 2 });
 });
 
-test("a leader with newer code does not acknowledge a command on which the voters are tied", async () => {
+test("at cluster version 4, a leader does not acknowledge a command on which the voters are tied", async () => {
+  holdAtClusterVersion4();
   using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  await using cluster = await startRollout(2, newer);
+  await using cluster = await startRollout(2);
   const controller = new AbortController();
   cluster.node(1).once("tied", () => controller.abort());
   const proposal = cluster.node(1).propose("bonus", { signal: controller.signal });
   expect(await expectRaftError(proposal)).toMatchObject({ outcome: "unknown" });
 });
 
-test("a leader with the same code as the others acknowledges without their outcomes", async () => {
-  await using cluster = await startRollout(3, defineStateMachine({ ...older }));
-  await cluster.node(1).propose("deposit");
-  using _poll = vi.spyOn(ReplicaCoordinator.prototype, "poll").mockReturnValue();
-  expect(await cluster.node(1).propose("deposit")).toBe(3);
+test("a command that only the leader's code knows keeps its changes after that leader is lost", async () => {
+  await using cluster = await startRollout(3);
+  expect(await cluster.node(1).propose("bonus")).toBe(101);
+  await cluster.crash(1);
+  await cluster.restart(2);
+  expect(await cluster.node(2).propose("deposit")).toBe(102);
+  const rejection = await expectRaftError(cluster.node(2).propose("bonus"));
+  expect(rejection).toMatchObject({ code: "rejected", outcome: "failed" });
+  await (await cluster.restart(1)).query();
+  expect(cluster.nodes.map((node) => node.status().divergedIndex)).toEqual([null, null, null]);
 });
 
-test("a leader does not acknowledge a command that only a helper in its module knows", async () => {
+const ids = defineStateMachine({
+  name: "ids",
+  initial: () => ({ byId: new Map<string, number>() }),
+  apply(state, isRandom: boolean, { index }) {
+    state.byId.set(isRandom ? crypto.randomUUID() : String(index), index);
+    return index;
+  },
+});
+
+test("the switch ends the check of node:crypto, and no restart needs the earlier entries", async () => {
   using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  const [olderFile, newerFile] = [writeModule("deposit: 1"), writeModule("deposit: 1, bonus: 100")];
-  await using cluster = await startRollout(3, newerFile, olderFile);
-  const proposal = cluster.node(1).propose("bonus");
-  expect(await expectRaftError(proposal)).toMatchObject({ outcome: "unknown" });
-  expect(await cluster.node(2).query()).toEqual({ total: 1 });
+  const release = holdAtClusterVersion4();
+  await using cluster = await startCluster({ stateMachine: ids, timing: SLOW_HOST_TIMING });
+  const before = await cluster.node(1).propose(false);
+  await expect(cluster.node(1).propose(true)).rejects.toThrow("cryptographic randomness");
+  const { commitIndex } = cluster.node(1).status();
+  release();
+  await expect
+    .poll(
+      () => cluster.nodes.every((node) => node.status().snapshotIndex > commitIndex),
+      EXPECT_POLL_OPTIONS,
+    )
+    .toBe(true);
+  expect(await cluster.node(1).propose(true)).toBeGreaterThan(Math.max(before, commitIndex));
+  const expected = await cluster.node(1).query();
+  const broken = defineStateMachine({ ...ids, apply: (): number => expect.fail("apply has run") });
+  for (const id of [1, 2, 3]) {
+    const node = await cluster.restart(id, { stateMachine: broken });
+    expect(await node.query()).toEqual(expected);
+  }
 });
 
-test("a node that loads a module has the same code as one that is given its definition", async () => {
-  const file = writeModule("deposit: 1");
-  const { default: definition } = await importUserModule(file);
-  await using cluster = await startRollout(3, file, definition);
+test("context.index is the index of the applied event, and rises across a restore", async () => {
+  await using node = await startNode({ ...singleNodeOptions(), stateMachine: ids });
+  await node.propose(true);
+  const applied: number[] = [];
+  node.on("applied", ({ index }) => void applied.push(index));
+  const indexes = await Promise.all(Array.from({ length: 100 }, () => node.propose(true)));
+  expect(applied).toEqual(indexes);
+  expect(new Set(indexes).size).toBe(100);
+  const restoreFrom = join(singleNodeOptions().dataDir, "backup");
+  await node.backup(restoreFrom);
+  const metadata = JSON.parse(readFileSync(restoreFrom, "utf8").split("\n")[0]!);
+  expect([metadata.index, node.status().appliedIndex < 100]).toEqual([indexes.at(-1), true]);
+  await using restored = await startNode({
+    ...singleNodeOptions(),
+    stateMachine: ids,
+    restoreFrom,
+  });
+  expect(await restored.propose(true)).toBeGreaterThan(indexes.at(-1)!);
+});
+
+test("a leader whose migration differs runs no command on its state", async () => {
+  using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  const upgraded = (total: number) =>
+    defineStateMachine({ ...older, version: 2, previous: older, migrate: () => ({ total }) });
+  const timing = {
+    ...SLOW_HOST_TIMING,
+    electionTimeoutMinMs: 60_000,
+    electionTimeoutMaxMs: 90_000,
+  };
+  await using cluster = await startCluster({ stateMachine: older, timing });
   await cluster.node(1).propose("deposit");
-  using _poll = vi.spyOn(ReplicaCoordinator.prototype, "poll").mockReturnValue();
-  expect(await cluster.node(1).propose("deposit")).toBe(3);
-});
-
-/** Returns the path of a new module whose `apply` looks its commands up in a table. */
-function writeModule(amounts: string): string {
-  const file = join(singleNodeOptions().dataDir, "bank.mjs");
-  writeFileSync(
-    file,
-    `import { defineStateMachine } from "raftarium/server";
-    const amounts = { ${amounts} };
-    export default defineStateMachine({
-      name: "bank",
-      initial: () => ({ total: 0 }),
-      apply(state, type) {
-        if (!(type in amounts)) throw new Error("unknown command");
-        state.total += amounts[type];
-        return state.total;
-      },
-    });`,
+  await cluster.node(1).transferLeadership(2);
+  const odd = await cluster.restart(1, { stateMachine: upgraded(500) });
+  await cluster.node(2).transferLeadership(1);
+  const first = new Promise((resolve) =>
+    odd.on("version", ({ version }) => version === 2 && resolve(odd.propose("deposit"))),
   );
-  return file;
-}
+  for (const id of [2, 3]) await cluster.restart(id, { stateMachine: upgraded(10) });
+  expect(await first).toBe(11);
+  expect(odd.status().divergedIndex).not.toBeNull();
+});

@@ -6,6 +6,7 @@ import { describe, expect, test, vi } from "vitest";
 import {
   singleNodeOptions,
   expectRaftError,
+  holdAtClusterVersion4,
   EXPECT_POLL_OPTIONS,
   SLOW_HOST_TIMING,
 } from "../testing/embedded.ts";
@@ -156,6 +157,7 @@ describe("versions", () => {
 
 describe("a release that has not raised its version", () => {
   test("a rejected command still has no effect when changed code that would accept it replays the log", async () => {
+    holdAtClusterVersion4();
     const options = singleNodeOptions();
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
@@ -168,6 +170,7 @@ describe("a release that has not raised its version", () => {
   });
 
   test("a leader reports an unknown outcome for a command that it rejects but the majority applies", async () => {
+    holdAtClusterVersion4();
     const stable = {
       ...SLOW_HOST_TIMING,
       electionTimeoutMinMs: 60_000,
@@ -187,6 +190,7 @@ describe("a release that has not raised its version", () => {
   });
 
   test("a node has diverged if changed code replays the log differently, and the original code still finds its data", async () => {
+    holdAtClusterVersion4();
     const options = { ...singleNodeOptions(), stateMachine: wallet() };
     await using first = await startNode(options);
     await first.propose("deposit");
@@ -233,6 +237,7 @@ describe("a release that has not raised its version", () => {
 });
 
 test("a node that differs from the majority reports the first unverified command, and a restart repairs it", async () => {
+  holdAtClusterVersion4();
   const logger = silent();
   const limits = { snapshotEntries: 2 };
   await using cluster = await startCluster({
@@ -286,6 +291,7 @@ test("a node that differs from the majority reports the first unverified command
 
 describe("a repair", () => {
   test("a diverged node copies a healthy member's state, keeps its own, and stays repaired", async () => {
+    holdAtClusterVersion4();
     const logger = silent();
     await using cluster = await startCluster({
       stateMachine: wallet({ bonus: 1 }),
@@ -303,6 +309,7 @@ describe("a repair", () => {
   });
 
   test("with stopOnTie off, a tie only causes warnings, and it ends when the operator names a source", async () => {
+    holdAtClusterVersion4();
     using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
       nodes: 2,
@@ -336,6 +343,7 @@ describe("a repair", () => {
   });
 
   test("tied nodes refuse requests until the missing voter decides the tie", async () => {
+    holdAtClusterVersion4();
     using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
       stateMachine: wallet({ bonus: 1 }),
@@ -360,6 +368,7 @@ describe("a repair", () => {
   });
 
   test("during a tie, a follower's proposal waits for its own timeout, and not the default", async () => {
+    holdAtClusterVersion4();
     using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
     const elections = { electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
     await using cluster = await startCluster({

@@ -20,3 +20,27 @@ test("a named import of randomUUID is observed, and a later mock does not outliv
     /^true 36 .*cryptographic randomness/,
   );
 });
+
+test("the wrappers stay until every replica of the process has left cluster version 4 behind", () => {
+  const program = `
+    import crypto from "node:crypto";
+    import { types } from "node:util";
+    import { wrapSecureRandomFor } from "${new URL("secure-random.ts", import.meta.url).href}";
+    const replicas = [1, 2, 3].map(() => ({ listeners: new Set(), state: { clusterVersion: 4 } }));
+    const print = () => console.log(types.isProxy(crypto.randomUUID));
+    const enter = (replica, clusterVersion) => {
+      replica.state.clusterVersion = clusterVersion;
+      for (const listener of replica.listeners) listener.onSwitched();
+      print();
+    };
+    replicas.slice(1).forEach(wrapSecureRandomFor);
+    enter(replicas[1], 5);
+    enter(replicas[2], 4);
+    enter(replicas[2], 5);
+    wrapSecureRandomFor(replicas[0]);
+    print();`;
+  const args = ["--input-type=module", "--eval", program];
+  expect(execFileSync(process.execPath, args, { encoding: "utf8" })).toBe(
+    "true\ntrue\nfalse\ntrue\n",
+  );
+});

@@ -3,7 +3,7 @@
  * repairs. On the leader it also adds timestamps to proposals, and runs a `ReplicaLeader`.
  */
 import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
-import { LATEST_CLUSTER_VERSION, type ProposalOutcome, type SessionNotice } from "@raftarium/node";
+import type { ProposalOutcome, SessionNotice } from "@raftarium/node";
 import { rulesFor } from "../rules.ts";
 import { NO_EFFECT } from "./batch-applier.ts";
 import { CHANGED_CHECKSUM, UNKNOWN_CHECKSUM } from "./checksums.ts";
@@ -292,7 +292,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
       checksums = checksums.map((each) => (each === CHANGED_CHECKSUM ? UNKNOWN_CHECKSUM : each));
     }
     return {
-      clusterVersion: LATEST_CLUSTER_VERSION,
+      clusterVersion: this.#replica.latestClusterVersion,
       latestVersion: versions.latest,
       ...this.#trial.result,
       clockMs: this.#ports.wallMs(),
