@@ -1,6 +1,6 @@
 /**
  * Measures three embedded nodes with each state machine interface, and three nodes of hashicorp/raft
- * in a tuned and in the default configuration, in alternating rounds.
+ * in a tuned configuration with and without JSON commands and in the default one, in alternating rounds.
  */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -69,7 +69,10 @@ const LABELS: Readonly<Record<string, string>> = {
   raftariumBytes: "Raftarium, byte-level",
   raftarium: "Raftarium",
   raftariumFollower: "Raftarium, follower",
+  raftariumSignal: "Raftarium, with signals",
+  raftariumRecords: "Raftarium, large state",
   connect: "Raftarium, Connect",
+  hashicorpJson: "hashicorp/raft, JSON",
   hashicorpTuned: "hashicorp/raft, tuned",
   hashicorp: "hashicorp/raft, default",
 };
@@ -83,14 +86,16 @@ interface Subject {
 }
 type Pair = readonly [ours: string, theirs: string];
 
-/** The pairs of clusters that are compared, the main one first. */
+/** The pairs of clusters that are compared, the main one first. The first two pairs do equal work. */
 const COMPARISONS: readonly Pair[] = [
-  ["raftarium", "hashicorpTuned"],
+  ["raftarium", "hashicorpJson"],
   ["raftariumBytes", "hashicorpTuned"],
   ["raftarium", "hashicorp"],
   ["raftarium", "raftariumBytes"],
   ["raftarium", "connect"],
   ["raftariumFollower", "raftarium"],
+  ["raftariumSignal", "raftarium"],
+  ["raftariumRecords", "raftarium"],
 ];
 
 /** Compares the throughput of proposals. hashicorp/raft takes them only at the leader. */
@@ -111,8 +116,11 @@ export async function measureEmbedded(directory: string, options: EmbeddedOption
   await start("raftariumBytes", [...ours, "bytes"]);
   await start("raftarium", [...ours, "defined"]);
   await start("raftariumFollower", [...ours, "defined"], "follower");
+  await start("raftariumSignal", [...ours, "signal"]);
+  await start("raftariumRecords", [...ours, "records"]);
   if (options.connect) await start("connect", [...ours, "connect"]);
   if (theirs !== null) {
+    await start("hashicorpJson", [...theirs, "json"]);
     await start("hashicorpTuned", [...theirs, "tuned"]);
     await start("hashicorp", [...theirs, "default"]);
   }

@@ -1,7 +1,7 @@
 /**
- * A host program with one embedded node: `worker.mjs LIBRARY defined|bytes|connect ID ADDRESSES DIRECTORY`. For
+ * A host program with one embedded node: `worker.mjs LIBRARY KIND ID ADDRESSES DIRECTORY`. For
  * each `Load` on standard input, it proposes commands and then prints a `Report`, both as JSON lines
- * (see measure.ts).
+ * (see measure.ts). KIND is `defined`, `bytes`, `records`, or `defined` with `signal` or over `connect`.
  */
 import { createInterface } from "node:readline";
 
@@ -14,6 +14,18 @@ const defined = defineStateMachine({
   name: "bench",
   initial: () => ({ total: 0 }),
   apply: (state, command) => (state.total += command.data.length),
+});
+
+const RECORD_COUNT = 100_000;
+const createRecord = (id) => [id, { id, name: `Customer ${id}`, total: 0, changedAtMs: 0 }];
+const records = defineStateMachine({
+  name: "bench",
+  initial: () => new Map(Array.from({ length: RECORD_COUNT }, (_, id) => createRecord(id))),
+  apply(state, { data }, { random, timeMs }) {
+    const record = state.get(random.integer(0, RECORD_COUNT - 1));
+    record.changedAtMs = timeMs;
+    return (record.total += data.length);
+  },
 });
 
 function createByteCounter() {
@@ -37,7 +49,8 @@ function createByteCounter() {
   };
 }
 
-const stateMachine = kind !== "bytes" ? defined : { name: "bench", create: createByteCounter };
+const stateMachine =
+  { bytes: { name: "bench", create: createByteCounter }, records }[kind] ?? defined;
 const peers = addresses.split(",").map((address, at) => ({ id: at + 1, address }));
 const listen = peers[Number(id) - 1].address;
 const peerTransport = kind === "connect" ? "connect" : "direct";
@@ -57,8 +70,9 @@ async function run({ inFlight, seconds, commandBytes }) {
   const latencies = [];
   const beginMs = performance.now();
   const propose = async () => {
+    const options = kind === "signal" ? { signal: new AbortController().signal } : undefined;
     for (let sentMs = performance.now(); sentMs < beginMs + seconds * 1000;) {
-      await node.propose(kind !== "bytes" ? { data } : bytes);
+      await node.propose(kind !== "bytes" ? { data } : bytes, options);
       const nowMs = performance.now();
       latencies.push(nowMs - sentMs);
       sentMs = nowMs;

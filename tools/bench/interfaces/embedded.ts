@@ -24,10 +24,10 @@ export async function measureQuery({ directory, dist }: RowContext): Promise<str
 
 export async function measureProposals({ directory }: RowContext): Promise<string> {
   await requireBuild("hashicorp/raft", buildHashicorp(directory));
-  const only = ["raftarium", "hashicorpTuned"];
+  const only = ["raftarium", "hashicorpJson"];
   const load = { clients: [1000], seconds: 1, rounds: 12, warmUpSeconds: 15 };
   const options = { ...load, only, connect: false, baselines: [] };
   const { rows } = await measureEmbedded(directory, options, () => {});
   const { throughput } = rows[0]!.comparisons[0]!;
-  return `${formatRatio(throughput)} times the throughput of tuned hashicorp/raft`;
+  return `${formatRatio(throughput)} times the throughput of tuned hashicorp/raft with JSON commands`;
 }

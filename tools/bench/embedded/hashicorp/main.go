@@ -1,5 +1,5 @@
 // One node of a hashicorp/raft cluster for `pnpm bench --embedded`, with file snapshots and the TCP
-// transport: `hashicorp tuned|default ID ADDRESSES DIRECTORY`. It speaks the protocol of
+// transport: `hashicorp tuned|json|default ID ADDRESSES DIRECTORY`. It speaks the protocol of
 // ../worker.mjs on standard input and output.
 package main
 
@@ -24,7 +24,22 @@ import (
 // counter counts the bytes of its commands.
 type counter struct{ total uint64 }
 
+// In this mode, a tuned node encodes and decodes its commands, which a definition also has to do.
+var usesJSON = os.Args[1] == "json"
+
+type command struct {
+	Data string `json:"data"`
+}
+
 func (c *counter) Apply(entry *raft.Log) any {
+	if usesJSON {
+		var decoded command
+		if err := json.Unmarshal(entry.Data, &decoded); err != nil {
+			return err
+		}
+		c.total += uint64(len(decoded.Data))
+		return c.total
+	}
 	c.total += uint64(len(entry.Data))
 	return c.total
 }
@@ -105,10 +120,14 @@ func run(node *raft.Raft, load load) map[string]any {
 		group.Go(func() {
 			var own []float64
 			failed := 0
-			command := make([]byte, load.CommandBytes)
+			encoded := make([]byte, load.CommandBytes)
+			data := strings.Repeat("x", load.CommandBytes-len(`{"data":""}`))
 			for time.Since(begin).Seconds() < load.Seconds {
 				sent := time.Now()
-				if node.Apply(command, 0).Error() != nil {
+				if usesJSON {
+					encoded = must(json.Marshal(command{data}))
+				}
+				if node.Apply(encoded, 0).Error() != nil {
 					failed++
 					break
 				}
