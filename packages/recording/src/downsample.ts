@@ -35,6 +35,7 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
   "durable-advanced",
   "commit-advanced",
   "applied",
+  "timer-fired",
   "snapshot-transfer",
   "read-confirmed",
   "request-started",

@@ -13,7 +13,8 @@ writeFileSync(
   export default defineStateMachine({
     name: "stock",
     initial: () => ({ stock: new Map<string, number>() }),
-    apply({ stock }, { item, count }: { item: string; count: number }) {
+    apply({ stock }, { item, count, later }: { item: string; count: number; later?: number }, context) {
+      if (later !== undefined) context.schedule(item, context.timeMs, { item, count: later });
       if (count < 0) throw new RangeError('negative count: expected at least 0 of "' + item + '", got ' + count);
       return stock.set(item, count).size;
     },
@@ -55,4 +56,13 @@ test("the client form proposes and queries JSON, and the log and the table show 
   const rejected = story().getByRole("listitem").filter({ hasText: "count: -1" });
   await expect.poll(() => rejected.innerText()).toContain('expected at least 0 of "bolt", got -1');
   expect(await rejected.innerText()).toMatch(/^✗ Failed [^$]*$/);
+});
+
+test("What happened reports a timer that fires, and the error of one that fails", async () => {
+  await visit();
+  await send("Command", "Propose", '{"item": "nut", "count": 1, "later": 2}');
+  await story().getByText('The timer "nut" fired').waitFor();
+  await send("Command", "Propose", '{"item": "pin", "count": 1, "later": -3}');
+  const failed = story().getByRole("listitem").filter({ hasText: 'The timer "pin" failed' });
+  await expect.poll(() => failed.allInnerTexts()).toEqual([expect.stringContaining("got -3")]);
 });

@@ -34,6 +34,7 @@ export interface StoryLine {
     | "catch-up"
     | "membership"
     | "lock"
+    | "timer"
     | "omission"
     | "violation";
   /** The time by which the line is ordered. */

@@ -21,6 +21,7 @@ import type { StoryLine } from "./line.ts";
 import { LoadLines, isHousekeeping, type RequestCount } from "./load.ts";
 import { LockLines } from "./locks.ts";
 import { MembershipLines } from "./membership.ts";
+import { TimerLines } from "./timers.ts";
 
 /** A moment shows its newest lines, and the story keeps those of earlier moments too. */
 const SHOWN_LINES_MAX = 500;
@@ -65,6 +66,7 @@ export class Story {
     new ElectionLines(),
     this.#catchUps,
     new LockLines(),
+    new TimerLines(),
     this.#membership,
     this.#load,
   ];

@@ -5,6 +5,7 @@ import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
 import { createClusterClock } from "./cluster-clock.ts";
 import { observeDivergence } from "./reports.ts";
 import { replicaClient, type Enter } from "./service.ts";
+import { observeTimers } from "./timer-reports.ts";
 
 const STATE_CHUNK_BYTES = knob("replica.stateChunkBytes", 256 * 1024, [200, 1000]);
 
@@ -53,6 +54,7 @@ export function startCoordinator(
   }
 
   const stopTicks = host.onTimeAdvance(() => coordinator.tick());
+  replica.listeners.add(observeTimers(hosted, host));
   const stopObserving = observeDivergence(replica, node, host);
   return {
     coordinator,

@@ -1,15 +1,17 @@
-/** Tells the operator about timers that fail, and about those that a wrong clock has set. */
-import { pluralize } from "@raftarium/bytes";
+/** Tells the operator about timers that fail or that a wrong clock has set, and observers about all. */
+import { labelOf, pluralize } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/node";
 import { decodeOutcome, formatValue } from "@raftarium/state-machine";
 import type { Replica, ReplicaListener } from "@raftarium/state-machine/replica";
-import type { Logger } from "../rpc/host.ts";
+import type { HostedCustom, Logger, ServiceHost } from "../rpc/host.ts";
+import { formatRejection } from "../rpc/observed-response.ts";
 
 /** The log names this many failures in a window of the cluster's time, and then says that more follow. */
 const FAILURES_PER_WINDOW_MAX = 100;
 const WINDOW_MS = 60_000;
 /** A message names this many timers. */
 const NAMED_KEYS_MAX = 10;
+const OBSERVED_PER_SECOND_MAX = 20;
 const FAILING = { warning: "RAFTARIUM_FAILING_TIMER" };
 
 /** @param replayedIndex the last entry that an earlier run of this node has reported */
@@ -36,6 +38,32 @@ export function reportTimers(
     onTimeReset(index) {
       const text = index > replayedIndex ? describeMistimedTimers(replica) : "";
       if (text !== "") log.warn({ warning: "RAFTARIUM_FROZEN_TIME" }, text);
+    },
+  };
+}
+
+/** Reports the timers that fire while this node leads, except those that it only replays. */
+export function observeTimers(
+  { node, machine }: Pick<HostedCustom, "node" | "machine">,
+  { loop }: Pick<ServiceHost, "loop">,
+): ReplicaListener {
+  const storedIndex = node.status().lastIndex;
+  let window = { endMs: -Infinity, count: 0 };
+  return {
+    onTimer(index, key, command, result) {
+      if (index <= storedIndex || node.basicStatus().role !== "leader") return;
+      if (loop.nowMs() >= window.endMs) window = { endMs: loop.nowMs() + 1000, count: 0 };
+      window.count += 1;
+      if (window.count > OBSERVED_PER_SECOND_MAX) return;
+      node.observe({
+        kind: "timer-fired",
+        index,
+        key: formatValue(key),
+        command: machine.describe(command),
+        returned: labelOf(result),
+        error: formatRejection(result),
+        isLastReported: window.count === OBSERVED_PER_SECOND_MAX,
+      });
     },
   };
 }

@@ -40,7 +40,7 @@ function decodeRelayed(method: DescMethodUnary, response: unknown): unknown {
 }
 
 /** Returns the error that a result encodes, for which a label is too short, or else "". */
-function formatRejection(result: Uint8Array): string {
+export function formatRejection(result: Uint8Array): string {
   try {
     const outcome = isRejection(result) ? decodeOutcome(result) : null;
     if (outcome === null || "value" in outcome) return "";

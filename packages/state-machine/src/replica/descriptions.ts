@@ -15,7 +15,10 @@ export function describeEntries(sessions: Describer): Required<Describer> {
     describe: (bytes) => describeEntry(bytes, sessions),
     intent(bytes) {
       const commands = commandsIn(bytes);
-      if (commands === null) return { writes: [], conditional: false };
+      if (commands === null) {
+        const isCheckpoint = readReplicaEntry(bytes).kind === "checkpoint";
+        return { writes: [], conditional: false, isCheckpoint };
+      }
       return commands.length === 1 ? sessions.intent!(commands[0]!) : undefined;
     },
     freesSpace(bytes) {
