@@ -25,6 +25,7 @@ export function startCoordinator(
     peer: (nodeId) => replicaClient(host, nodeId, enter),
     clusterMs: host.clusterMs,
     monotonicMs: () => clock.nowMs(),
+    workMs: () => host.loop.nowMs(),
     wallMs: () => clock.wallMs(),
     randomSeed: () =>
       host.crypto.randomBytes(6).reduce((high, byte) => high * 256 + byte, 0) % 2 ** 47,

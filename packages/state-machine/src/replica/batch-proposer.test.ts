@@ -141,7 +141,7 @@ test("a turn's commands share an entry, and only its commit shows their effects"
   expect([rig.log.length, rig.outcomes]).toEqual([2, []]);
   rig.expectItems([]);
   expect(rig.follower.replica.replicated.describe(rig.log[0]!.entry)).toBe(
-    '{add: "a"}; {add: "bad"}; {add: "b"}',
+    '3 commands: {add: "a"}; {add: "bad"}; {add: "b"}',
   );
   rig.commit(1);
   rig.expectItems(["a", "b"]);

@@ -68,5 +68,7 @@ function describePart(part: BatchPart, sessions: Describer): string {
   const commands = commandsInPart(part);
   const texts = commands.slice(0, DESCRIBED_COMMANDS_MAX).map((each) => sessions.describe(each));
   if (texts.length < commands.length) texts.push(`and ${commands.length - texts.length} more`);
-  return `${texts.join("; ")}${part.isLast ? "" : " (first part of a large change)"}`;
+  // A table cell shows only the ends of this text, which would otherwise look like one command.
+  const count = commands.length > 1 ? `${commands.length} commands: ` : "";
+  return `${count}${texts.join("; ")}${part.isLast ? "" : " (first part of a large change)"}`;
 }

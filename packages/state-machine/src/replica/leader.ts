@@ -65,7 +65,11 @@ export class ReplicaLeader {
     this.timers = new TimerProposer(host);
     ({ id: this.#id, term: this.term } = host.node.basicStatus());
     const timestamp = (): number | null => this.#agreedTime();
-    this.batches = new BatchProposer({ ...host, mayRun: this.#mayRun, timestamp }, this.term);
+    const ports = { ...host.ports, ...(host.ports.workMs && { monotonicMs: host.ports.workMs }) };
+    this.batches = new BatchProposer(
+      { ...host, ports, mayRun: this.#mayRun, timestamp },
+      this.term,
+    );
     this.#polls = new Polls(host.ports, host.wake);
     this.#epochMs = host.ports.wallMs() - host.ports.monotonicMs();
   }

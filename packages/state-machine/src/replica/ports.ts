@@ -82,7 +82,10 @@ export interface CoordinatorPorts {
   peer(nodeId: NodeId): ReplicaPeer;
   /** Returns the cluster time, which a playground can slow down. */
   clusterMs(): number;
+  /** Returns a clock that advances with `wallMs`, but never jumps. */
   monotonicMs(): number;
+  /** Returns the real monotonic time, which measures work. Needed if a playground slows `monotonicMs`. */
+  readonly workMs?: () => number;
   /** Returns the host's clock, in milliseconds since the Unix epoch. It may be wrong, and may jump. */
   wallMs(): number;
   /** Returns a random integer below 2^47. */
