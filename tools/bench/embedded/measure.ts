@@ -33,12 +33,15 @@ interface Report {
   readonly p99Ms?: number;
   /** The resident memory that the process has gained since just before it loaded the library. */
   readonly addedMb?: number;
+  readonly heapMb?: number;
+  /** The time from the last election to the first commit, or 0. Only `records:COUNT` measures it. */
+  readonly firstCommitMs?: number;
 }
 
 const execute = promisify(execFile);
 
 const COMMAND_BYTES = 256;
-const STATUS: Load = { inFlight: 0, seconds: 0, commandBytes: COMMAND_BYTES };
+export const STATUS: Load = { inFlight: 0, seconds: 0, commandBytes: COMMAND_BYTES };
 /** V8 returns the memory of startup only after some idle time. */
 const SETTLING_MS = 30_000;
 const IDLE_MS = 30_000;

@@ -1,7 +1,7 @@
 /**
  * A host program with one embedded node: `worker.mjs LIBRARY KIND ID ADDRESSES DIRECTORY`. For
  * each `Load` on standard input, it proposes commands and then prints a `Report`, both as JSON lines
- * (see measure.ts). KIND is `defined`, `bytes`, `records`, or `defined` with `signal` or over `connect`.
+ * (see measure.ts). KIND is `defined`, `bytes`, `records[:COUNT]`, or `defined` with `signal` or over `connect`.
  */
 import { createInterface } from "node:readline";
 
@@ -16,7 +16,7 @@ const defined = defineStateMachine({
   apply: (state, command) => (state.total += command.data.length),
 });
 
-const RECORD_COUNT = 100_000;
+const RECORD_COUNT = Number(kind.split(":")[1] ?? 100_000);
 const createRecord = (id) => [id, { id, name: `Customer ${id}`, total: 0, changedAtMs: 0 }];
 const records = defineStateMachine({
   name: "bench",
@@ -50,7 +50,7 @@ function createByteCounter() {
 }
 
 const stateMachine =
-  { bytes: { name: "bench", create: createByteCounter }, records }[kind] ?? defined;
+  { bytes: { name: "bench", create: createByteCounter }, records }[kind.split(":")[0]] ?? defined;
 const peers = addresses.split(",").map((address, at) => ({ id: at + 1, address }));
 const listen = peers[Number(id) - 1].address;
 const peerTransport = kind === "connect" ? "connect" : "direct";
@@ -63,6 +63,17 @@ const node = await startNode({
   stateMachine,
   peerTransport,
 });
+
+/** The time from this node's last election to its first commit, if the leader proposes at once. */
+let firstCommitMs = 0;
+if (kind.includes(":")) {
+  node.on("leadership", async ({ isLeader }) => {
+    const electedMs = performance.now();
+    if (!isLeader) return;
+    await node.propose({ data: "" }, { timeoutMs: Infinity }).catch(() => {});
+    firstCommitMs = performance.now() - electedMs;
+  });
+}
 
 async function run({ inFlight, seconds, commandBytes }) {
   const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
@@ -81,7 +92,10 @@ async function run({ inFlight, seconds, commandBytes }) {
   const ends = await Promise.allSettled(Array.from({ length: inFlight }, propose));
   const elapsedMs = performance.now() - beginMs;
   const sorted = Float64Array.from(latencies).toSorted();
+  globalThis.gc?.();
   return {
+    firstCommitMs,
+    heapMb: process.memoryUsage().heapUsed / 2 ** 20,
     isLeader: node.status().isLeader,
     count: sorted.length,
     errors: ends.filter(({ status }) => status === "rejected").length,

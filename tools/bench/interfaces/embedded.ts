@@ -1,10 +1,12 @@
-/** Measures a large query and many proposals at embedded nodes. */
+/** Measures a large query, many proposals and a change of leader at embedded nodes. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@raftarium/supervisor";
-import { buildHashicorp, measureEmbedded } from "../embedded/measure.ts";
+import { eventually } from "../../../test/e2e/processes/spawn.ts";
+import { STATUS, buildHashicorp, measureEmbedded, startWorkers } from "../embedded/measure.ts";
 import { quantile } from "../load.ts";
 import { formatRatio } from "../ratio.ts";
 import { requireBuild, type RowContext } from "./row.ts";
@@ -30,4 +32,30 @@ export async function measureProposals({ directory }: RowContext): Promise<strin
   const { rows } = await measureEmbedded(directory, options, () => {});
   const { throughput } = rows[0]!.comparisons[0]!;
   return `${formatRatio(throughput)} times the throughput of tuned hashicorp/raft with JSON commands`;
+}
+
+export async function measureNewLeader({ directory, dist }: RowContext): Promise<string> {
+  const worker = join(import.meta.dirname, "../embedded/worker.mjs");
+  const library = pathToFileURL(join(dist, "lib/server.js")).href;
+  const results: string[] = [];
+  for (const count of [100_000, 1_000_000]) {
+    const command = [process.execPath, "--expose-gc", worker, library, `records:${count}`];
+    await using cluster = await startWorkers(command, join(directory, String(count)));
+    const askLeader = (workers: typeof cluster.workers) =>
+      eventually("a leader's first commit", async () => {
+        // A report collects garbage, so frequent ones would disturb the measurement.
+        await sleep(count / 100);
+        const reports = await Promise.all(workers.map(({ ask }) => ask(STATUS)));
+        const at = reports.findIndex(({ isLeader, firstCommitMs }) => isLeader && firstCommitMs);
+        return at < 0 ? undefined : { at, leader: reports[at]!, follower: reports.at(at - 1)! };
+      });
+    const { at } = await askLeader(cluster.workers);
+    cluster.workers[at]!.end();
+    const { leader, follower } = await askLeader(cluster.workers.toSpliced(at, 1));
+    results.push(
+      `${count} records: ${leader.firstCommitMs!.toFixed(0)} ms, and a heap of ` +
+        `${leader.heapMb!.toFixed(0)} MB against a follower's ${follower.heapMb!.toFixed(0)} MB`,
+    );
+  }
+  return results.join("; ");
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { WORKING_TREE } from "../../release/checkout.ts";
 import { buildLibrary } from "../embedded/measure.ts";
 import { measureCheckHistory, measureClientStart, measurePrefixGet } from "./commands.ts";
-import { measureProposals, measureQuery } from "./embedded.ts";
+import { measureNewLeader, measureProposals, measureQuery } from "./embedded.ts";
 import { measureGrading } from "./grading.ts";
 import { measureLeasePuts } from "./lease.ts";
 import { MissingProgramError, type RowContext } from "./row.ts";
@@ -36,8 +36,13 @@ const ROWS: Readonly<Record<string, Row>> = {
   grading: { work: "Grading 300 links with five exercises", goal: "10 s", measure: measureGrading },
   proposals: {
     work: "Embedded proposals, 1,000 in flight",
-    goal: "1.0",
+    goal: "1.5",
     measure: measureProposals,
+  },
+  leader: {
+    work: "From an election to the first commit of a large definition",
+    goal: "none",
+    measure: measureNewLeader,
   },
 };
 
