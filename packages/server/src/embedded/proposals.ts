@@ -1,0 +1,85 @@
+/** Implements `node.propose`. It is the hot path, so a proposal costs one promise and no `await`. */
+import { StateMachineService, type ProposeResponse } from "@raftarium/protocol/machine";
+import type { LocalClient, RaftError } from "@raftarium/services";
+import { decodeOutcome } from "@raftarium/state-machine";
+import type { Replica } from "@raftarium/state-machine/replica";
+import type { RequestOptions } from "./api.ts";
+import { rejectionError } from "./encoding.ts";
+
+export interface ProposalHost {
+  readonly client: LocalClient;
+  readonly replica: Replica;
+  isOnlyVoter(): boolean;
+  divergenceError(outcome: RaftError["outcome"]): RaftError;
+}
+
+interface Proposal {
+  readonly command: Uint8Array;
+  readonly options: RequestOptions | undefined;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const { propose: method } = StateMachineService.method;
+
+export class Proposals {
+  readonly #host: ProposalHost;
+  /** The proposals that wait for a fresh stack, because their caller may be in the middle of a step. */
+  #queue: Proposal[] = [];
+
+  constructor(host: ProposalHost) {
+    this.#host = host;
+  }
+
+  add(proposal: Proposal): void {
+    const queue = this.#queue;
+    if (queue.push(proposal) > 1) return;
+    queueMicrotask(() => {
+      if (queue === this.#queue) this.seal();
+      for (const each of queue) this.#start(each);
+    });
+  }
+
+  /** Keeps later proposals from starting together with the earlier ones. */
+  seal(): void {
+    this.#queue = [];
+  }
+
+  #start({ command, options, resolve, reject }: Proposal): void {
+    const host = this.#host;
+    const { client, replica } = host;
+    const onResponse = (response: ProposeResponse): void => {
+      try {
+        resolve(decodeResult(response, replica));
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const onError = (error: unknown): void => {
+      const { code, outcome } = error as RaftError;
+      const isCause =
+        replica.verifier.lacksMajority && (code === "timeout" || code === "no-leader");
+      reject(isCause ? host.divergenceError(outcome) : error);
+    };
+    // If the only voter has diverged, no other node can take over, so fail at once.
+    if (replica.verifier.isQuarantined && host.isOnlyVoter())
+      return reject(host.divergenceError("failed"));
+    const request = { kind: "proposal", action: "propose", method, message: { command } } as const;
+    try {
+      client.call(request, options)(onResponse, onError);
+    } catch (error) {
+      reject(error);
+    }
+  }
+}
+
+/** @throws RaftError if the state machine has rejected the command */
+function decodeResult({ result, index, isConfirmed }: ProposeResponse, replica: Replica): unknown {
+  if (replica.defined === null) return new Uint8Array(result);
+  const outcome = decodeOutcome(result);
+  if ("value" in outcome) return outcome.value;
+  // A proposal made directly on the leader has no response message, so ask the replica whether
+  // the rejection is confirmed.
+  const isDirect = typeof index === "number";
+  throw rejectionError(outcome.rejection, isDirect ? replica.isConfirmed(index) : isConfirmed);
+}
