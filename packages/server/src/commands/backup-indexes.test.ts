@@ -11,7 +11,11 @@ import { protectStoredState } from "./replaced-state.ts";
 const hosted = {
   kind: "custom",
   machine: { snapshot: () => [Uint8Array.of(1)].values() },
-  replica: { startIndex: 100, verifier: { storedIndex: 100 }, state: { timeMs: 5 } },
+  replica: {
+    startIndex: 100,
+    verifier: { storedIndex: 100 },
+    state: { timeMs: 5, commandNumber: 0 },
+  },
 };
 
 const INDEXES = [

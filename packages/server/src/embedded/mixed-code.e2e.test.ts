@@ -31,7 +31,7 @@ const newer = defineStateMachine({
 /** Starts a cluster in which only node 1, the leader, has the newer definition. */
 async function startRollout(nodes: number) {
   const cluster = await startCluster({ nodes, stateMachine: older, timing: SLOW_HOST_TIMING });
-  await cluster.restart(1, { stateMachine: newer as typeof older });
+  await cluster.restart(1, { stateMachine: newer });
   await cluster.node(1).propose("deposit");
   await (await cluster.leader()).transferLeadership(1);
   await cluster.node(1).waitForLeader();
@@ -97,7 +97,10 @@ test("the switch ends the check of node:crypto, and no restart needs the earlier
     .toBe(true);
   expect(await cluster.node(1).propose(true)).toBeGreaterThan(Math.max(before, commitIndex));
   const expected = await cluster.node(1).query();
-  const broken = defineStateMachine({ ...ids, apply: (): number => expect.fail("apply has run") });
+  const broken = defineStateMachine({
+    ...ids,
+    apply: (_state, _: boolean): number => expect.fail("apply has run"),
+  });
   for (const id of [1, 2, 3]) {
     const node = await cluster.restart(id, { stateMachine: broken });
     expect(await node.query()).toEqual(expected);

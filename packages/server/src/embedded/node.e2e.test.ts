@@ -10,6 +10,7 @@ import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest
 import type { NodeConfig } from "../config/load.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
 import {
+  holdAtClusterVersion4,
   singleNodeOptions,
   expectRaftError,
   EXPECT_POLL_OPTIONS,
@@ -516,6 +517,7 @@ test.each([
 ])(
   "after an edit without a new version, %s says how to start with fresh data",
   async (code, hasSnapshot, edit) => {
+    holdAtClusterVersion4();
     using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     const options = singleNodeOptions();
     await using first = await startNode({ ...options, stateMachine: counter });

@@ -3,7 +3,12 @@ import { CLUSTER_VERSION } from "@raftarium/node";
 import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
-import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING, singleNodeOptions } from "../testing/embedded.ts";
+import {
+  EXPECT_POLL_OPTIONS,
+  SLOW_HOST_TIMING,
+  holdAtClusterVersion4,
+  singleNodeOptions,
+} from "../testing/embedded.ts";
 import { startCluster, startNode, type EmbeddedNode } from "./index.ts";
 
 const LOCAL = { serializable: true };
@@ -24,12 +29,12 @@ const bank = (hook: () => unknown) =>
 type BankNode = EmbeddedNode<number, void, void, number[]>;
 
 test.each([
-  ["a serializable query", (node: BankNode) => node.query(undefined, LOCAL), [70, 30]],
-  ["a linearizable query", (node: BankNode) => node.query(), [70, 30]],
+  ["a serializable query", (node: BankNode) => node.query(undefined, LOCAL), [100, 0]],
+  ["a linearizable query", (node: BankNode) => node.query(), [100, 0]],
   ["a proposal", (node: BankNode) => node.propose(0), undefined],
   ["a repair", (node: BankNode) => node.repair({ from: 1 }), undefined],
   ["a stop", (node: BankNode) => node.stop(), undefined],
-])("%s from apply runs after the command, which stays atomic", async (_, call, result) => {
+])("%s from apply sees nothing of the command, which stays atomic", async (_, call, result) => {
   const options = singleNodeOptions();
   let called: Promise<unknown> | undefined;
   const stateMachine = bank(() => (called = call(node)));
@@ -41,7 +46,8 @@ test.each([
   expect(await restarted.query()).toEqual([70, 30]);
 });
 
-test("a snapshot from apply includes the command", async () => {
+test("at cluster version 4, a snapshot from apply includes the command", async () => {
+  holdAtClusterVersion4();
   let saved: Promise<number> | undefined;
   const stateMachine = bank(() => (saved = node.snapshot()));
   await using node: BankNode = await startNode({ ...singleNodeOptions(), stateMachine });

@@ -9,15 +9,14 @@ import {
   objectKindOrNull,
   type ObjectKind,
 } from "../machine/values.ts";
-import { Draft, type Adopt } from "./draft.ts";
-import type { TransactionRunner } from "./transaction.ts";
+import { Draft, type Adopt, type Transactions } from "./draft.ts";
 import type { Write } from "./writes.ts";
 
 /** A copy lasts for one transaction. */
 abstract class CopyDraft<Base extends object> extends Draft<Base> {
   protected readonly kind: ObjectKind;
 
-  constructor(transactions: TransactionRunner, base: Base, kind: ObjectKind) {
+  constructor(transactions: Transactions, base: Base, kind: ObjectKind) {
     super(transactions, base);
     this.kind = kind;
     this.view = copyWithoutChildren(base, kind);

@@ -1,15 +1,26 @@
 /** A draft records a transaction's changes to one object of the state. */
-import type { TransactionRunner } from "./transaction.ts";
 import type { Write } from "./writes.ts";
 
 /** Converts one of the application's values to the value that the state will hold. */
 export type Adopt = (value: unknown) => unknown;
 
+/** The members of `TransactionRunner` that a draft uses. */
+export interface Transactions {
+  readonly isExact: boolean;
+  view<Value>(value: Value, parent: Draft, step: unknown, isPosition?: boolean): Value;
+  reach(value: unknown, parent: Draft, index: number): void;
+  baseOf(value: unknown): unknown;
+  /** Records that a draft may have changes. */
+  touch(draft: Draft): void;
+  /** Records that the application may need a Map or a Set as a real copy. */
+  requestCopy(collection: object): void;
+}
+
 /** The key under which a proxy reveals its draft. */
 export const DRAFT = Symbol("draft");
 
 export abstract class Draft<Base extends object = object> {
-  readonly transactions: TransactionRunner;
+  readonly transactions: Transactions;
   readonly base: Base;
   /** The object that the application gets in place of `base`. */
   view!: object;
@@ -18,7 +29,7 @@ export abstract class Draft<Base extends object = object> {
   /** The object's number in the `Places` of that transaction, if it has recorded any. */
   place = 0;
 
-  constructor(transactions: TransactionRunner, base: Base) {
+  constructor(transactions: Transactions, base: Base) {
     this.transactions = transactions;
     this.base = base;
   }

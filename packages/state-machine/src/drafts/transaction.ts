@@ -19,7 +19,7 @@ import {
 } from "../machine/values.ts";
 import { ArrayDraft } from "./array-draft.ts";
 import { ContainerCopy, LeafDraft } from "./copy-drafts.ts";
-import { DRAFT, type Adopt, type Draft, type DraftHandler } from "./draft.ts";
+import { DRAFT, type Adopt, type Draft, type DraftHandler, type Transactions } from "./draft.ts";
 import { MapDraft, ObjectDraft, SetDraft } from "./keyed-drafts.ts";
 import { Places, ROOT } from "./places.ts";
 import type { Write } from "./writes.ts";
@@ -50,7 +50,7 @@ class DraftLink extends Returning {
 let recorder: TransactionRunner | null = null;
 
 /** Runs the transactions of one replica, one at a time. */
-export class TransactionRunner {
+export class TransactionRunner implements Transactions {
   /** True from cluster version 4: the state behaves as in plain JavaScript, or the commit fails. */
   isExact = true;
   /** The places of the open transaction, or null if it records none. */
@@ -151,15 +151,15 @@ export class TransactionRunner {
     const touched = this.#touched;
     let copies: Map<object, object> | null = null;
     let isLossy = this.isExact && touched.some(hasLoss);
+    const noteLoss = (object: object, kind: ObjectKind): void => {
+      isLossy ||= findLoss(object, kind) !== null;
+    };
     const adopt: Adopt = (value) => {
       if (typeof value === "string" || typeof value === "number") return value;
       const made = (copies ??= new Map<object, object>());
       const known = {
         get: (source: object) => this.#draftOf(source)?.base ?? made.get(source),
         set: (source: object, copy: object) => made.set(source, copy),
-      };
-      const noteLoss = (object: object, kind: ObjectKind): void => {
-        isLossy ||= findLoss(object, kind) !== null;
       };
       const check = this.isExact ? noteLoss : isStrict ? assertLosslessCopy : undefined;
       return deepCopy(value, known, check);

@@ -92,7 +92,8 @@ class Decoder {
   #keyAt(parent: object, position: number): unknown {
     if (!(parent instanceof Map || parent instanceof Set) || position >= parent.size)
       throw new StateMismatch();
-    const scans = (this.#scans ??= new Map());
+    this.#scans ??= new Map();
+    const scans = this.#scans;
     const scan = scans.get(parent) ?? { keys: [], rest: parent.keys() };
     scans.set(parent, scan);
     while (scan.keys.length <= position) scan.keys.push(scan.rest.next().value);

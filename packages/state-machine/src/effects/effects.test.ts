@@ -261,15 +261,15 @@ describe("a copy of the context", () => {
     expect([result, pair.replica.timers().first?.key]).toEqual([3, "b"]);
   });
 
-  test.for<[string, (context: CommandContext, target: object) => unknown]>([
+  test.for<[string, (context: CommandContext, target: object) => object]>([
     ["itself", (context) => context],
     ["a spread", (context) => ({ ...context })],
     ["Object.assign", (context, target) => Object.assign(target, context)],
     ["JSON", (context) => JSON.parse(JSON.stringify(context))],
     ["structuredClone", (context) => structuredClone(context)],
   ])("stores and returns only its data: %s", ([, copy]) => {
-    const pair = new Pair(() => ({ last: {} as unknown }));
-    const result = pair.run((state, context) => (state.last = copy(context, state.last as object)));
+    const pair = new Pair(() => ({ last: {} as object | undefined }));
+    const result = pair.run((state, context) => (state.last = copy(context, state.last!)));
     expect([result, pair.state.last]).toStrictEqual([data, data]);
   });
 });

@@ -122,7 +122,8 @@ class Encoder {
     if (!isObject(value)) return toJson(value, 0);
     const place = this.#reached.placeOf(value);
     if (place !== undefined) return [this.#locate(place)];
-    const indexes = (this.#indexes ??= new Map());
+    this.#indexes ??= new Map();
+    const indexes = this.#indexes;
     let index = indexes.get(value);
     if (index === undefined) {
       index = indexes.size;
@@ -191,7 +192,8 @@ class Encoder {
   /** Returns the number of a place, after adding the paths that lead to it. */
   #locate(place: number): number {
     if (place === ROOT) return 0;
-    const numbers = (this.#numbers ??= new Map());
+    this.#numbers ??= new Map();
+    const numbers = this.#numbers;
     const known = numbers.get(place);
     if (known !== undefined) return known;
     const places = this.#places;

@@ -21,7 +21,6 @@ import {
 import { callWithContext, omittingUnreadContext } from "./migration.ts";
 import { refusePromise, rejectionOf } from "./rejections.ts";
 import { Runner } from "./runner.ts";
-import { SnapshotReader } from "./snapshots.ts";
 import type { DefinedStateMachine, Spec } from "./spec.ts";
 import { postponeTimer, type TimerTable } from "./timers.ts";
 import { deepCopy } from "./values.ts";
@@ -104,24 +103,7 @@ function createReplicaWith(current: VersionedState): DefinedReplica {
     },
     queryInSteps: (bytes) => (runner.isInEarlierCommand ? null : runner.answer(bytes)),
     snapshot: () => current.snapshot(),
-    restore() {
-      const reader = new SnapshotReader();
-      let timers: TimerTable | undefined;
-      return {
-        write(chunk) {
-          reader.write(chunk);
-          // Indexing all timers at the end would block the node.
-          if (reader.timers !== undefined)
-            (timers ??= current.createTimers(reader.timers)).indexAdded();
-        },
-        end() {
-          const restored = reader.end();
-          current.replace(reader.version, restored);
-          timers?.endIndexing();
-          current.timers = timers ?? current.createTimers();
-        },
-      };
-    },
+    restore: () => current.restore(),
     describe(bytes) {
       try {
         const command = decodeValue(bytes);

@@ -110,7 +110,8 @@ export class TimerDraft implements TimerAccess {
       );
     }
     if (atMs <= 0 || atMs >= TIME_MS_MIN) return;
-    if ((this.#baseTimes ??= new Set(this.#base?.map((timer) => timer.atMs))).has(atMs)) return;
+    this.#baseTimes ??= new Set(this.#base?.map((timer) => timer.atMs));
+    if (this.#baseTimes.has(atMs)) return;
     throw new RangeError(
       `expected a timer's time in milliseconds since 1970, got ${atMs}; for a delay, write ` +
         `context.timeMs + ${atMs}, and multiply a time in seconds by 1000`,

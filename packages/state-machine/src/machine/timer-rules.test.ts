@@ -33,7 +33,8 @@ class Rig {
       previous: first,
       migrate: (state, context) => (this.migrate(context), state),
     });
-    [this.machine, this.replica] = [second.create(), second.create()] as DefinedReplica[] as never;
+    this.machine = second.create() as DefinedReplica;
+    this.replica = second.create() as DefinedReplica;
     this.machine.versions.begin(1);
   }
 
@@ -161,7 +162,7 @@ test("a timer that an earlier version accepted still loads, migrates, recurs and
 test("timers with any key, command and error survive their effects, a snapshot and a fork", () => {
   const text = fc.string({ unit: fc.constantFrom(" ", ",", '"', "\\", "\n", "a", "\ud800", "€") });
   const time = fc.oneof(fc.double({ min: 1e11, max: 1e22, noNaN: true }), fc.constantFrom(0, -1.5));
-  fc.assert(
+  void fc.assert(
     fc.property(fc.array(fc.tuple(text, time, text), { minLength: 1 }), text, (timers, error) => {
       const rig = new Rig();
       rig.run(({ schedule }) => timers.forEach((timer) => schedule(...timer)));

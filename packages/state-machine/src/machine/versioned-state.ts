@@ -1,5 +1,11 @@
 /** The state and the timers of a definition's replica, and the version to which they belong. */
-import { EntryContext, runSteps, type ApplyContext, type Steps } from "@raftarium/node";
+import {
+  EntryContext,
+  runSteps,
+  type ApplyContext,
+  type Restore,
+  type Steps,
+} from "@raftarium/node";
 import { applyWrite, type Write } from "../drafts/writes.ts";
 import { missingVersionError, type StateMachineVersions } from "../replica/versions.ts";
 import { withLoggedGlobals } from "./logged-globals.ts";
@@ -14,12 +20,12 @@ import {
   versionOf,
   type CallMigrate,
 } from "./migration.ts";
-import { SnapshotWriter } from "./snapshots.ts";
+import { SnapshotReader, SnapshotWriter } from "./snapshots.ts";
 import type { Spec } from "./spec.ts";
 import { StateCopier } from "./state-copy.ts";
 import { StateHasher } from "./state-hash.ts";
 import { TimerDraft } from "./timer-draft.ts";
-import { TimerTable, type StoredTimers } from "./timers.ts";
+import { TimerTable } from "./timers.ts";
 
 /** A snapshot, a hash, a copy or an answer in progress, which reads an earlier state. */
 interface StateReader {
@@ -47,7 +53,7 @@ export class VersionedState implements StateMachineVersions {
     this.latest = versionOf(latest);
     this.spec = forked?.spec ?? latest;
     this.state = forked?.state ?? initialState(latest);
-    this.timers = this.createTimers();
+    this.timers = new TimerTable(this.#preserve);
     this.#initialFields = fieldsOf(this.state);
   }
 
@@ -158,8 +164,23 @@ export class VersionedState implements StateMachineVersions {
     [this.spec, this.state] = [spec, state];
   }
 
-  createTimers(stored?: StoredTimers): TimerTable {
-    return new TimerTable(this.#preserve, stored);
+  restore(): Restore {
+    const reader = new SnapshotReader();
+    let timers: TimerTable | undefined;
+    return {
+      write: (chunk) => {
+        reader.write(chunk);
+        // Indexing all timers at the end would block the node.
+        if (reader.timers !== undefined)
+          (timers ??= new TimerTable(this.#preserve, reader.timers)).indexAdded();
+      },
+      end: () => {
+        const restored = reader.end();
+        this.replace(reader.version, restored);
+        timers?.endIndexing();
+        this.timers = timers ?? new TimerTable(this.#preserve);
+      },
+    };
   }
 
   snapshot(): SnapshotWriter {

@@ -12,9 +12,10 @@ import { decodeOutcome, decodeValue, defineStateMachine, encodeValue } from "../
 import { BatchProposer, type BatchHost } from "./batch-proposer.ts";
 import { timestampedEntry, versionSwitchEntry } from "./entries.ts";
 import { Replica } from "./replica.ts";
+import type { CommandResult } from "./tip.ts";
 
 type Command = { add?: string; frees?: true; timer?: [key: string, delayMs: number, Command] };
-type Outcome = ProposalOutcome<any>;
+type Outcome = ProposalOutcome<CommandResult>;
 
 const START_MS = 2e12;
 const PARTS = { "batch.partBytesMax": 40 };
@@ -51,7 +52,8 @@ class Member {
   }
 
   applyEntry(entry: Uint8Array, term = 1): Outcome {
-    const index = (this.index += 1);
+    this.index += 1;
+    const { index } = this;
     const { result } = this.replica.replicated.apply(entry, index, new EntryContext(index, term));
     return { kind: "applied", index, term, result };
   }

@@ -48,14 +48,13 @@ export function planSwitch(replica: Replica, survey: Survey): SwitchPlan {
   const clusterVersion = obstacle === "" ? supported : CLUSTER_VERSION.effects - 1;
   if (clusterVersion > state.clusterVersion)
     return { ...NO_SWITCH, target: { clusterVersion, version: Math.max(1, state.version) } };
-  if (obstacle === "") {
-    const lacks = (report: Report): boolean => report.clusterVersion < LATEST_CLUSTER_VERSION;
-    return waitForMembers(survey, "this release of Raftarium", lacks);
-  }
+  if (obstacle === "") return waitForMembers(survey, "this release of Raftarium", lacksRelease);
   // A migration may shrink the state.
   const plan = planMigration(replica, survey);
   return { ...plan, obstacle: [...new Set([obstacle, plan.obstacle || obstacle])].join("; ") };
 }
+
+const lacksRelease = (report: Report): boolean => report.clusterVersion < LATEST_CLUSTER_VERSION;
 
 const REPLICAS_DIFFER = "the replicas differ; roll back or repair them first";
 
