@@ -97,10 +97,8 @@ test("the switch ends the check of node:crypto, and no restart needs the earlier
     .toBe(true);
   expect(await cluster.node(1).propose(true)).toBeGreaterThan(Math.max(before, commitIndex));
   const expected = await cluster.node(1).query();
-  const broken = defineStateMachine({
-    ...ids,
-    apply: (_state, _: boolean): number => expect.fail("apply has run"),
-  });
+  const apply: typeof ids.apply = () => expect.fail("apply has run");
+  const broken = defineStateMachine({ ...ids, apply });
   for (const id of [1, 2, 3]) {
     const node = await cluster.restart(id, { stateMachine: broken });
     expect(await node.query()).toEqual(expected);

@@ -94,7 +94,7 @@ class Decoder {
       throw new StateMismatch();
     this.#scans ??= new Map();
     const scans = this.#scans;
-    const scan = scans.get(parent) ?? { keys: [], rest: parent.keys() };
+    const scan = scans.get(parent) ?? { keys: [] as unknown[], rest: parent.keys() };
     scans.set(parent, scan);
     while (scan.keys.length <= position) scan.keys.push(scan.rest.next().value);
     return scan.keys[position];
