@@ -17,7 +17,10 @@ export interface Command {
 
 /** Describes a value with everything that `apply` could observe: order, holes, classes and sharing. */
 function show(value: unknown, seen: unknown[] = []): string {
-  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "string")
+    return value.length > 1e6
+      ? `${value.length} of ${[...new Set(value)].join()}`
+      : JSON.stringify(value);
   if (typeof value === "bigint") return `${value}n`;
   if (typeof value !== "object" || value === null)
     return Object.is(value, -0) ? "-0" : String(value);
@@ -97,7 +100,8 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
   timers(_state, _command, { schedule, cancel }) {
     const command = { name: "fired timer", argument: plainValues() };
     schedule!("due", 0, command);
-    schedule!("rejected", 0.5, { name: "function", argument: null });
+    // From cluster version 5, this timer stays, with its attempts and its error.
+    schedule!("rejected", -0.5, { name: "function", argument: null });
     for (const key of ["é\ud800", "", "canceled", "é\ud800"]) schedule!(key, 1e15, command);
     cancel!("canceled");
   },
@@ -105,6 +109,8 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
   // The release that added timers also made these globals deterministic.
   globals: (_state, _command, { schedule }) =>
     schedule && [new Date(), Math.random(), Math.random()],
+  // From cluster version 5, these changes span several entries.
+  "large change": () => "é".repeat(1_200_000),
   buffer: () => Buffer.from("ab"),
   dictionary: () => Object.assign(Object.create(null) as object, { a: 1 }),
   frozen: () => Object.freeze({ list: Object.freeze([1]) }),
@@ -191,6 +197,16 @@ export function defineValues(
           ...(context?.timers && { "timers at migrate": migrateTimers(context) }),
         }),
       });
+}
+
+/** Describes the pending timers, without the number of attempts, which keeps rising. */
+export async function describeTimers(
+  node: Partial<Pick<Server.EmbeddedNode, "timers">>,
+): Promise<string[]> {
+  const timers = (await node.timers?.()) ?? [];
+  return timers
+    .map(({ key, atMs, command, error }) => `timer ${show([key, atMs, command, error])}`)
+    .sort();
 }
 
 /** The forms that `stateHash` can return. A journal uses the next one after each command. */

@@ -26,7 +26,14 @@ const LOSSY_COMMANDS = [
   "deleted item",
 ];
 
+/** Cluster version 5 deliberately rejects the time 0.5, which this command of 0.17.0 schedules. */
+const IMPLAUSIBLE_TIME_COMMAND = "timers";
+
 export function testReleasedMachines(record: ReleaseRecord): void {
+  const exceptions = [
+    ...LOSSY_COMMANDS,
+    ...(record.version === "0.17.0" ? [IMPLAUSIBLE_TIME_COMMAND] : []),
+  ];
   // Each test has its own data directory in this folder.
   let folder: string;
   beforeAll(() => {
@@ -42,7 +49,7 @@ export function testReleasedMachines(record: ReleaseRecord): void {
         expect(await upgraded.state(), "after the upgrade").toEqual(recorded.state);
         const accepted = await proposeAll(upgraded);
         expect(
-          recorded.accepted.filter((name) => ![...accepted, ...LOSSY_COMMANDS].includes(name)),
+          recorded.accepted.filter((name) => ![...accepted, ...exceptions].includes(name)),
           "rejected commands",
         ).toEqual([]);
         state = await upgraded.state();
