@@ -19,7 +19,12 @@ export type { EventLoop } from "./base/event-loop.ts";
 export { exclusionText, unexpectedAddressText, awaitedVotersText } from "./base/membership.ts";
 export type { MembershipStatus } from "./base/membership.ts";
 export { SessionPool, type SessionSlot } from "@raftarium/client-core";
-export { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./embedded/errors.ts";
+export {
+  RaftError,
+  rejectionError,
+  withoutEtcdPrefix,
+  type RaftErrorCode,
+} from "./embedded/errors.ts";
 export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
 export type { LocalRequest } from "./embedded/local-client.ts";
 export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";

@@ -10,7 +10,7 @@ export {
 } from "./machine/define.ts";
 export type { StateMachineDefinition } from "./machine/define.ts";
 export type { DefinedReplica } from "./machine/defined-replica.ts";
-export type { DefinedStateMachine, StateMachineSpec } from "./machine/spec.ts";
+export type { DefinedStateMachine, ResultOf, StateMachineSpec } from "./machine/spec.ts";
 export type { ApplyContext, SeededRandom } from "@raftarium/node";
 export type { CommandContext, MigrationContext, PendingTimer } from "@raftarium/node";
 export { dueTime, encodeTimerCommand, type Timer, type TimerQueue } from "./machine/timers.ts";

@@ -1,13 +1,7 @@
 /** Converts between the host program's values and the bytes of requests and responses. */
 import { viewAsBytes } from "@raftarium/grpc";
 import { RaftError } from "@raftarium/services";
-import {
-  decodeAnswer,
-  encodeValue,
-  formatValue,
-  withFakeDateAdvice,
-} from "@raftarium/state-machine";
-import type { CommandRejection } from "@raftarium/state-machine";
+import { decodeAnswer, encodeValue, formatValue } from "@raftarium/state-machine";
 import type { ResolvedOptions } from "./options.ts";
 
 /** @throws RaftError if the value cannot be encoded, or is too large */
@@ -55,14 +49,4 @@ export async function decodeQueryAnswer(
     if (step.done === true) return step.value;
     await new Promise((resolve) => setImmediate(resolve));
   }
-}
-
-export function rejectionError(
-  { message, ...fields }: CommandRejection,
-  isConfirmed: boolean,
-): RaftError {
-  const cause = Object.assign(new Error(message), fields);
-  const doubt = isConfirmed ? "" : "; the other replicas have not confirmed this, and may apply it";
-  const text = `the command was rejected: ${withFakeDateAdvice(message)}${doubt}`;
-  return new RaftError("rejected", isConfirmed ? "failed" : "unknown", text, { cause });
 }

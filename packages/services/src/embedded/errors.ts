@@ -1,4 +1,5 @@
 /** The error with which the methods of an embedded node reject. */
+import { withFakeDateAdvice, type CommandRejection } from "@raftarium/state-machine";
 
 /**
  * - `rejected`: the state machine threw; `cause` has the name, message and code of its error
@@ -41,6 +42,16 @@ export class RaftError extends Error {
     this.code = code;
     this.outcome = outcome;
   }
+}
+
+export function rejectionError(
+  { message, ...fields }: CommandRejection,
+  isConfirmed: boolean,
+): RaftError {
+  const cause = Object.assign(new Error(message), fields);
+  const doubt = isConfirmed ? "" : "; the other replicas have not confirmed this, and may apply it";
+  const text = `the command was rejected: ${withFakeDateAdvice(message)}${doubt}`;
+  return new RaftError("rejected", isConfirmed ? "failed" : "unknown", text, { cause });
 }
 
 /** Removes the prefix that etcd's clients need in a message, and that would mislead anyone else. */

@@ -88,6 +88,17 @@ export interface SpecArgument<
   readonly migrate?: NoInfer<(state: Before, context: MigrationContext) => State>;
 }
 
+/** Narrows a union of results to those with the command's `type`, if the results have such a field. */
+export type ResultOf<Command, Result> = Command extends { readonly type: infer Type }
+  ? [Extract<Result, { readonly type: Type }>] extends [never]
+    ? Result
+    : Result extends { readonly type: infer Own }
+      ? [Own & Type] extends [never]
+        ? never
+        : Result
+      : Result
+  : Result;
+
 /** A spec of any types. */
 export type Spec = StateMachineSpec<object, unknown, unknown, unknown, unknown, object>;
 
