@@ -82,6 +82,16 @@ export function formatEditNote(
   );
 }
 
+/** Returns a remark on a definition whose `apply` is not deterministic, or null for any other machine. */
+export function formatReplayNote({ faults, sequences }: CampaignSummary): string | null {
+  const reasons = mostFrequent(faults, COMMAND_COUNTER_NAMES.unrepeatable, sequences.unrepeatable);
+  if (reasons.length === 0) return null;
+  return (
+    `note: a seed may not replay, because apply ${reasons.map(([text]) => text).join(", and ")}. ` +
+    "That is safe in a cluster, where only the leader runs apply"
+  );
+}
+
 function formatWithoutViolation(
   options: SimulateCommandOptions,
   summary: CampaignSummary,

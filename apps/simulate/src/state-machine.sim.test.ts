@@ -2,7 +2,8 @@
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine, type SeededRandom } from "@raftarium/state-machine";
-import { COMMAND_COUNTER_NAMES, simulate, type SimulationResult } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES, countsWithPrefix, simulate } from "@raftarium/simulator";
+import type { SimulationResult } from "@raftarium/simulator";
 import { adaptModule } from "./state-machine.ts";
 import { installVirtualHost } from "./virtual-host.ts";
 
@@ -120,32 +121,88 @@ describe("a correct state machine", () => {
   });
 });
 
+describe("a definition whose apply is not deterministic", () => {
+  class Moment extends Date {}
+  const DIFFERS = "gives different outcomes for the same command, state and context";
+  let receipts = 0;
+  const remarksOn = (read: () => unknown): string[] => {
+    const { violation, faults } = runSeed(
+      bank((state) => (state.note = read())),
+      1,
+    );
+    expect(violation).toBeNull();
+    return countsWithPrefix(faults, COMMAND_COUNTER_NAMES.unrepeatable).map(([text]) => text);
+  };
+
+  test.each([
+    ["node:crypto", () => crypto.randomUUID(), DIFFERS],
+    ["an outer variable", () => (receipts += 1), DIFFERS],
+    ["a subclass of Date", () => new Moment().getTime(), "calls new Date()"],
+    [
+      "the time zone",
+      () => new Date(0).getDate(),
+      "calls Date's getDate(), which depends on the time zone",
+    ],
+  ])("it passes with a remark if it uses %s", (_name, read, remark) => {
+    expect(remarksOn(read)).toEqual([remark]);
+  });
+
+  test("the logged clock and random numbers cause no remark", () => {
+    expect(remarksOn(() => [Date.now(), Math.random()])).toEqual([]);
+  });
+});
+
 describe("a planted bug", () => {
-  const FIRST = String.raw`^replicas first differ at command \d+ \(log index \d+\), `;
+  const FIRST = String.raw`^replicas first differ at command \d+ \(index \d+\), `;
+
+  /** Returns a byte-level machine that adds the value of `read` to its sum in some commands. */
+  const reading = (read: () => unknown): Exports =>
+    tally((state) => ({
+      apply(command) {
+        if (command[0]! % 4 === 0) state.sum += Number(read());
+        return { result: bytesOf("ok"), changes: [] };
+      },
+    }));
 
   test.each([
     ["Date.now()", () => saved.now()],
     ["Date.now()", () => Math.floor(saved.now() / 3_600_000)],
     ["new Date()", () => new saved.Date()],
-    ["Math.random()", () => saved.random() < 0.1],
+    ["Math.random()", () => saved.random()],
     ["performance.now()", () => performance.now()],
-  ])("%s in one kind of command is reported at such a command, reproducibly", (call, read) => {
-    const exports = bank((state, { amount }) => void (amount === 7 && (state.note = read())));
-    const { seed, violation } = firstFailure(exports);
+  ])("%s in a byte-level machine is reported at such a command, reproducibly", (call, read) => {
+    const { seed, violation } = firstFailure(reading(read));
     expect(violation?.invariant).toBe("determinism");
-    expect(violation?.explanation).toMatch(new RegExp(`${FIRST}.*amount: 7}.: the row note is `));
+    const [, added] = new RegExp(`${FIRST}.add (\\d+).: the answer`).exec(violation!.explanation)!;
+    expect(Number(added) % 4).toBe(0);
     expect(violation?.explanation).toContain(`it calls ${call}.`);
-    expect(runSeed(exports, seed).violation).toEqual(violation);
+    expect(runSeed(reading(read), seed).violation).toEqual(violation);
   });
 
   test.each([
     ["Date.now()", () => saved.now() > 0],
     ["getDate(), which depends on the time zone", () => new Date(0).getDate()],
     ["new Date() with a local time", () => new Date("2030-01-01T10:00")],
-  ])("%s is reported although the replicas agree", (call, read) => {
-    const { violation } = runSeed(bank(read), 1);
+  ])("%s in a byte-level machine is reported although the replicas agree", (call, read) => {
+    const { violation } = firstFailure(reading(read));
     expect(violation?.invariant).toBe("determinism");
-    expect(violation?.explanation).toContain(`${call}, first at command 1 `);
+    expect(violation?.explanation).toContain(`${call}, first at command `);
+  });
+
+  test.each([
+    ["the row id is", () => crypto.randomUUID()],
+    ["depends on the time zone, first at the initial state", () => new Date(0).getDate()],
+  ])("an initial state that depends on the host is reported with '%s'", (text, read) => {
+    const definition = defineStateMachine({
+      name: "id",
+      initial: () => ({ id: read() }),
+      apply() {},
+      generateCommand: () => 0,
+    });
+    expect(runSeed({ default: definition }, 1).violation).toMatchObject({
+      invariant: "determinism",
+      explanation: expect.stringContaining(text),
+    });
   });
 
   test("a programming error in a state machine is a violation, but an error thrown on purpose is only counted", () => {
@@ -165,11 +222,13 @@ describe("a planted bug", () => {
     );
   });
 
-  test("a state machine that keeps state in an outer variable is reported", () => {
+  test("a byte-level machine that keeps state in an outer variable is reported", () => {
     let receipts = 0;
-    const { violation } = firstFailure(bank(() => (receipts += 1)));
+    const { violation } = firstFailure(
+      tally(() => ({ apply: () => ({ result: bytesOf(`${(receipts += 1)}`), changes: [] }) })),
+    );
     expect(violation?.explanation).toMatch(
-      /differ at command 1 .* the result is 2 on node \d, but 1 on .*outer variable/,
+      /differ at command 1 .* the result is "2" on node \d, but "1" on .*outer variable/,
     );
   });
 
@@ -272,8 +331,11 @@ describe("a rolling upgrade", () => {
     });
   };
 
-  test("a rolling upgrade to a release that raises its state machine version passes", () => {
-    const { violation, faults } = upgradeTo(next);
+  test.each([
+    ["raises its state machine version", next],
+    ["changes apply and keeps its version", changed],
+  ])("a rolling upgrade to a release that %s passes", (_name, spec) => {
+    const { violation, faults } = upgradeTo(spec);
     expect(violation).toBeNull();
     expect(faults).toContainEqual([COMMAND_COUNTER_NAMES.upgraded, 1]);
   });
@@ -286,7 +348,15 @@ describe("a rolling upgrade", () => {
   });
 
   test.each([
-    ["has not raised its version", changed, "Raise the version"],
+    [
+      "changes the state's shape and keeps its version",
+      {
+        ...first,
+        initial: () => ({ sum: 0, atMs: 0, added: [] }),
+        apply: (state: { added: number[] }, add: number) => state.added.push(add),
+      },
+      /Raise the version|reading 'push'/,
+    ],
     ["has dropped the version in force", { ...changed, version: 2 }, "expected version 1"],
     ["migrates wrongly", { ...next, migrate: () => ({ sum: 1 }) }, "found no atMs"],
     ["resets a field", { ...next, migrate: first.initial }, "to keep the data in sum"],
@@ -297,7 +367,7 @@ describe("a rolling upgrade", () => {
     ],
     ["throws in migrate", { ...next, migrate: () => JSON.parse("") }, "at the switch to version 2"],
   ])("a release that %s is reported", (_name, spec, message) => {
-    expect(upgradeTo(spec).violation?.explanation).toContain(message);
+    expect(upgradeTo(spec).violation?.explanation).toMatch(message);
   });
 });
 

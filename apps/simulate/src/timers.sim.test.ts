@@ -49,8 +49,14 @@ const adapt = (spec: Spec): SimulatedStateMachine =>
   adaptModule({ default: defineStateMachine(spec) }, "machine.ts");
 const inSequence = (machine: SimulatedStateMachine) => (seed: number) =>
   generateSequence(machine, seed, 300, false);
+/** Few runs complete an upgrade within five seconds. */
 const onCluster = (stateMachine: SimulatedStateMachine) => (seed: number) =>
-  clusterSequenceOf({ seed, nodeCount: 3, seconds: 5, stateMachine });
+  clusterSequenceOf({
+    seed,
+    nodeCount: 3,
+    seconds: stateMachine.upgradeFrom ? 20 : 5,
+    stateMachine,
+  });
 const RUNS = [
   ["a sequence", inSequence],
   ["a cluster's run", onCluster],
@@ -133,4 +139,51 @@ test("an upgrade passes if migrate converts the timers, or if the earlier versio
   });
   for (const machine of [converting, rejecting])
     for (const seed of [1, 2, 3]) expect(inSequence(machine)(seed).violation).toBeNull();
+});
+
+/** Returns holds whose expiry sets a further timer, on which `onReminder` runs. */
+function withReminders(onReminder: (state: Holds) => void): Spec {
+  const spec = holdsFor(YEAR_MS);
+  return {
+    ...spec,
+    apply(state, command, context) {
+      if (command.type === "remind") return onReminder(state);
+      spec.apply(state, command, context);
+      if (command.type === "expire")
+        context.schedule("reminder", context.timeMs + YEAR_MS, { type: "remind", id: 0 });
+    },
+  };
+}
+
+const failingReminders = withReminders(() => {
+  throw new Error("no address");
+});
+
+test.each(RUNS)("%s fails if a timer that another one sets keeps failing", (_, run) => {
+  const machine = adapt(failingReminders);
+  const { invariant, explanation, steps } = reduceFailure(machine, firstFailure(run(machine)));
+  expect(invariant).toBe("progress");
+  expect(explanation).toMatch(/timer "reminder".* keeps failing .*no address.*allowFailingTimers/);
+  expect(steps.map(({ description }) => description)).toEqual([expect.stringContaining('"hold"')]);
+});
+
+test.each(RUNS)("%s passes if the module allows failing timers", (_, run) => {
+  const exports = { default: defineStateMachine(failingReminders), allowFailingTimers: true };
+  const machine = adaptModule(exports, "machine.ts");
+  for (const seed of [1, 2]) expect(run(machine)(seed)?.violation ?? null).toBeNull();
+});
+
+test("a timer that fails only until a later one has fired is no violation", () => {
+  const machine = adapt({
+    ...holdsFor(0),
+    apply(state, { type }, { schedule, timeMs }) {
+      if (type === "expire") state.expiredCount += 1;
+      else if (type === "wait" && state.expiredCount === 0) throw new Error("too early");
+      else if (type !== "wait") {
+        schedule("first", timeMs + YEAR_MS, { type: "wait", id: 0 });
+        schedule("second", timeMs + 2 * YEAR_MS, { type: "expire", id: 0 });
+      }
+    },
+  });
+  expect(generateSequence(machine, 1, 1, false).violation).toBeNull();
 });

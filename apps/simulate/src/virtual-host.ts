@@ -3,9 +3,7 @@
  * then see different values, as on real hosts, and a seed that exposes this can be replayed. Calls
  * that depend on the time zone or the locale are reported, but return their usual results.
  */
-import crypto from "node:crypto";
-import { syncBuiltinESMExports } from "node:module";
-import { createTemporalClock, wrapSecureRandom } from "@raftarium/state-machine";
+import { createTemporalClock } from "@raftarium/state-machine";
 import type { VirtualHost } from "@raftarium/simulator";
 import { interceptCalls } from "@raftarium/system/intercept";
 
@@ -46,7 +44,6 @@ export function installVirtualHost(): void {
     },
     apply: (target) => new target(current?.nowMs("Date()") ?? real.now()).toString(),
   });
-  if (wrapSecureRandom(crypto)) syncBuiltinESMExports();
   redirectTemporal();
   watchLocale();
 }

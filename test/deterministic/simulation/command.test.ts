@@ -201,21 +201,23 @@ describe("--state-machine", () => {
       initial: () => ({ total: 0 }),
       apply: (state, sides: number) => (state.total += sides === 6 ? savedRandom() : sides),
       generateCommand: (random) => random.integer(1, 6),
+      invariant: ({ total }) => Number.isInteger(total) || \`the total is \${total}\`,
     });`;
 
-  test("a non-deterministic module fails, and the printed command replays the failure", () => {
+  test("the printed command replays a module's failure, even if it depends on the host's random numbers", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE);
     const { exitCode, output } = run(SOURCES, `--state-machine ${file} --seed 3 --no-shrink`);
     expect(exitCode).toBe(1);
     const [failure = "", replay = ""] = capture(
       output,
-      /^(seed \d+ violates determinism .*, `6`: .*Math\.random.*)\n {2}replay: pnpm simulate (.*)$/m,
+      /^(seed \d+ violates application invariant .*, `6`: the total is .*)\n {2}replay: pnpm simulate (.*)$/m,
     );
+    expect(output).toContain("note: a seed may not replay, because apply calls Math.random().");
     expect(output).not.toContain("web UI");
     const replayed = run(BUNDLED, `${replay} --no-shrink`).output;
     expect(replayed).toContain(failure);
-    expect(replayed).toMatch(/node \d +appended \d+:\d+ 6( \(session .*)?$/m);
+    expect(replayed).toMatch(/node \d +appended \d+:\d+ (.*; )?6( \(session .*|;.*)?$/m);
   });
 
   /** Runs the dice with another `apply`, in which `directory` is the folder of the recording. */

@@ -65,7 +65,7 @@ test("a shard's failing sequence is reduced, and merging it ends with the same c
     " state before command 2 after command 2",
     " count 1 2",
     "",
-    `This sequence violates application invariant: the invariant fails after command 2 (log index ${second}), \`20\`: two twenties`,
+    `This sequence violates application invariant: the invariant fails after command 2 (index ${second}), \`20\`: two twenties`,
     " replay: pnpm simulate --state-machine machine.mjs --commands 500 --seed 2 --nodes 1 --seconds 1 --explain",
   ]);
   const totals = mergeFiles([join(directory, "part.json")]).summary.sequences;
@@ -91,13 +91,16 @@ test("a difference from plain JavaScript fails a shard and its merge, and explai
 
 test("a failure that depends on a module-level variable is reduced on new instances of the module", () => {
   writeMachine(
-    `apply: (state, roll) => roll === 20 && !seen.has(roll) && seen.add(roll).size,
-    generateCommandFromState: (state, random) => (++generated < 30 ? 1 : 20),`,
+    `apply: (state, roll) => (state.count += roll === 20 && !seen.has(roll) ? seen.add(roll).size : 0),
+    generateCommandFromState: (state, random) => (++generated < 30 ? 1 : 20),
+    invariant: ({ count }) => count === 0,`,
     "const seen = new Set(); let generated = 0;",
   );
-  expect(JSON.parse(run(`${SHORT_RUNS} --seed 1 --json`).stdout)).toMatchObject({
-    smallest: { invariant: "determinism", commands: [{ command: 20 }] },
+  const { stdout, stderr } = run(`${SHORT_RUNS} --seed 1 --json`);
+  expect(JSON.parse(stdout)).toMatchObject({
+    smallest: { invariant: "application invariant", commands: [{ command: 20 }] },
   });
+  expect(stderr).toContain("note: a seed may not replay, because apply gives different outcomes");
 });
 
 test("sequences share neither imports nor temporary files with the clusters, and leave no files", () => {

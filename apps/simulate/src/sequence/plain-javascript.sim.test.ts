@@ -1,5 +1,6 @@
 /** Tests that sequences notice where drafts differ from plain JavaScript, on any version of Node.js. */
 import { deepStrictEqual } from "node:assert";
+import { randomInt } from "node:crypto";
 import { types } from "node:util";
 import { expect, test } from "vitest";
 import { defineStateMachine, type ApplyContext } from "@raftarium/state-machine";
@@ -79,7 +80,8 @@ test("the commands of a large state are sampled until the end of the sequence", 
     return state.list.push(0) > 150 && types.isProxy(state);
   };
   expect(run(adapt({ apply }), 200).difference).toContain("result is true");
-  expect(comparedCount).toBeLessThan(75);
+  // The difference is repeated 30 times.
+  expect(comparedCount).toBeLessThan(75 + 30);
 });
 
 test("an upgrade compares the new version on the migrated state", () => {
@@ -99,11 +101,14 @@ test("the invariant gets plain data, and its changes are discarded", () => {
   expect(run(adapt({ invariant: ({ list }: State) => list.pop() === 2 })).violation).toBeNull();
 });
 
-test.each<[string, Apply]>([
-  ["cannot store state.note", (state) => void (state.note = Buffer.from("a"))],
-  ["cryptographic randomness", (state) => void (state.note = crypto.randomUUID())],
-])("a command that a node rejects with '%s' is a violation", (text, apply) => {
-  expect(run(adapt({ apply })).violation).toContain(text);
+test("a command that stores a value which the state cannot hold is a violation", () => {
+  const apply: Apply = (state) => void (state.note = Buffer.from("a"));
+  expect(run(adapt({ apply })).violation).toContain("cannot store state.note");
+});
+
+test("a command that tosses a coin has no difference", () => {
+  const apply: Apply = (state) => (state.note = randomInt(2));
+  expect(run(adapt({ apply }), 50)).toEqual({ violation: null, difference: null });
 });
 
 const MISSING_METHOD_ADVICE = "proxies that do not support this call";
@@ -132,7 +137,7 @@ test.each(["users", "jobs"] as const)(
   },
 );
 
-test("Temporal.Now reads the virtual clock, and only its time zone is a violation", ({ skip }) => {
+test("Temporal.Now reads the virtual clock, and only its time zone causes a remark", ({ skip }) => {
   skip(!("Temporal" in globalThis), "Temporal needs Node.js 26");
   const temporal = Reflect.get(globalThis, "Temporal") as {
     Now: Record<string, (zone: string) => object>;
@@ -140,8 +145,8 @@ test("Temporal.Now reads the virtual clock, and only its time zone is a violatio
   const host = { nowMs: () => 0, random: () => 0, readLocale() {} };
   for (const name of Object.getOwnPropertyNames(temporal.Now)) {
     const read = (): object => temporal.Now[name]!("Asia/Tokyo");
-    const { violation } = run(adapt({ apply: () => void read() }));
-    expect(violation !== null, name).toBe(name === "timeZoneId");
+    const { unrepeatable } = generateSequence(adapt({ apply: () => void read() }), 1, 3, false);
+    expect(Object.keys(unrepeatable).length > 0, name).toBe(name === "timeZoneId");
     expect(runOnVirtualHost(host, read).constructor).toBe(read().constructor);
   }
   const time = runOnVirtualHost(host, () => temporal.Now["plainDateTimeISO"]!("Asia/Tokyo"));

@@ -86,8 +86,10 @@ export class SequenceRunner {
     const hasPassed = isFinished && result.violation === null;
     if (!hasPassed || this.#count >= SEQUENCES_PER_THREAD_MAX) this.close();
     const isOutOfTime = !isFinished && result.isOutOfTime;
+    // A rerun could lose the failure of an `apply` that is not deterministic.
+    const isRepeatable = !isFinished || Object.keys(result.sequences.unrepeatable).length === 0;
     // Earlier seeds may have left state in the module's imports, which a replay would not have.
-    if (!hasPassed && !isNewThread && !isOutOfTime) return this.#run(cluster);
+    if (!hasPassed && !isNewThread && !isOutOfTime && isRepeatable) return this.#run(cluster);
     if (isFinished) this.#tally.finished += 1;
     if (isOutOfTime) this.#tally.timeouts += 1;
     if (isFinished) return { ...cluster, ...result, isInSequence: !hasPassed };

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine, type ApplyContext, type SeededRandom } from "@raftarium/state-machine";
+import type { DefinedReplica } from "@raftarium/state-machine";
 import {
   clusterSequenceOf,
   simulate,
@@ -69,12 +70,35 @@ test("a reduction keeps the index, the time and the random numbers of each comma
   expect(reduce(machine, undefined, 2)).toMatchObject({ runCount: 2, exhaustedBudget: "2 runs" });
 });
 
-test.each([
-  ["a programming error", () => (null as unknown as List).items, "no crash of its own"],
-  ["a call of the host's clock", () => performance.now() > 0, "determinism"],
-])("%s in a rare command is reduced to that command", (_name, bug, invariant) => {
-  const machine = adapt({ ...list, apply: (_: List, item: number) => item === 77 && bug() });
-  expect(reduce(machine)).toMatchObject({ invariant, steps: [{ description: "77" }] });
+test("a programming error in a rare command is reduced to that command", () => {
+  const apply = (_: List, item: number) => item === 77 && (null as unknown as List).items;
+  expect(reduce(adapt({ ...list, apply }))).toMatchObject({
+    invariant: "no crash of its own",
+    steps: [{ description: "77" }],
+  });
+});
+
+test("a rare command that is not deterministic causes only a remark", () => {
+  const apply = (_: List, item: number) => item === 77 && crypto.randomUUID();
+  const { violation, unrepeatable } = run(adapt({ ...list, apply }));
+  expect([violation, ...Object.keys(unrepeatable)]).toEqual([
+    null,
+    expect.stringContaining("different outcomes"),
+  ]);
+});
+
+test("effects that do not build the leader's state are reported at their command", () => {
+  const machine = adapt({ ...list, apply: (state: List, item: number) => (state.items = [item]) });
+  const create = (): StateMachine => {
+    const replica = machine.create() as DefinedReplica;
+    const applyEffects: DefinedReplica["applyEffects"] = (effects) =>
+      JSON.stringify(effects).includes("77") || replica.applyEffects(effects);
+    return { ...replica, applyEffects } as StateMachine;
+  };
+  expect(reduce({ ...machine, create })).toMatchObject({
+    explanation: expect.stringMatching(/^the effects of command 1 .* on the leader, but \[\]/),
+    steps: [{ description: "77" }],
+  });
 });
 
 test("a cluster's failure is reduced with the random numbers that its commands had", () => {
@@ -354,7 +378,7 @@ describe("the cause of a failure", () => {
         ),
       ),
     ],
-    ["one replica's apply", { apply: exhaustOnce() }],
+    ["apply", { apply: exhaust }],
     ["one replica's query", { query: exhaustOnce() }],
   ])("an exhausted resource is recognized in %s", (_name, members) => {
     expect(run(adapt({ ...list, ...members })).violation?.exhaustion).toBeDefined();

@@ -91,7 +91,7 @@ async function generate(
       writePosition(position, `command ${number}, \`${description}\``),
     ),
   ).finally(() => probeSharedState(custom));
-  const { violation, counts, errors, unchecked } = outcome;
+  const { violation, counts, errors, unchecked, unrepeatable } = outcome;
   if (violation?.exhaustion !== undefined) {
     throw new Error(
       `it ran out of memory or another resource after ${counts.commands} commands (${violation.exhaustion})`,
@@ -106,7 +106,7 @@ async function generate(
   const shortened = violation === null && counts.commands < work.commands ? 1 : 0;
   return {
     violation,
-    sequences: { ...sequences, ...counts, errors, unchecked, finished: 1, shortened },
+    sequences: { ...sequences, ...counts, errors, unchecked, unrepeatable, finished: 1, shortened },
   };
 }
 

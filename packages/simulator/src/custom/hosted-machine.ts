@@ -11,6 +11,7 @@ import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import { loggerOf } from "../server/virtual-server.ts";
+import { BatchFaults } from "./batch-faults.ts";
 
 /** One incarnation of a node. */
 export interface ReplicaProcess extends CustomMachineHost {
@@ -46,10 +47,14 @@ export interface MachineScenario {
     machine: StateMachine;
     isDefined: boolean;
   };
+  /** Is called before the replica applies an entry or restores a snapshot. */
+  onCreated?(host: CustomMachineHost, replica: Replica): void;
   onStarted(process: ReplicaProcess): void;
   /** Checks what clients are told, if the scenario knows what its commands do. */
   readonly checks?: ClientChecks;
   wallMs(nodeId: number): number;
+  /** Returns the limit of a node's heap. By default, there is none. */
+  heapLimitBytes?(nodeId: number): number;
   generateCommand(rng: Rng): Uint8Array;
   describe(command: Uint8Array): string;
   /** Ends the operator's deployments and faults. */
@@ -68,10 +73,18 @@ export class ReplicaHosts {
   readonly #processes = new WeakMap<object, ReplicaProcess>();
   /** The content of each disk's `diverged` file. */
   readonly #divergedIndexes = new Map<object, number>();
+  readonly #batchFaults: BatchFaults;
 
-  constructor(scenario: MachineScenario, runOf: () => RunContext) {
+  constructor(scenario: MachineScenario, runOf: () => RunContext, rng: Rng) {
     this.scenario = scenario;
     this.#runOf = runOf;
+    this.#batchFaults = new BatchFaults(rng);
+  }
+
+  /** Ends the faults, and the operator's deployments. */
+  stop(): void {
+    this.#batchFaults.stop();
+    this.scenario.stop();
   }
 
   /** Returns the current incarnation of a process, unless it is stopped. */
@@ -87,6 +100,7 @@ export class ReplicaHosts {
       isDefined,
       monotonicMs: this.#nowMs,
     });
+    this.scenario.onCreated?.(host, replica);
     const files = this.#divergedIndexes;
     const record = {
       read: () => files.get(disk) ?? null,
@@ -99,6 +113,7 @@ export class ReplicaHosts {
       machine,
       isDefined,
       wallMs: () => this.scenario.wallMs(nodeId),
+      heapLimitBytes: () => this.scenario.heapLimitBytes?.(nodeId) ?? Infinity,
       onStarted: (node, coordinator) => this.#add({ ...host, machine, replica, node, coordinator }),
     };
   };
@@ -106,9 +121,16 @@ export class ReplicaHosts {
   readonly #nowMs = (): number => this.#runOf().timeline.nowUs() / 1000;
 
   #add(process: ReplicaProcess): void {
-    const { node, isImpostor } = process;
+    const { nodeId, node, replica, isImpostor } = process;
     this.#processes.set(node, process);
     if (isImpostor) return;
+    const run = this.#runOf();
+    const explanation = `node ${nodeId} finds that the effects in the log do not build the state of its tip`;
+    replica.listeners.add({
+      onEffectsDiffer: () =>
+        run.checker.report({ invariant: "state-machine safety", explanation, nodeIds: [nodeId] }),
+    });
+    this.#batchFaults.watch(process, run);
     this.scenario.onStarted(process);
     const propose = node.propose.bind(node);
     node.propose = (command, done, onAccepted) =>

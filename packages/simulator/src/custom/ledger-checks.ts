@@ -1,8 +1,12 @@
 /** Checks a ledger's replicas against the guarantees for state machines in docs/internals/safety.md. */
-import { readReplicaEntry, type IndexRange } from "@raftarium/state-machine/replica";
+import { concatenateBytes } from "@raftarium/bytes";
+import { readReplicaEntry } from "@raftarium/state-machine/replica";
+import type { IndexRange, Replica, VersionedMachine } from "@raftarium/state-machine/replica";
 import { runSteps, type Steps, type StateMachine } from "@raftarium/node";
 import { decodeOutcome, decodeValue } from "@raftarium/state-machine";
+import { fingerprintOf } from "../base/trace-hash.ts";
 import type { RunContext } from "../clients/run-context.ts";
+import { Executions } from "./executions.ts";
 import type { ReplicaProcess, ClientChecks } from "./hosted-machine.ts";
 import { ledgerText, readLedger, type LedgerCommand, type Ledger } from "./ledger.ts";
 
@@ -14,10 +18,26 @@ interface Response {
   readonly leader: ReplicaProcess;
 }
 
+/** A command that a leader has run on its tip. */
+interface Execution {
+  readonly leader: Replica;
+  /** The leader's `baseIndex`, which changes if its state is replaced. */
+  readonly baseIndex: number;
+  /** The fingerprint of the tip's snapshot after the command. */
+  readonly fingerprint: number;
+}
+
 export class LedgerChecks implements ClientChecks {
   /** False as long as every release that has run gives the same states. */
   mayDiffer = false;
   readonly #run: RunContext;
+  /** The index of the switch to cluster version 5, after which the log stores a definition's effects. */
+  #effectsIndex = Infinity;
+  /** The indexes of the switches that nodes have applied. */
+  readonly #switchIndexes = new Set<number>();
+  /** The nodes that have the confirmed state, by the index of a comparison. */
+  readonly #majorities = new Map<number, ReadonlySet<number>>();
+  readonly #executions = new Executions<Execution>();
   readonly #hashes = new Map<string, unknown>();
   readonly #states = new Map<unknown, string>();
   /** The nodes that had each state, by the index of a comparison. */
@@ -35,12 +55,59 @@ export class LedgerChecks implements ClientChecks {
     this.#run.checker.report({ invariant: "state-machine safety", explanation, nodeIds });
   }
 
+  /** Checks a definition's tips. It must be called before the node applies an entry. */
+  watchEffects(nodeId: number, replica: Replica, onCommand: (timeMs: number) => void): void {
+    const machine = replica.defined!;
+    const [fork, applyEffects] = [machine.fork.bind(machine), machine.applyEffects.bind(machine)];
+    const executions = this.#executions;
+    const checkBase = (): void => this.#checkBase(nodeId, replica);
+    machine.fork = function* () {
+      checkBase();
+      const { baseIndex } = replica.verifier;
+      const tip = yield* fork();
+      const apply: VersionedMachine["apply"] = (command, index, context) => {
+        onCommand(context!.timeMs);
+        const executed = tip.apply(command, index, context);
+        const execution = { leader: replica, baseIndex, fingerprint: fingerprintState(tip) };
+        return { ...executed, effects: executions.tag(executed.effects!, execution) };
+      };
+      return { ...tip, apply };
+    };
+    machine.applyEffects = (tagged) => {
+      const { execution, effects } = executions.read(tagged);
+      const fits = applyEffects(effects);
+      // The hashes compare the other replicas with the leader's.
+      const isOwn =
+        execution.leader === replica && execution.baseIndex === replica.verifier.baseIndex;
+      if (isOwn && fingerprintState(machine) !== execution.fingerprint) {
+        const { commandNumber } = replica.state;
+        this.fail(
+          `the effects of command number ${commandNumber} do not build the state of node ${nodeId}'s tip`,
+          nodeId,
+        );
+      }
+      return fits;
+    };
+    replica.listeners.add({
+      onSwitched: (_version, index) => {
+        this.#switchIndexes.add(index);
+        if (replica.storesEffects) this.#effectsIndex = Math.min(this.#effectsIndex, index);
+      },
+      onTimer: (_index, key, _command, result) => {
+        if (replica.storesEffects && replica.isRejection(result) && !replica.timers!.get(key))
+          this.fail(`node ${nodeId} has dropped the timer "${key}", whose command threw`, nodeId);
+      },
+    });
+  }
+
   watch({ nodeId, machine, replica, node }: ReplicaProcess): void {
     const { counts, log, rng } = this.#run;
     const stateHash = machine.stateHash!.bind(machine) as () => Steps<number>;
     machine.stateHash = () => {
       const hash = runSteps(stateHash());
-      this.#recordHash(nodeId, replica.verifier.own.index, machine, hash);
+      // A leader also hashes its state to compare it with its tip.
+      const { own } = replica.verifier;
+      this.#recordHash(nodeId, own.hash === 0 ? own.index : -replica.appliedIndex, machine, hash);
       return rng.happens(0.2) ? delayed(stateHash(), rng.integer(1, 50)) : hash;
     };
     const onDifference = (kind: string) => (index: number) => {
@@ -91,12 +158,8 @@ export class LedgerChecks implements ClientChecks {
   expectQuery(): (answer: Uint8Array) => void {
     const last = this.#responses.findLast(({ amount }) => amount !== null);
     return (answer) => {
-      if (
-        this.mayDiffer ||
-        last === undefined ||
-        (decodeValue(answer) as Ledger).bookings.has(last.id)
-      )
-        return;
+      if (last === undefined || (this.mayDiffer && last.index < this.#effectsIndex)) return;
+      if ((decodeValue(answer) as Ledger).bookings.has(last.id)) return;
       this.fail(`a query misses command ${last.id}, which was acknowledged before the query began`);
     };
   }
@@ -132,10 +195,12 @@ export class LedgerChecks implements ClientChecks {
         ...(amount === null ? [] : this.#uncompared),
         ...(isLost ? [acknowledged, acknowledgedSinceRestore] : []),
       ].filter((range) => range !== null);
-      if (excused.some((range) => range.firstIndex <= index && index <= range.lastIndex)) continue;
+      const isCovered = excused.some((each) => each.firstIndex <= index && index <= each.lastIndex);
+      // Nothing excuses the loss of a command whose effects are in the log.
+      if (isCovered && index < this.#effectsIndex) continue;
       return this.fail(
         `node ${leader.nodeId} reported command ${id} at index ${index} as ${amount ?? "failed"}, ` +
-          `but node ${nodeId} has ${found ?? "no booking"}, and reports no dispute for it`,
+          `but node ${nodeId} has ${found ?? "no booking"}${isCovered ? "" : ", and reports no dispute for it"}`,
         nodeId,
       );
     }
@@ -160,10 +225,30 @@ export class LedgerChecks implements ClientChecks {
 
   #checkMajority(leaderId: number, index: number, voters: readonly number[]): void {
     const groups = [...(this.#holders.get(index)?.values() ?? [])];
-    if (groups.some((group) => 2 * voters.filter((id) => group.has(id)).length > voters.length))
-      return;
-    this.fail(`node ${leaderId} confirms a state at index ${index} that no majority had`, leaderId);
+    const majority = groups.find(
+      (group) => 2 * voters.filter((id) => group.has(id)).length > voters.length,
+    );
+    if (majority === undefined) {
+      const explanation = `node ${leaderId} confirms a state at index ${index} that no majority had`;
+      return this.fail(explanation, leaderId);
+    }
+    this.#majorities.set(index, majority);
   }
+
+  /** Checks that a majority has had a new tip's state since the last switch. */
+  #checkBase(nodeId: number, { appliedIndex }: Replica): void {
+    const switchIndex = Math.max(...[...this.#switchIndexes].filter((at) => at <= appliedIndex));
+    const majorities = [...this.#majorities];
+    if (majorities.some(([index, nodeIds]) => index >= switchIndex && nodeIds.has(nodeId))) return;
+    this.fail(
+      `node ${nodeId} makes a tip, although no majority has confirmed its state since the switch at index ${switchIndex}`,
+      nodeId,
+    );
+  }
+}
+
+function fingerprintState(machine: StateMachine): number {
+  return fingerprintOf(concatenateBytes([...machine.snapshot()]));
 }
 
 /** Pauses a hash after its first step, so that commands change the state that it is reading. */

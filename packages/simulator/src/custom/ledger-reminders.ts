@@ -13,13 +13,16 @@ export interface Reminders {
 export interface ReminderCommand {
   readonly id: number;
   readonly reminder: string;
+  readonly atMs: number;
 }
 
 export const REMINDER_DELAY_MS_MAX = 2000;
 /** Few keys make commands replace and cancel timers that are about to fire. */
 const KEY_COUNT = 7;
-/** The command of this timer throws, so the state cannot mirror it. */
-const FAILING_KEY = "failing";
+/** The command of this timer throws at first. Cluster version 4 then drops it, so the state cannot mirror it. */
+export const FAILING_KEY = "failing";
+/** Its third attempt succeeds, if that is punctual. */
+const FAILING_MS = 2500;
 
 /** Sets or cancels a timer, as the id of a client's command determines. */
 export function editReminders({ pending }: Reminders, id: number, context: CommandContext): void {
@@ -28,7 +31,7 @@ export function editReminders({ pending }: Reminders, id: number, context: Comma
   const isCanceled = id % 5 === 0;
   try {
     if (isCanceled) context.cancel(key);
-    else context.schedule(key, atMs, { id, reminder: key });
+    else context.schedule(key, atMs, { id, reminder: key, atMs });
   } catch {
     // The cluster version has no timers yet.
     return;
@@ -39,10 +42,13 @@ export function editReminders({ pending }: Reminders, id: number, context: Comma
 
 export function remind(
   reminders: Reminders,
-  { id, reminder: key }: ReminderCommand,
+  { id, reminder: key, atMs: dueMs }: ReminderCommand,
   { timeMs }: CommandContext,
 ): void {
-  if (key === FAILING_KEY) throw new Error("this reminder always fails");
+  if (key === FAILING_KEY) {
+    if (timeMs < dueMs + FAILING_MS) throw new Error("this reminder fails at first");
+    return;
+  }
   const { pending } = reminders;
   const timer = pending.get(key);
   const fail = (problem: string): void => {

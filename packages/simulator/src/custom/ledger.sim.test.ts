@@ -10,7 +10,7 @@ import { createLedger } from "./ledger.ts";
 const run = (seed: number) =>
   simulate({ seed, nodeCount: 2 + (seed % 2), seconds: 10, runsLedger: true });
 
-test("the ledger keeps its guarantees through switches, ties, divergence and repairs", () => {
+test("the ledger keeps its guarantees through switches, ties, divergence, repairs and interrupted batches", () => {
   const missing = new Set([
     "switch to a later version",
     "tie",
@@ -18,11 +18,17 @@ test("the ledger keeps its guarantees through switches, ties, divergence and rep
     "repair",
     "source named",
     "timer rejected",
+    "switch to effects",
+    "switch waits for a heap",
+    "refused",
+    "ignored",
+    "leader change between parts",
+    "snapshot between parts restored",
   ]);
   for (let seed = 1; seed <= 10 || (seed <= 200 && missing.size > 0); seed += 1) {
     const { violation, faults } = run(seed);
     expect(violation, `seed ${seed}`).toBeNull();
-    for (const [kind] of faults) missing.delete(kind.replace("replicas: ", ""));
+    for (const [kind] of faults) missing.delete(kind.replace(/^(?:replicas|batches): /, ""));
   }
   expect([...missing]).toEqual([]);
 });

@@ -18,9 +18,9 @@ export interface LedgerRelease {
   readonly version: number;
   /** If true, `apply` reaches the same states in another way, and words its errors differently. */
   readonly isRefactored: boolean;
-  /** A change of `apply` without a new version. */
+  /** A change of `apply` without a new version. Replicas diverge over it only if each of them runs `apply`. */
   readonly bug: "other amount" | "accepts refunds" | "rejects payments" | null;
-  readonly migration: "works" | "throws" | "throws for some states";
+  readonly migration: "works" | "throws" | "throws for some states" | "differs";
 }
 
 /** A negative amount is a refund, which a correct release rejects. */
@@ -40,6 +40,8 @@ export interface Ledger {
   notes: Notes;
   reminders: Reminders;
   migrationCount: number;
+  /** Only a migration that differs from that of the other releases sets this field. */
+  isMarked?: true;
   /** The id of a command that was booked twice. */
   duplicateId?: number;
 }
@@ -99,7 +101,8 @@ export function createLedger(
         ? state.bookings.size % 2 === 1
         : migration === "throws";
     if (fails) throw new Error("cannot convert a booking");
-    return { ...state, migrationCount: state.migrationCount + 1 };
+    const migrationCount = state.migrationCount + 1;
+    return { ...state, migrationCount, ...(migration === "differs" && { isMarked: true }) };
   };
   const first = defineStateMachine({ name: "ledger", initial, apply });
   const second = defineStateMachine({ ...first, version: 2, previous: first, migrate });
@@ -114,12 +117,12 @@ export function readLedger(machine: StateMachine): Ledger {
 
 /** Returns a text that is equal for equal states, without using the hash that is under test. */
 export function ledgerText(machine: StateMachine): string {
-  const { bookings, migrationCount } = readLedger(machine);
+  const { bookings, migrationCount, isMarked } = readLedger(machine);
   const rows = Array.from(bookings, ([id, { amount, atMs }]) => `${id} ${amount} ${atMs}`);
   const defined = machine as VersionedMachine;
   const timers = defined
     .timers()
     .earliest(Infinity)
-    .map(({ command }) => command);
-  return [defined.versions.current(), migrationCount, ...rows, ...timers].join();
+    .map((timer) => JSON.stringify(timer));
+  return [defined.versions.current(), migrationCount, isMarked, ...rows, ...timers].join();
 }

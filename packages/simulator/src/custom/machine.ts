@@ -1,6 +1,6 @@
 /** Defines what the simulator needs in order to run a user's state machine instead of the store. */
 import type { StateMachine } from "@raftarium/node";
-import type { StateMachineVersions } from "@raftarium/state-machine/replica";
+import type { Executed, StateMachineVersions } from "@raftarium/state-machine/replica";
 import type { Rng } from "../base/rng.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 
@@ -48,7 +48,9 @@ export interface SimulatedStateMachine {
   /** Formats the result of a command or the answer to a query. */
   formatResult(result: Uint8Array): string;
   /** Returns the error with which the machine rejected a command, or null if it did not. */
-  rejectionOf(result: Uint8Array): MachineError | null;
+  rejectionOf(outcome: Pick<Executed, "result" | "thrown">): MachineError | null;
+  /** If true, a timer whose command keeps throwing is no violation. */
+  readonly allowsFailingTimers?: boolean;
   /**
    * Returns the version information of a replica that was created from a state machine definition,
    * or null for a byte-level state machine.
@@ -61,6 +63,10 @@ export interface SimulatedStateMachine {
   readonly upgradeFrom?: SimulatedStateMachine;
   /** Calls `run` with the runtime's clock and random numbers redirected to `host`. */
   runOn<Value>(host: VirtualHost, run: () => Value): Value;
+}
+
+export function latestVersionOf(release: SimulatedStateMachine): number {
+  return release.versionsOf(release.create())?.latest ?? 1;
 }
 
 /** Returns the settings that replace the sampled ones when the nodes run a user's state machine. */

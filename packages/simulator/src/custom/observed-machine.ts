@@ -1,12 +1,13 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
 import { concatenateBytes } from "@raftarium/bytes";
-import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
+import type { ApplyContext, StateMachine, StateRow } from "@raftarium/node";
 import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
-import { type VersionedMachine } from "@raftarium/state-machine/replica";
+import type { Executed, VersionedMachine } from "@raftarium/state-machine/replica";
 import type { TimerQueue } from "@raftarium/state-machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { classifyError } from "./errors.ts";
+import type { Effects } from "./executions.ts";
 import { createVirtualHost } from "./machine.ts";
 import type { MachineError, SimulatedStateMachine, VirtualHost } from "./machine.ts";
 
@@ -47,14 +48,24 @@ export class ObservedMachine {
   restoredIndex: number | null = null;
   /** The snapshots that the node is still reading. */
   readonly openSnapshots = new Set<object>();
-  /** The clock and random number functions that the machine has ever called to change its state. */
+  /** The host-dependent functions that were called by code that every replica runs. */
   readonly hostCalls = new Set<string>();
   /** True if the most recent change of state called such a function. */
   hasJustCalledHost = false;
+  /** The host-dependent functions that a definition's `apply` has called, which only a leader runs. */
+  readonly leaderCalls = new Set<string>();
   readonly #seed: number;
   readonly #host: VirtualHost;
+  #isLeading = false;
 
-  constructor(release: SimulatedStateMachine, seed: number, rng: Rng, nowUs: () => number) {
+  /** @param forked a fork of a machine of this release, which takes the place of a new machine */
+  constructor(
+    release: SimulatedStateMachine,
+    seed: number,
+    rng: Rng,
+    nowUs: () => number,
+    forked?: StateMachine,
+  ) {
     this.release = release;
     this.#seed = seed;
     let skewMs = rng.integer(-9, 9);
@@ -63,17 +74,21 @@ export class ObservedMachine {
       rng,
       () => nowUs() + skewMs * 1000,
       (caller) => {
-        this.hostCalls.add(caller);
-        this.hasJustCalledHost = true;
+        (this.#isLeading ? this.leaderCalls : this.hostCalls).add(caller);
+        this.hasJustCalledHost = !this.#isLeading;
       },
     );
-    this.machine = this.change(() => this.release.create());
+    this.machine = forked ?? this.change(() => this.release.create());
+  }
+
+  /** True for a definition, and false for a byte-level machine. */
+  get isDefined(): boolean {
+    return this.release.versionsOf(this.machine) !== null;
   }
 
   /** The pending timers, or null for a byte-level machine. */
   get timers(): TimerQueue | null {
-    const isDefined = this.release.versionsOf(this.machine) !== null;
-    return isDefined ? (this.machine as VersionedMachine).timers() : null;
+    return this.isDefined ? (this.machine as VersionedMachine).timers() : null;
   }
 
   /** Moves the state to another release. The nodes restart instead, so only a reference needs this. */
@@ -133,8 +148,8 @@ export class ObservedMachine {
   }
 
   /** Runs code that may change the state, with this replica's own clock and random numbers. */
-  change<Value>(run: () => Value): Value {
-    this.hasJustCalledHost = false;
+  change<Value>(run: () => Value, isLeading = false): Value {
+    [this.hasJustCalledHost, this.#isLeading] = [false, isLeading];
     return this.release.runOn(this.#host, run);
   }
 
@@ -150,14 +165,14 @@ export class ObservedMachine {
     );
   }
 
-  apply(command: Uint8Array, context: ApplyContext): Applied<Uint8Array> {
+  apply(command: Uint8Array, context: ApplyContext): Executed {
     const { index } = context;
     // Several replicas get the same context, and each must get the same random numbers.
     (context as EntryContext).rewind();
     const applied = this.change(() => {
       const steps = this.machine.applyInSteps?.(command, index, context) ?? null;
       return steps === null ? this.machine.apply(command, index, context) : runSteps(steps);
-    });
+    }, this.isDefined);
     if (!((applied as Partial<typeof applied> | undefined)?.result instanceof Uint8Array)) {
       const found =
         typeof (applied as { then?: unknown } | undefined)?.then === "function"
@@ -170,10 +185,16 @@ export class ObservedMachine {
     return { ...applied, result: new Uint8Array(applied.result) };
   }
 
+  /** Makes the changes of a command that a leader has run. A mismatch shows in the state. */
+  applyEffects(effects: Effects, index: number): void {
+    this.change(() => (this.machine as VersionedMachine).applyEffects(effects));
+    this.index = index;
+  }
+
   observe(): ObservedState {
     return this.read((rng) => {
       const query = this.release.generateQuery(rng);
-      const rowsMax = this.release.versionsOf(this.machine) === null ? ROWS_MAX : DEFINED_ROWS_MAX;
+      const rowsMax = this.isDefined ? DEFINED_ROWS_MAX : ROWS_MAX;
       const rows = this.machine.rows(rowsMax).map(({ key, value }) => ({ key, value }));
       return {
         rows,

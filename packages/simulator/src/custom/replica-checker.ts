@@ -2,20 +2,31 @@
  * Checks the replicas of a user's state machine. A reference replica applies every command once and
  * never restores a snapshot. Each node's replica is compared with it after every command and every
  * restore, so a report names the first command at which replicas differ. A sequence, which is much
- * longer than a cluster's run, compares the states only at intervals.
+ * longer than a cluster's run, compares the states in full only at intervals.
+ *
+ * Only a leader runs a definition's command. The reference applies its effects, and must then have the
+ * state that the leader had.
  */
 import { concatenateBytes } from "@raftarium/bytes";
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
-import type { Applied, ApplyContext, StateRow } from "@raftarium/node";
+import { runSteps } from "@raftarium/node";
+import type { Applied, ApplyContext, StateMachine } from "@raftarium/node";
 import { encodeTimerCommand } from "@raftarium/state-machine";
+import type { VersionedMachine } from "@raftarium/state-machine/replica";
 import { capitalized } from "@raftarium/narration";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
-import { fingerprintOf } from "../base/trace-hash.ts";
+import { describeDifference, findExhaustion, isSame, type Step } from "./differences.ts";
 import { adviceFor, classifyError, formatMachineError, type MachineViolation } from "./errors.ts";
-import { EPOCH_MS, type MachineError, type SimulatedStateMachine } from "./machine.ts";
+import type { Effects } from "./executions.ts";
+import {
+  EPOCH_MS,
+  latestVersionOf,
+  type MachineError,
+  type SimulatedStateMachine,
+} from "./machine.ts";
 import { ObservedMachine, type ObservedState } from "./observed-machine.ts";
-import { findRejectedTimers, type RejectedTimer } from "./pending-timers.ts";
+import { TimerTrial, type RejectedTimer } from "./pending-timers.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
 export const COMMAND_COUNTER_NAMES = {
@@ -27,6 +38,8 @@ export const COMMAND_COUNTER_NAMES = {
   error: "state machine: command threw ",
   /** The prefix of each check that was not possible, with its reason. */
   unchecked: "state machine: not checked: ",
+  /** The prefix of each reason why a definition's `apply` may act differently in a replay. */
+  unrepeatable: "state machine: apply ",
 } as const;
 
 /** The label of the RNG for the replicas' clocks and random numbers. */
@@ -35,11 +48,21 @@ const HOSTS_LABEL = -1;
 const ERRORS_MAX = 20;
 
 const HOST_CALL_ADVICE =
-  "Take the time and random numbers from apply's context, and use the UTC methods of Date";
+  "Take the time and random numbers from the context, and use the UTC methods of Date";
 
-interface Step extends ObservedState {
-  /** The command's result, or null after a restore. */
-  readonly result: Uint8Array | null;
+/** A command that a definition's leader has run, and that may never commit. */
+export interface Execution {
+  readonly command: Uint8Array;
+  readonly context: ApplyContext;
+  readonly result: Uint8Array;
+  /** The JSON text of the effects. */
+  readonly effects: string;
+  readonly rejection: MachineError | null;
+  readonly release: SimulatedStateMachine;
+  /** The hash of the leader's state after the command. */
+  readonly stateHash: string;
+  /** That state in full, or null if it was not observed. */
+  readonly state: ObservedState | null;
 }
 
 interface ReferenceStep {
@@ -52,6 +75,13 @@ interface ReferenceStep {
   readonly hasCalledHost: boolean;
   /** Repeats the step on another replica, and returns its result. */
   readonly run: (replica: ObservedMachine) => Uint8Array | null;
+}
+
+interface ReferenceOptions {
+  readonly isObserved?: boolean;
+  readonly execution?: Execution;
+  /** Checks the reference replica's state after the command, before the invariant does. */
+  readonly check?: (state: ObservedState | null) => void;
 }
 
 /** Is called before the reference replica applies a command, changes its release or migrates. */
@@ -80,8 +110,14 @@ export class ReplicaChecker {
   readonly #ports: ReplicaCheckerPorts;
   readonly #rng: Rng;
   readonly #reference: ObservedMachine;
-  /** The reference replica's steps by log index, in log order. */
+  /** The reference replica's steps by the index of their contexts, in order. */
   readonly #steps = new Map<number, ReferenceStep>();
+  /** Runs a definition's commands a second time. It is null until a command needs it. */
+  #repeater: ObservedMachine | null = null;
+  /** The reasons why a replay may differ, which are counted once. */
+  readonly #remarks = new Set<string>();
+  /** The latest version of the new release, once it is needed. */
+  #latestVersion: number | undefined;
   commandCount = 0;
   /** The size of the reference replica's snapshot when its state was last observed. */
   stateBytes = 0;
@@ -103,12 +139,14 @@ export class ReplicaChecker {
     this.guard(
       null,
       () => "in its initial state",
-      () =>
+      () => {
         this.#recordReference(
           () => "the initial state",
           null,
           () => null,
-        ),
+        );
+        this.#checkInvariant();
+      },
     );
   }
 
@@ -136,8 +174,9 @@ export class ReplicaChecker {
     return this.#steps.get(index)?.result ?? null;
   }
 
-  createReplica(release: SimulatedStateMachine): ObservedMachine {
-    return new ObservedMachine(release, this.#ports.seed, this.#rng.fork(0), this.#ports.nowUs);
+  createReplica(release: SimulatedStateMachine, forked?: StateMachine): ObservedMachine {
+    const { seed, nowUs } = this.#ports;
+    return new ObservedMachine(release, seed, this.#rng.fork(0), nowUs, forked);
   }
 
   /** Gives the reference replica the new release, because the cluster has completed the upgrade. */
@@ -155,7 +194,7 @@ export class ReplicaChecker {
 
   /** Migrates a node's replica at a switch, and checks the outcome. */
   migrate(nodeId: number, replica: ObservedMachine, version: number, context: ApplyContext): void {
-    const name = `the switch to version ${version} (log index ${context.index})`;
+    const name = `the switch to version ${version} (index ${context.index})`;
     const run = (each: ObservedMachine): null => {
       each.migrate(version, context);
       return null;
@@ -166,9 +205,10 @@ export class ReplicaChecker {
       () => {
         if (!this.#steps.has(context.index)) {
           this.completeUpgrade(context);
-          this.#lastContext = context;
+          [this.#lastContext, this.#repeater] = [context, null];
           this.#checkTimersAcross(() => run(this.#reference));
           this.#recordReference(() => name, null, run);
+          this.#checkInvariant();
         }
         this.#compare(nodeId, replica, { result: run(replica), ...replica.observe() });
       },
@@ -191,7 +231,85 @@ export class ReplicaChecker {
     this.#report("determinism", null, explanation);
   }
 
-  /** Applies a committed command to a node's replica, and checks the outcome. */
+  /** Runs a definition's command on a leader's copy of the state. */
+  execute(
+    leader: ObservedMachine,
+    command: Uint8Array,
+    context: ApplyContext,
+    isObserved: boolean,
+  ): Execution {
+    const { release } = leader;
+    const outcome = leader.apply(command, context);
+    for (const call of leader.leaderCalls) this.#remark(`calls ${call}`);
+    const state = isObserved ? leader.observe() : null;
+    return {
+      command,
+      context,
+      result: outcome.result,
+      effects: outcome.effects!,
+      rejection: release.rejectionOf(outcome),
+      release,
+      stateHash: (state?.stateHash ?? leader.stateHash())!,
+      state,
+    };
+  }
+
+  /** Applies the effects of a committed command to a node's replica, and checks the outcome. */
+  applyEffects(
+    nodeId: number,
+    replica: ObservedMachine,
+    execution: Execution,
+    effects: Effects,
+  ): void {
+    const { command, context } = execution;
+    this.guard(
+      nodeId,
+      () => `at ${this.#nameOf(context.index, command)}`,
+      () => {
+        if (!this.#steps.has(context.index)) this.#commit(execution, () => execution.state!);
+        replica.applyEffects(effects, context.index);
+        this.#compare(nodeId, replica, { ...replica.observe(), result: null });
+      },
+    );
+  }
+
+  /** Runs a definition's command on a replica that leads without a cluster, and commits it. */
+  lead(
+    nodeId: number,
+    replica: ObservedMachine,
+    command: Uint8Array,
+    context: ApplyContext,
+    isObserved: boolean,
+  ): void {
+    this.guard(
+      nodeId,
+      () => `at ${this.#nameOf(context.index, command)}`,
+      () => {
+        const execution = this.execute(replica, command, context, isObserved);
+        this.#commit(execution, () => replica.observe());
+        if (isObserved) this.#compare(nodeId, replica, { ...execution.state!, result: null });
+      },
+    );
+  }
+
+  /** Reports a timer that would keep failing if no further command arrived. */
+  checkFailingTimers(): void {
+    if (this.release !== this.custom || this.#ports.checker.violations.length > 0) return;
+    const timer = this.guard(
+      null,
+      () => "when its pending timers fire",
+      () => this.#createTimerTrial()?.findFailing(),
+    );
+    if (!timer) return;
+    const explanation =
+      `${this.#describeTimer(timer)}, keeps failing after the clients have stopped, with ${formatMachineError(timer.error)}. ` +
+      "A node tries it again forever, so correct apply, or let it return if the timer is obsolete. " +
+      "If the failure is intended, export allowFailingTimers = true";
+    const { text: detail, exhaustion } = timer.error;
+    this.#report("progress", null, explanation, { detail, exhaustion });
+  }
+
+  /** Applies a byte-level machine's committed command to a node's replica, and checks the outcome. */
   apply(
     nodeId: number,
     replica: ObservedMachine,
@@ -203,7 +321,8 @@ export class ReplicaChecker {
       nodeId,
       () => `at ${this.#nameOf(index, command)}`,
       () => {
-        if (!this.#steps.has(index)) this.#applyToReference(command, context);
+        if (!this.#steps.has(index))
+          this.#applyToReference(command, context, (each) => each.apply(command, context).result);
         const outcome = replica.apply(command, context);
         this.#compare(nodeId, replica, { ...replica.observe(), result: outcome.result });
         return outcome;
@@ -223,17 +342,12 @@ export class ReplicaChecker {
     context: ApplyContext,
   ): void {
     const reference = this.#reference;
-    const number = this.commandCount + 1;
-    const name = (): string => this.#formatName(number, context.index, command);
     const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
     this.guard(
       nodeId,
-      () => `at ${name()}`,
+      () => `at ${this.#nameOf(context.index, command)}`,
       () => {
-        this.#lastContext = context;
-        const expected = run(reference);
-        this.#recordReference(name, expected, run, false);
-        this.commandCount += 1;
+        const expected = this.#applyToReference(command, context, run, { isObserved: false });
         const result = run(replica);
         const differs = replica.release === reference.release && !isSame(result, expected);
         if (differs || reference.hasJustCalledHost) {
@@ -252,14 +366,19 @@ export class ReplicaChecker {
     );
   }
 
-  /** Restores the snapshot of the state at `index` on a node's replica, and checks the outcome. */
+  /**
+   * Restores a snapshot on a node's replica, and checks the outcome.
+   *
+   * @param index the index of the last command or migration in the snapshot
+   * @param snapshotIndex the snapshot's log index
+   */
   restore(
     nodeId: number,
     replica: ObservedMachine,
-    snapshotIndex: number,
     bytes: Uint8Array,
+    index: number,
+    snapshotIndex = index,
   ): void {
-    const index = [...this.#steps.keys()].findLast((each) => each <= snapshotIndex)!;
     this.#ports.counts.add(COMMAND_COUNTER_NAMES.restored);
     const place = (): string => `when it restores the snapshot taken after ${this.#nameOf(index)}`;
     this.guard(nodeId, place, () => {
@@ -283,48 +402,116 @@ export class ReplicaChecker {
 
   /** Upgrades the reference replica, and reports a pending timer that only the new code rejects. */
   #checkTimersAcross(upgrade: () => void): void {
-    const before = this.#rejectedTimers();
+    const findRejected = (): RejectedTimer[] => this.#createTimerTrial()?.findRejected() ?? [];
+    const before = findRejected();
     upgrade();
-    const timer = this.#rejectedTimers().find(
+    const timer = findRejected().find(
       ({ key, command }) => !before.some((old) => old.key === key && old.command === command),
     );
     if (timer === undefined) return;
     const explanation =
-      `the new version rejects the pending timer ${JSON.stringify(timer.key)}, \`${this.describe(encodeTimerCommand(timer))}\`, ` +
+      `the new version rejects ${this.#describeTimer(timer)}, ` +
       `with ${formatMachineError(timer.error)}. Keep accepting its command, or let migrate replace or cancel ` +
       "the timers that context.timers() lists";
     this.#reportError(null, explanation, timer.error);
   }
 
-  #rejectedTimers(): RejectedTimer[] {
-    const reference = this.#reference;
-    if (reference.timers?.first === undefined) return [];
-    const copy = this.createReplica(reference.release);
-    copy.restore(concatenateBytes([...reference.openSnapshot()]), reference.index);
-    return findRejectedTimers(copy, this.#lastContext);
+  #describeTimer(timer: RejectedTimer): string {
+    return `the pending timer ${JSON.stringify(timer.key)}, \`${this.describe(encodeTimerCommand(timer))}\``;
   }
 
-  /** Applies a command while a snapshot is open, which must not change that snapshot. */
-  #applyToReference(command: Uint8Array, context: ApplyContext): void {
+  /** Returns null if there is no timer to check. */
+  #createTimerTrial(): TimerTrial | null {
+    const reference = this.#reference;
+    if (reference.timers?.first === undefined || this.custom.allowsFailingTimers === true)
+      return null;
+    const fork = runSteps((reference.machine as VersionedMachine).fork());
+    return new TimerTrial(this.createReplica(reference.release, fork), this.#lastContext);
+  }
+
+  /** Applies a command's effects to the reference replica, which must then have the leader's state. */
+  #commit(execution: Execution, observeLeader: () => ObservedState): void {
+    const { command, context, result, release, stateHash, state } = execution;
+    const reference = this.#reference;
+    // Without a new version, the new release's behavior is in force as soon as one of its nodes leads.
+    if (release === this.custom && release !== reference.release) {
+      this.#latestVersion ??= latestVersionOf(release);
+      const version = reference.release.versionsOf(reference.machine)?.current();
+      if (version === this.#latestVersion) this.completeUpgrade(context);
+    }
+    this.#repeat(execution);
+    const effects = JSON.parse(execution.effects) as Effects;
+    const run = (each: ObservedMachine): Uint8Array => {
+      each.applyEffects(effects, context.index);
+      return result;
+    };
+    const check = (own: ObservedState | null): void => {
+      // After an upgrade, equal states may differ in the order of their fields.
+      const comparesBytes = own !== null && this.custom.upgradeFrom === undefined;
+      const hasSameBytes = !comparesBytes || own.snapshot!.hash === state!.snapshot!.hash;
+      if (hasSameBytes && (own?.stateHash ?? reference.stateHash()) === stateHash) return;
+      const expected = { ...reference.observe(), result: null };
+      const found = { ...expected, ...observeLeader(), answer: expected.answer };
+      const difference = describeDifference(found, expected, this.custom)?.("the leader");
+      const explanation =
+        `the effects of ${this.#nameOf(context.index, command)}, do not build the leader's state: ` +
+        `${difference ?? "the snapshots differ"}. Unless apply changes the state through a reference ` +
+        "that it has kept from initial or migrate, this is a bug in Raftarium";
+      this.#report("state-machine safety", null, explanation);
+    };
+    this.#applyToReference(command, context, run, { isObserved: state !== null, execution, check });
+  }
+
+  /** Runs a command again with another clock, to find out whether a replay would give the same outcome. */
+  #repeat({ command, context, result, effects, release }: Execution): void {
+    if (this.#remarks.size > 0) return;
+    if (this.#repeater?.release !== release) {
+      this.#repeater = this.createReplica(release);
+      this.#repeater.restore(concatenateBytes([...this.#reference.openSnapshot()]), 0);
+    }
+    const repeated = this.#repeater.apply(command, context);
+    if (repeated.effects !== effects || !isSame(repeated.result, result))
+      this.#remark("gives different outcomes for the same command, state and context");
+  }
+
+  #remark(reason: string): void {
+    if (!this.#remarks.has(reason))
+      this.#ports.counts.add(COMMAND_COUNTER_NAMES.unrepeatable + reason);
+    this.#remarks.add(reason);
+  }
+
+  /** An observed command is applied while a snapshot is open, which must not change that snapshot. */
+  #applyToReference(
+    command: Uint8Array,
+    context: ApplyContext,
+    run: (replica: ObservedMachine) => Uint8Array,
+    { isObserved = true, execution, check }: ReferenceOptions = {},
+  ): Uint8Array {
     const { index } = context;
     const reference = this.#reference;
     // A node finishes its batch after a violation, but those commands are not part of the failure.
     if (this.#ports.checker.violations.length === 0)
       this.#ports.onStep?.({ kind: "command", command, context });
-    const before = reference.read(() => reference.beginSnapshot()());
-    const finishSnapshot = reference.read(() => reference.beginSnapshot());
-    const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
+    const number = this.commandCount + 1;
+    const name = (): string => this.#formatName(number, index, command);
+    const before = isObserved ? reference.read(() => reference.beginSnapshot()()) : null;
+    const finishSnapshot = before && reference.read(() => reference.beginSnapshot());
     this.#lastContext = context;
     const result = run(reference);
-    if (reference.read(finishSnapshot).hash !== before.hash) {
+    if (finishSnapshot !== null && reference.read(finishSnapshot).hash !== before!.hash) {
       const explanation =
-        `a snapshot that was begun before ${this.#nameOf(index, command)} changes when that ` +
+        `a snapshot that was begun before ${name()} changes when that ` +
         "command is applied. A node reads the chunks later, so copy the state when the snapshot begins";
       this.#report("snapshot completeness", null, explanation);
     }
-    const name = this.#nameOf(index, command);
-    this.#recordReference(() => name, result, run);
+    // A later version may describe the command differently.
+    const text = isObserved ? name() : null;
+    const step = this.#recordReference(() => text ?? name(), result, run, isObserved);
+    check?.(step.state);
+    this.#countOutcome(index, execution);
+    this.#checkInvariant();
     this.commandCount += 1;
+    return result;
   }
 
   #recordReference(
@@ -332,12 +519,17 @@ export class ReplicaChecker {
     result: Uint8Array | null,
     run: ReferenceStep["run"],
     isObserved = true,
-  ): void {
-    const reference = this.#reference;
-    const { index, release, hasJustCalledHost: hasCalledHost } = reference;
+  ): ReferenceStep {
+    const { index, release, hasJustCalledHost: hasCalledHost } = this.#reference;
     const state = isObserved ? this.#observeReference() : null;
-    this.#steps.set(index, { state, result, name, release, hasCalledHost, run });
-    if (result !== null) this.#countOutcome(index, result);
+    const step = { state, result, name, release, hasCalledHost, run };
+    this.#steps.set(index, step);
+    return step;
+  }
+
+  #checkInvariant(): void {
+    const reference = this.#reference;
+    const { index, release } = reference;
     if (release !== this.custom && this.#ports.skipsEarlierInvariant === true) return;
     const violation = reference.read(() =>
       release.checkInvariant(reference.machine, (reason) =>
@@ -345,7 +537,7 @@ export class ReplicaChecker {
       ),
     );
     if (violation === null) return;
-    const place = index === 0 ? `in ${name()}` : `after ${name()}`;
+    const place = `${index === 0 ? "in" : "after"} ${this.#nameOf(index)}`;
     this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`, {
       detail: violation,
     });
@@ -368,10 +560,10 @@ export class ReplicaChecker {
       this.#ports.counts.add(COMMAND_COUNTER_NAMES.unchecked + subject);
   }
 
-  #countOutcome(index: number, result: Uint8Array): void {
+  /** @param execution is missing for a byte-level machine, which rejects nothing */
+  #countOutcome(index: number, execution: Execution | undefined): void {
     const { counts } = this.#ports;
-    const { release } = this.#reference;
-    const rejection = release.rejectionOf(result);
+    const rejection = execution?.rejection ?? null;
     counts.add(
       rejection === null ? COMMAND_COUNTER_NAMES.accepted : COMMAND_COUNTER_NAMES.rejected,
     );
@@ -380,7 +572,8 @@ export class ReplicaChecker {
     if (this.#errors.size < (this.#ports.errorsMax ?? ERRORS_MAX)) this.#errors.add(kind);
     counts.add(COMMAND_COUNTER_NAMES.error + (this.#errors.has(kind) ? kind : "other errors"));
     // The earlier release need not understand the commands of the new one.
-    if (!rejection.isBug || release !== this.custom) return;
+    if (!rejection.isBug || this.release !== this.custom || execution!.release !== this.custom)
+      return;
     const explanation =
       `${this.#nameOf(index)} fails with ${formatMachineError(rejection)}, which looks like a programming error. ` +
       adviceFor(rejection);
@@ -401,16 +594,16 @@ export class ReplicaChecker {
     if (isEqual && this.custom.upgradeFrom !== undefined) return;
     const { result, query, answer } = expected;
     const compared = isMixed ? { ...found, result: found.result && result, query, answer } : found;
-    const difference = this.#differenceOf(compared, expected);
+    const difference = describeDifference(compared, expected, this.custom);
     if (difference === null || this.#ports.checker.violations.length > 0) return;
     const { replicaName = `node ${nodeId}` } = this.#ports;
     const isFirst = [...this.#steps.values()].every(({ state }) => state !== null);
     const start = `replicas ${isFirst ? "first " : ""}differ at ${this.#nameOf(index)}: ${difference(replicaName)}`;
-    const exhaustion = this.#exhaustionOf(compared, expected);
+    const exhaustion = findExhaustion(compared, expected);
     if (exhaustion !== undefined) return this.#report("determinism", nodeId, start, { exhaustion });
     if (isMixed && replica.hostCalls.size === 0) {
       const cause =
-        `${capitalized(replicaName)} already runs the new release, which changes what the version in force does. ` +
+        `${capitalized(replicaName)} already runs the new release, which changes ${replica.isDefined ? "initial or migrate of the version in force" : "what the version in force does"}. ` +
         "Raise the version, and keep the earlier definition unchanged as `previous`";
       return this.#report("determinism", nodeId, `${start}. ${cause}`);
     }
@@ -423,22 +616,13 @@ export class ReplicaChecker {
       return this.#report("snapshot completeness", nodeId, `${start}. ${cause}`);
     }
     const calls = [...new Set([...this.#reference.hostCalls, ...replica.hostCalls])];
+    const subject = replica.isDefined ? "One of initial, migrate and query" : "The state machine";
     const cause =
       calls.length > 0
-        ? `The state machine is non-deterministic: it calls ${calls.join(" and ")}. ${HOST_CALL_ADVICE}`
-        : "The state machine is non-deterministic: it depends on something besides its commands, " +
+        ? `${subject} is non-deterministic: it calls ${calls.join(" and ")}. ${HOST_CALL_ADVICE}`
+        : `${subject} is non-deterministic: it depends on something besides its arguments, ` +
           "such as random IDs, I/O, or an outer variable, which is state missing from snapshots";
     this.#report("determinism", nodeId, `${start}. ${cause}`);
-  }
-
-  /** Names the exhausted resource if that is why the results or the answers differ. */
-  #exhaustionOf(found: Step, expected: Step): string | undefined {
-    const resultsDiffer = found.result !== null && !isSame(found.result, expected.result!);
-    const [own, other] = [found, expected].map(({ result, answer }) => {
-      if (resultsDiffer) return this.custom.rejectionOf(result!)?.exhaustion;
-      return "text" in answer ? answer.exhaustion : undefined;
-    });
-    return own === other ? undefined : (own ?? other);
   }
 
   /** Returns true if a new replica reaches the reference's state at `index` without a snapshot. */
@@ -450,32 +634,10 @@ export class ReplicaChecker {
       replica.changeRelease(release);
       result = run(replica);
     }
-    return this.#differenceOf({ ...replica.observe(), result }, expected) === null;
+    return describeDifference({ ...replica.observe(), result }, expected, this.custom) === null;
   }
 
-  /**
-   * Returns a function that describes the most informative difference, or null if there is none.
-   */
-  #differenceOf(found: Step, expected: Step): ((node: string) => string) | null {
-    const format = (value: Uint8Array | MachineError): string =>
-      "text" in value ? `the error "${value.text}"` : this.custom.formatResult(value);
-    if (found.result !== null && !isSame(found.result, expected.result!)) {
-      return contrast("the result", format(found.result), format(expected.result!));
-    }
-    const digests = digestDifferenceOf(found, expected);
-    // Equal states may list different rows if our limit, or one of the machine, cuts off the list.
-    const isAbsenceEvidence =
-      found.rows.length !== expected.rows.length || (digests !== null && !found.isTruncated);
-    const row = firstDifferentRow(found.rows, expected.rows, isAbsenceEvidence);
-    if (row !== null) return contrast(`the row ${row[0]}`, row[1], row[2]);
-    if (!isSame(found.answer, expected.answer)) {
-      const query = found.query.length === 0 ? "the empty query" : format(found.query);
-      return contrast(`the answer to ${query}`, format(found.answer), format(expected.answer));
-    }
-    return digests;
-  }
-
-  /** Names a command by its number, its log index and its description. */
+  /** Names a command by its number, its index and its description. */
   #nameOf(index: number, command?: Uint8Array): string {
     return (
       this.#steps.get(index)?.name() ?? this.#formatName(this.commandCount + 1, index, command!)
@@ -483,7 +645,7 @@ export class ReplicaChecker {
   }
 
   #formatName(number: number, index: number, command: Uint8Array): string {
-    return `command ${number} (log index ${index}), \`${this.describe(command)}\``;
+    return `command ${number} (index ${index}), \`${this.describe(command)}\``;
   }
 
   #reportError(
@@ -509,45 +671,7 @@ export class ReplicaChecker {
   }
 }
 
-function contrast(subject: string, own: string, other: string): (node: string) => string {
-  return (node) => `${subject} is ${own} on ${node}, but ${other} on another replica`;
-}
-
-/** Compares the machine's own hashes, or else the snapshots. */
-function digestDifferenceOf(found: Step, expected: Step): ((node: string) => string) | null {
-  if (found.stateHash !== null && expected.stateHash !== null) {
-    const isEqual = found.stateHash === expected.stateHash;
-    return isEqual ? null : contrast("the state's hash", found.stateHash, expected.stateHash);
-  }
-  if (found.snapshot === null || found.snapshot.hash === expected.snapshot!.hash) return null;
-  return contrast("the snapshot", formatDigest(found), formatDigest(expected));
-}
-
 /** Errors that differ only in an id or an amount count as one. */
 function kindOf({ text }: MachineError): string {
   return text.replaceAll(/\d+/g, "N").slice(0, 120);
-}
-
-function isSame(left: Uint8Array | MachineError, right: Uint8Array | MachineError): boolean {
-  if ("text" in left || "text" in right)
-    return "text" in left && "text" in right && left.text === right.text;
-  return fingerprintOf(left) === fingerprintOf(right);
-}
-
-function firstDifferentRow(
-  found: readonly StateRow[],
-  expected: readonly StateRow[],
-  includesAbsent: boolean,
-): readonly [key: string, found: string, expected: string] | null {
-  const [own, other] = [found, expected].map(
-    (rows) => new Map(rows.map(({ key, value }) => [key, value])),
-  ) as [Map<string, string>, Map<string, string>];
-  const key = [...other.keys(), ...own.keys()]
-    .filter((each) => includesAbsent || (own.has(each) && other.has(each)))
-    .find((each) => own.get(each) !== other.get(each));
-  return key === undefined ? null : [key, own.get(key) ?? "absent", other.get(key) ?? "absent"];
-}
-
-function formatDigest({ snapshot }: ObservedState): string {
-  return `${snapshot?.bytes} bytes with the hash ${snapshot?.hash.toString(16)}`;
 }

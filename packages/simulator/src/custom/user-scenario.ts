@@ -1,21 +1,23 @@
 /** Runs a user's state machine under a `ReplicaChecker`, with a rolling upgrade if there are two releases. */
-import { concatenateBytes } from "@raftarium/bytes";
+import { concatenateBytes, getU64, putU64 } from "@raftarium/bytes";
 import { runSteps, type StateMachine } from "@raftarium/node";
-import { type VersionedMachine } from "@raftarium/state-machine/replica";
-import type { TimerQueue } from "@raftarium/state-machine";
+import type { VersionedMachine } from "@raftarium/state-machine/replica";
+import { dueTime, type TimerQueue } from "@raftarium/state-machine";
 import type { CustomMachineHost } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
+import { Executions } from "./executions.ts";
 import { redeploy } from "./hosted-machine.ts";
 import type { HealedMembers, MachineScenario, ReplicaProcess } from "./hosted-machine.ts";
 import {
   EPOCH_MS,
   TIMER_JUMP_MS_MAX,
   createVirtualHost,
+  latestVersionOf,
   type SimulatedStateMachine,
 } from "./machine.ts";
 import type { ObservedMachine } from "./observed-machine.ts";
-import { ReplicaChecker, type ReplicaCheckerPorts } from "./replica-checker.ts";
+import { ReplicaChecker, type Execution, type ReplicaCheckerPorts } from "./replica-checker.ts";
 
 /** All clocks sometimes jump by up to 10^8 ms (a day), so that long timeouts expire too. */
 const JUMP_EXPONENT_MAX = 8;
@@ -25,12 +27,16 @@ const UPGRADE_COMMANDS = [3, 30] as const;
 const RESTART_INTERVAL_US_MAX = 500_000;
 /** The time for a due timer to fire, in which requests to lost peers may time out. */
 const TIMER_PATIENCE_US = 30_000_000;
+const STEP_INDEX_BYTES = 8;
+/** Presents a leader's tip without timers. Those in its earlier batches still fire. */
+const NO_TIMERS = { first: undefined } as TimerQueue;
 
 export class UserScenario implements MachineScenario {
   readonly #custom: SimulatedStateMachine;
   readonly #checker: ReplicaChecker;
   readonly #ports: ReplicaCheckerPorts;
   readonly #rng: Rng;
+  readonly #executions = new Executions<Execution>();
   /** The nodes that still run the earlier release, or null until the upgrade begins. */
   #outdatedIds: number[] | null = null;
   #isVersionRaised = false;
@@ -77,10 +83,11 @@ export class UserScenario implements MachineScenario {
       isOutdated ? (custom.upgradeFrom ?? custom) : custom,
     );
     // An impostor may follow another cluster's log, so it is not checked.
-    const machine = this.#checked(observed, isImpostor ? null : serverId);
-    const isDefined = "prepareTrial" in observed.machine;
+    const checkedId = isImpostor ? null : serverId;
+    const machine = this.#checked(observed, checkedId);
+    const { isDefined } = observed;
     return {
-      machine: isDefined ? { ...machine, ...this.#versioned(observed, serverId) } : machine,
+      machine: isDefined ? { ...machine, ...this.#versioned(observed, checkedId) } : machine,
       isDefined,
     };
   }
@@ -124,8 +131,8 @@ export class UserScenario implements MachineScenario {
     const { reference } = this.#checker;
     const timer = reference.timers?.first;
     let hasFired = true;
-    if (timer !== undefined && timer.atMs <= this.wallMs() + TIMER_JUMP_MS_MAX) {
-      this.#jumpedMs += Math.max(0, Math.ceil(timer.atMs) - this.wallMs());
+    if (timer !== undefined && dueTime(timer) <= this.wallMs() + TIMER_JUMP_MS_MAX) {
+      this.#jumpedMs += Math.max(0, Math.ceil(dueTime(timer)) - this.wallMs());
       // A command may also cancel the timer, or set an earlier one.
       const isGone = (): boolean => reference.timers!.first !== timer;
       const goal = `the timer ${JSON.stringify(timer.key)} to fire`;
@@ -137,6 +144,7 @@ export class UserScenario implements MachineScenario {
 
   finish(): void {
     this.#checker.checkHostCalls();
+    this.#checker.checkFailingTimers();
   }
 
   /** Returns the machine as its `Replica` sees it. Each restart begins with a new instance. */
@@ -149,14 +157,16 @@ export class UserScenario implements MachineScenario {
           ? observed.apply(command, context!)
           : checker.apply(nodeId, observed, command, context!),
       query: (query) => machine.query(query),
-      snapshot: () => observed.openSnapshot(),
+      snapshot: () => withStepIndex(observed.index, observed.openSnapshot()),
       restore(index = 0) {
         const chunks: Uint8Array[] = [];
         return {
           write: (chunk) => void chunks.push(new Uint8Array(chunk)),
           end() {
-            if (nodeId === null) observed.restore(concatenateBytes(chunks), index);
-            else checker.restore(nodeId, observed, index, concatenateBytes(chunks));
+            const all = concatenateBytes(chunks);
+            const bytes = all.subarray(STEP_INDEX_BYTES);
+            if (nodeId === null) observed.restore(bytes, index);
+            else checker.restore(nodeId, observed, bytes, getU64(all, 0), index);
           },
         };
       },
@@ -170,28 +180,54 @@ export class UserScenario implements MachineScenario {
     };
   }
 
+  #createTip(tip: ObservedMachine): VersionedMachine {
+    const machine = tip.machine as VersionedMachine;
+    return {
+      ...machine,
+      apply: (command, _index, context) => {
+        const execution = this.#checker.execute(tip, command, context!, true);
+        const { result, effects } = execution;
+        return { result, changes: [], effects: this.#executions.tag(effects, execution) };
+      },
+      stateHash: () => tip.stateHash()!,
+      timers: () => (this.#areTimersStopped ? NO_TIMERS : machine.timers()),
+    };
+  }
+
   #versioned(
     observed: ObservedMachine,
-    nodeId: number,
+    nodeId: number | null,
   ): Omit<VersionedMachine, keyof StateMachine> {
     const machine = observed.machine as VersionedMachine;
     const { versions } = machine;
     const checker = this.#checker;
+    const createTip = (tip: ObservedMachine): VersionedMachine => this.#createTip(tip);
     return {
-      fork: () => machine.fork(),
-      applyEffects: (effects) => machine.applyEffects(effects),
+      *fork() {
+        return createTip(checker.createReplica(observed.release, yield* machine.fork()));
+      },
+      applyEffects: (tagged) => {
+        const { execution, effects } = this.#executions.read(tagged);
+        if (nodeId === null) return machine.applyEffects(effects);
+        checker.applyEffects(nodeId, observed, execution, effects);
+        return true;
+      },
       heapBytes: () => machine.heapBytes(),
       isRejection: (result) => machine.isRejection(result),
-      timers: () =>
-        this.#areTimersStopped ? hiddenFromLeader(machine.timers()) : machine.timers(),
+      timers: () => machine.timers(),
       versions: {
         oldest: versions.oldest,
         latest: versions.latest,
         current: () => versions.current(),
         missingFields: () => versions.missingFields(),
-        begin: (version) => observed.change(() => versions.begin(version)),
+        begin(version) {
+          observed.change(() => versions.begin(version));
+          if (nodeId !== null) checker.compareState(nodeId, observed);
+        },
         migrate(version, _isTrial, context) {
-          if (version > versions.current()) checker.migrate(nodeId, observed, version, context!);
+          if (version <= versions.current()) return;
+          if (nodeId === null) observed.migrate(version, context!);
+          else checker.migrate(nodeId, observed, version, context!);
         },
       },
       prepareTrial(version, context) {
@@ -210,15 +246,20 @@ export class UserScenario implements MachineScenario {
   }
 }
 
-/** A leader finds timers through `earliest`. Entries that are already in the log still fire theirs. */
-function hiddenFromLeader(timers: TimerQueue): TimerQueue {
-  return {
-    first: timers.first,
-    get: (key: string) => timers.get(key),
-    earliest: () => [],
-  } as never;
-}
-
-function latestVersionOf(release: SimulatedStateMachine): number {
-  return release.versionsOf(release.create())?.latest ?? 1;
+/**
+ * Prefixes a snapshot with the index of its last step, which is not a log index for a definition. Unlike a
+ * generator, the result forwards `return()` before its first chunk too.
+ */
+function withStepIndex(
+  index: number,
+  chunks: IterableIterator<Uint8Array>,
+): IterableIterator<Uint8Array> {
+  const prefixes = [new Uint8Array(STEP_INDEX_BYTES)];
+  putU64(prefixes[0]!, 0, index);
+  const iterator: IterableIterator<Uint8Array> = {
+    [Symbol.iterator]: () => iterator,
+    next: () => (prefixes.length > 0 ? { value: prefixes.pop()! } : chunks.next()),
+    return: () => chunks.return!(),
+  };
+  return iterator;
 }

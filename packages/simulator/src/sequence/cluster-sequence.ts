@@ -1,13 +1,13 @@
 /** Converts a cluster's failing run to a sequence, which may reproduce the failure without a cluster. */
 import type { ApplyContext, EntryContext } from "@raftarium/node";
-import { EPOCH_MS } from "../custom/machine.ts";
+import { EPOCH_MS, type SimulatedStateMachine } from "../custom/machine.ts";
 import { simulateWithSteps, type SimulationOptions } from "../fuzz/simulation.ts";
 import type { SequenceFailure, SequenceStep, StepContext } from "./steps.ts";
 
 /** Runs a seed, and returns the commands that it applied, or null if it has no violation. */
 export function clusterSequenceOf(options: SimulationOptions): SequenceFailure | null {
   const isUpgrade = options.stateMachine?.upgradeFrom !== undefined;
-  const steps: SequenceStep[] = isUpgrade ? [{ kind: "deploy" }] : [];
+  const steps: SequenceStep[] = [];
   let context: StepContext = { index: 0, term: 1, timeMs: EPOCH_MS, randomSeed: 0 };
   const { violation } = simulateWithSteps(options, (step) => {
     if (step.context !== null) context = toStepContext(step.context);
@@ -23,6 +23,8 @@ export function clusterSequenceOf(options: SimulationOptions): SequenceFailure |
     }
   });
   if (violation === null) return null;
+  // Any node may have got the new release early. Of a definition, only the leader's release matters.
+  if (isUpgrade && !isDefinition(options.stateMachine!)) steps.unshift({ kind: "deploy" });
   // A migration that fails in its trial never reaches the log.
   if (isUpgrade && !steps.some(({ kind }) => kind === "upgrade")) {
     steps.push({ kind: "upgrade", context: { ...context, index: context.index + 1 } });
@@ -42,6 +44,10 @@ export function clusterSequenceOf(options: SimulationOptions): SequenceFailure |
     steps: mayNeedSnapshots ? withSnapshots : steps,
     violation,
   };
+}
+
+function isDefinition(release: SimulatedStateMachine): boolean {
+  return release.versionsOf(release.create()) !== null;
 }
 
 function toStepContext(context: ApplyContext): StepContext {

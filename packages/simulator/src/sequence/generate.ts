@@ -1,5 +1,5 @@
 /** Generates a seed's sequence while it executes it, so that commands can depend on the state. */
-import { encodeTimerCommand } from "@raftarium/state-machine";
+import { dueTime, encodeTimerCommand } from "@raftarium/state-machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import {
   EPOCH_MS,
@@ -118,7 +118,8 @@ function createContextSource(rng: Rng): (passesTime?: boolean, timeMsMin?: numbe
 
 /** Returns the time of the earliest timer if the clock jumps there, and otherwise 0. */
 function chooseJump({ checker, timeMs }: SequenceRun, rng: Rng): number {
-  const atMs = checker.reference.timers?.first?.atMs ?? Infinity;
+  const timer = checker.reference.timers?.first;
+  const atMs = timer === undefined ? Infinity : dueTime(timer);
   const jumps = atMs <= timeMs + TIMER_JUMP_MS_MAX && rng.happens(PROBABILITY.jumpToTimer);
   return jumps ? Math.ceil(atMs) : 0;
 }
@@ -130,10 +131,10 @@ function chooseTimer(
   next: StepContext,
 ): { command: Uint8Array; context: StepContext } | null {
   const timer = run.checker.reference.timers?.first;
-  if (timer === undefined || timer.atMs > next.timeMs) return null;
+  if (timer === undefined || dueTime(timer) > next.timeMs) return null;
   if (!rng.happens(PROBABILITY.dueTimerFires)) return null;
   const timeMs = rng.happens(PROBABILITY.timerIsPunctual)
-    ? Math.max(run.timeMs, Math.ceil(timer.atMs))
+    ? Math.max(run.timeMs, Math.ceil(dueTime(timer)))
     : next.timeMs;
   return { command: encodeTimerCommand(timer), context: { ...next, timeMs, timerKey: timer.key } };
 }

@@ -1,8 +1,8 @@
 /**
- * Compares a definition's drafts with plain JavaScript. All replicas use drafts, so they agree even if
- * a library misreads a proxy.
+ * Compares a definition's drafts with plain JavaScript. The replicas get the same effects, so they agree
+ * even if a library misreads a proxy.
  */
-import type { EntryContext } from "@raftarium/node";
+import { runSteps, type EntryContext } from "@raftarium/node";
 import { decodeOutcome, findDifference, formatValue } from "@raftarium/state-machine";
 import type { DefinedReplica } from "@raftarium/state-machine";
 import { createRng } from "../base/rng.ts";
@@ -13,6 +13,8 @@ import { toEntryContext } from "./steps.ts";
 
 /** A comparison copies the state, so a sequence with more work than this is only sampled. */
 const COMPARED_BYTES = 512 * 1024;
+/** A difference counts only if it recurs this often, because `apply` may toss a coin. */
+const REPETITION_COUNT = 30;
 
 /**
  * Replays a sequence, and describes the first difference, or returns null. The replay is
@@ -58,13 +60,27 @@ function applyAndCompare(
   command: Uint8Array,
   context: EntryContext,
 ): string | null {
-  const machine = replica.machine as DefinedReplica;
-  const plain = replica.change(() => machine.applyToCopy(command, context));
-  const { result } = replica.apply(command, context);
+  const before = runSteps((replica.machine as DefinedReplica).fork());
+  const compareOn = (machine: DefinedReplica): string | null =>
+    replica.change(() => compareOnce(replica.release, machine, command, context), true);
+  const difference = compareOn(replica.machine as DefinedReplica);
+  if (difference === null) return null;
+  for (let count = 0; count < REPETITION_COUNT; count += 1)
+    if (compareOn(runSteps(before.fork()) as DefinedReplica) !== difference) return null;
+  return difference;
+}
+
+function compareOnce(
+  release: SimulatedStateMachine,
+  machine: DefinedReplica,
+  command: Uint8Array,
+  context: EntryContext,
+): string | null {
+  const plain = machine.applyToCopy(command, context);
+  const { result } = machine.apply(command, context.index, context);
   const [found, expected] = [decodeOutcome(result), decodeOutcome(plain.result)];
   if ("rejection" in found && "rejection" in expected) return null;
   if ("rejection" in found || "rejection" in expected) {
-    const { release } = replica;
     return contrast("the result", release.formatResult(result), release.formatResult(plain.result));
   }
   const pair =

@@ -3,7 +3,7 @@
  * the checker's reference, and the second is replaced by one that restores its snapshot at intervals.
  */
 import type { EntryContext, StateRow } from "@raftarium/node";
-import { encodeTimerCommand } from "@raftarium/state-machine";
+import { dueTime, encodeTimerCommand } from "@raftarium/state-machine";
 import { FaultCounts, countsWithPrefix } from "../base/fault-counts.ts";
 import type { MachineViolation } from "../custom/errors.ts";
 import { EPOCH_MS, type SimulatedStateMachine } from "../custom/machine.ts";
@@ -27,6 +27,8 @@ export interface SequenceOutcome extends Sequence {
   readonly errors: Record<string, number>;
   /** The checks that were not possible, with their counts. */
   readonly unchecked: Record<string, number>;
+  /** The reasons why a definition's `apply` may act differently in a replay. */
+  readonly unrepeatable: Record<string, number>;
   /** Null unless it was requested. */
   readonly transcript: Transcript | null;
 }
@@ -40,6 +42,7 @@ export class SequenceRun {
   readonly #steps: SequenceStep[] = [];
   /** The description of each step, or null if no transcript is needed. */
   readonly #descriptions: string[] | null;
+  /** The replica that restores snapshots. It leads if the machine is a definition. */
   #second: ObservedMachine;
   /** The previous second replica, whose state is out of date. */
   #lagging: ObservedMachine | null = null;
@@ -77,11 +80,6 @@ export class SequenceRun {
     return this.#timeMs;
   }
 
-  get #isDefined(): boolean {
-    const { reference, release } = this.checker;
-    return release.versionsOf(reference.machine) !== null;
-  }
-
   /** Executes a step, unless the sequence has already failed. */
   execute(given: SequenceStep): void {
     const step = this.#withDueTimer(given);
@@ -115,6 +113,7 @@ export class SequenceRun {
   finish(before: readonly StateRow[] | null = null): SequenceOutcome {
     if (!this.hasFailed) this.checker.compareState(SECOND_REPLICA, this.#second);
     this.checker.checkHostCalls();
+    this.checker.checkFailingTimers();
     const counts = new Map(this.#counts.entries());
     const mostFrequent = (prefix: string): Record<string, number> =>
       Object.fromEntries(countsWithPrefix(counts, prefix).slice(0, MESSAGES_MAX));
@@ -122,7 +121,7 @@ export class SequenceRun {
       ...this.#origin,
       steps: this.#steps,
       violation: this.#violations[0] ?? null,
-      isDefined: this.#isDefined,
+      isDefined: this.#second.isDefined,
       workBytes: this.workBytes,
       counts: {
         commands: this.checker.commandCount,
@@ -132,6 +131,7 @@ export class SequenceRun {
       },
       errors: mostFrequent(COMMAND_COUNTER_NAMES.error),
       unchecked: mostFrequent(COMMAND_COUNTER_NAMES.unchecked),
+      unrepeatable: mostFrequent(COMMAND_COUNTER_NAMES.unrepeatable),
       transcript: this.#descriptions && this.#transcribe(this.#descriptions, before),
     };
   }
@@ -140,7 +140,7 @@ export class SequenceRun {
   #withDueTimer(step: SequenceStep): SequenceStep | null {
     if (step.kind !== "command" || step.context.timerKey === undefined) return step;
     const timer = this.checker.reference.timers?.first;
-    if (timer === undefined || timer.atMs > step.context.timeMs) return null;
+    if (timer === undefined || dueTime(timer) > step.context.timeMs) return null;
     const context = { ...step.context, timerKey: timer.key };
     return { ...step, command: encodeTimerCommand(timer), context };
   }
@@ -162,7 +162,9 @@ export class SequenceRun {
     const { checker } = this;
     // The machine may keep and change the buffer, which later replays need.
     const copy = command.slice();
-    if (isObserved) checker.apply(SECOND_REPLICA, this.#second, copy, context);
+    if (this.#second.isDefined)
+      checker.lead(SECOND_REPLICA, this.#second, copy, context, isObserved);
+    else if (isObserved) checker.apply(SECOND_REPLICA, this.#second, copy, context);
     else checker.applyUnobserved(SECOND_REPLICA, this.#second, copy, context);
     const resultBytes = checker.resultAt(context.index)?.length ?? 0;
     this.workBytes += checker.stateBytes + command.length + resultBytes;
@@ -176,7 +178,7 @@ export class SequenceRun {
       () => readSnapshot(source),
     );
     if (bytes === null) return;
-    this.checker.restore(SECOND_REPLICA, replica, source.index, bytes);
+    this.checker.restore(SECOND_REPLICA, replica, bytes, source.index);
     this.#lagging = source.release === replica.release ? source : null;
     this.#second = replica;
   }
@@ -204,7 +206,7 @@ export class SequenceRun {
         result: result && release.formatResult(result),
       };
     });
-    return { steps, isDefined: this.#isDefined, before, after: readRows(reference) };
+    return { steps, isDefined: this.#second.isDefined, before, after: readRows(reference) };
   }
 }
 
