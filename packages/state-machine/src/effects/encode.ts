@@ -1,5 +1,6 @@
 /** Encodes the effects of a command in the format of format.ts, before they change the state. */
 import { formatSize } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 import { ROOT, type Places } from "../drafts/places.ts";
 import type { TransactionRunner } from "../drafts/transaction.ts";
 import type { Write } from "../drafts/writes.ts";
@@ -89,7 +90,9 @@ class Encoder {
   }
 
   addWrite(write: Write): void {
-    const target = this.#locate(this.#reached.placeOf(write.base)!);
+    const place = this.#reached.placeOf(write.base);
+    assert(place !== undefined, "a command must write only to objects that it has reached");
+    const target = this.#locate(place);
     if (write.kind === "leaf") {
       this.#writes.push([LEAF, target, write.offset, this.#leaf(write.value)]);
       return;

@@ -1,5 +1,6 @@
 /** The pending timers of a defined state machine, which are part of its replicated state. */
 import type { Steps } from "@raftarium/node";
+import { assert } from "@raftarium/raft/assert";
 import { toUtf8 } from "./encoding.ts";
 import { STEP_WORK } from "./state-hash.ts";
 
@@ -234,6 +235,10 @@ export class TimerTable implements TimerQueue {
   }
 
   #enqueue(timer: Timer): void {
+    assert(
+      this.#items.size === this.#heap.length,
+      "the index and the heap must hold the same timers",
+    );
     this.#sequence += 1;
     const item = { timer, sequence: this.#sequence, position: 0 };
     this.#items.set(timer.key, item);

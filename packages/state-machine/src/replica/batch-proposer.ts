@@ -87,6 +87,7 @@ export class BatchProposer {
   }
 
   propose(command: Uint8Array, done: Proposal["done"], onAccepted: Proposal["onAccepted"]): void {
+    assert(this.hasTip, "a proposal must wait for the tip, which alone would run it");
     this.#queue.push({ command, done, onAccepted, result: null });
     this.#flushSoon();
   }
@@ -117,7 +118,7 @@ export class BatchProposer {
     const step = copying.next();
     if (step.done !== true) return ports.defer(() => this.#continueCopy(copying));
     [this.#tip, this.#copying] = [step.value, null];
-    this.#check = new TipCheck(ports, replica.verifier.hashCostMs);
+    this.#check = new TipCheck(ports, replica.verifier.own.costMs);
     wake();
   }
 
@@ -236,6 +237,7 @@ export class BatchProposer {
   }
 
   #finishEntry({ tip }: Batch, isApplied: boolean): void {
+    assert(this.#pendingEntryCount > 0, "an entry must have only one outcome");
     this.#pendingEntryCount -= 1;
     if (!isApplied && tip === this.#tip) this.discardTip();
     if (this.#tip === null) this.#host.wake();

@@ -3,9 +3,9 @@ import { votersOf, type Configuration, type NodeId } from "@raftarium/raft";
 import { rulesFor } from "../rules.ts";
 import { UNKNOWN_CHECKSUM, differ } from "./checksums.ts";
 import type { Checkpoint, IndexRange } from "./entries.ts";
+import { isCovered, spanOf } from "./index-ranges.ts";
 import { isQuorum, type Poll, type Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
-import { isCovered, spanOf } from "./verifier.ts";
 import { tally } from "./votes.ts";
 
 /** The leader's knowledge of the members, including itself. */
@@ -46,7 +46,7 @@ export function decideCheckpoint(
     return null;
 
   // The leader could apply nothing behind the checkpoint until its own hash is complete.
-  const isOwnPending = verifier.own.index > 0 && verifier.own.hash === 0;
+  const isOwnPending = verifier.own.isRunning;
   const hash = isOwnPending ? UNKNOWN_CHECKSUM : (hashes.values[0] ?? UNKNOWN_CHECKSUM);
   const isConfirmed = hash !== UNKNOWN_CHECKSUM;
   const isHashing = isOwnPending || (!isConfirmed && hashers.some(([, each]) => each.hash === 0));

@@ -4,6 +4,7 @@
  * checksums. Those of a defined one only say whether it rejected the command.
  */
 import { ByteWriter, crc32c } from "@raftarium/bytes";
+import { assert } from "@raftarium/raft/assert";
 import type { ChecksumRange } from "./entries.ts";
 
 /**
@@ -51,6 +52,7 @@ export class PendingChecksums {
 
   add(index: number, checksum: number): void {
     if (this.#checksums.length === 0) this.#firstIndex = index;
+    assert(index >= this.#firstIndex + this.count, "an entry must get only one checksum");
     while (this.#firstIndex + this.#checksums.length < index)
       this.#checksums.push(UNKNOWN_CHECKSUM);
     this.#checksums.push(checksum);

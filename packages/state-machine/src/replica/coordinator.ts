@@ -9,6 +9,7 @@ import { NO_EFFECT } from "./batch-applier.ts";
 import { CHANGED_CHECKSUM, UNKNOWN_CHECKSUM } from "./checksums.ts";
 import { CLOCK_TOLERANCE_MS } from "./clock.ts";
 import { timestampedEntry } from "./entries.ts";
+import { isCovered } from "./index-ranges.ts";
 import { ReplicaLeader } from "./leader.ts";
 import { INTERVAL_MS } from "./polls.ts";
 import { PEER_TIMEOUT_MS, Refusal, TRY_AGAIN } from "./ports.ts";
@@ -17,7 +18,6 @@ import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
 import type { Replica } from "./replica.ts";
 import { MigrationTrial, estimateHeapNeed } from "./switches.ts";
-import { isCovered } from "./verifier.ts";
 
 type Outcome = ProposalOutcome<Uint8Array | SessionNotice>;
 
@@ -256,7 +256,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
   }
 
   readonly #stepHash = (): void => {
-    if (this.#replica.verifier.stepHash()) this.#ports.defer(this.#stepHash);
+    if (this.#replica.verifier.own.step()) this.#ports.defer(this.#stepHash);
     else this.#wake();
   };
 

@@ -206,7 +206,7 @@ export class ReplicaLeader {
     if (!this.#isBusy) this.#override(survey);
     if (this.#isBusy || state.version === 0) return;
 
-    const costMs = blocksCommands ? 0 : verifier.hashCostMs;
+    const costMs = blocksCommands ? 0 : verifier.own.costMs;
     const spacingMs = Math.max(INTERVAL_MS / 2, HASH_SPACING * costMs);
     // While commands arrive, only their checkpoints start hashes, which halves the number of entries.
     const hasOccasion = survey.poll.count > 0 || count === 0;

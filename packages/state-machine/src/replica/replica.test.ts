@@ -185,7 +185,7 @@ describe("the hash in a snapshot", () => {
     replica.verifier.markDiverged(3, 4);
     restore({ restore: () => replica.replaceState(5) }, snapshot, 5);
     expect(replica.verifier.divergedIndex).toBe(3);
-    replica.verifier.stepHash();
+    replica.verifier.own.step();
     expect(replica.verifier.divergedIndex).toBeNull();
   });
 
@@ -196,7 +196,7 @@ describe("the hash in a snapshot", () => {
     restore(restarted, snapshot, 5);
     const { verifier } = restarted.replica;
     expect(verifier.divergedIndex).toBe(5);
-    verifier.stepHash();
+    verifier.own.step();
     expect(verifier).toMatchObject({ divergedIndex: null, verifiedIndex: 0, needsHash: true });
   });
 });

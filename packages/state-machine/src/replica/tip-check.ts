@@ -4,8 +4,8 @@
  */
 import { knob } from "@raftarium/bytes";
 import type { StateMachine } from "@raftarium/node";
+import { hashInSteps } from "./own-hash.ts";
 import type { CoordinatorPorts } from "./ports.ts";
-import { hashInSteps } from "./verifier.ts";
 
 const PAUSE_MS_MIN = knob("tipCheck.pauseMsMin", 10_000, [0, 500]);
 /** Checks are this many times their own cost apart, so that they take 1 % of the time. */

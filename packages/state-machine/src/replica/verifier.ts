@@ -4,10 +4,14 @@
  * docs/internals/safety.md lists the guarantees.
  */
 import type { Entry, LogIndex } from "@raftarium/raft";
+import { assert } from "@raftarium/raft/assert";
 import type { StateMachine, Steps } from "@raftarium/node";
 import { rulesFor } from "../rules.ts";
-import { PendingChecksums, REJECTED_CHECKSUM, checksumOf } from "./checksums.ts";
-import { isCheckpoint, readReplicaEntry, type Checkpoint, type IndexRange } from "./entries.ts";
+import { PendingChecksums } from "./checksums.ts";
+import type { Checkpoint, IndexRange } from "./entries.ts";
+import { isCovered, overlaps, spanOf } from "./index-ranges.ts";
+import { LoggedVerdicts } from "./logged-verdicts.ts";
+import { OwnHash } from "./own-hash.ts";
 import { DISPUTES_MAX, type ReplicaState } from "./snapshot-header.ts";
 
 export interface VerifierListener {
@@ -15,7 +19,7 @@ export interface VerifierListener {
   /** The node had diverged, and has the cluster's state again. */
   onRepaired?(): void;
   onDisputed?(range: IndexRange): void;
-  /** A hash needs further calls of `stepHash`. */
+  /** A hash needs further calls of `own.step`. */
   onHashStarted?(): void;
 }
 
@@ -26,9 +30,41 @@ interface Waiter {
   readonly done: (agrees: boolean) => void;
 }
 
+/** This node's standing with the majority. */
+type Health =
+  /** No comparison has shown a difference, or a later one has shown that it has ended. */
+  | { readonly kind: "agreeing" }
+  | {
+      readonly kind: "diverged";
+      /** The first index at which this node may differ. */
+      readonly firstIndex: LogIndex;
+      /** The last entry that showed the difference. Only the hash of a later state can end it. */
+      readonly detectedIndex: LogIndex;
+    };
+
+const AGREEING: Health = { kind: "agreeing" };
+
+/** How far hashes cover this node's changes. Each field is 0 while there is no such index. */
+interface Coverage {
+  /** The last change of the state. Only a hash from this index on covers the state. */
+  changeIndex: LogIndex;
+  /** The first change after the state of this node's latest hash. */
+  unhashedIndex: LogIndex;
+  /** The first change after `verifiedIndex`. */
+  unverifiedIndex: LogIndex;
+  /** The last index at which this node's hash was compared, whatever the result. */
+  comparedIndex: LogIndex;
+}
+
+/** The last entries whose outcomes on this node a checkpoint has covered without confirming them. */
+interface Doubts {
+  /** The outcome may not be the majority's. */
+  unconfirmedIndex: LogIndex;
+  /** The entry succeeded here, but no majority is known to have accepted it. */
+  unacceptedIndex: LogIndex;
+}
+
 export class Verifier {
-  /** The first index at which this node may differ from the majority, or null unless it differs. */
-  divergedIndex: LogIndex | null = null;
   /** If false, a node that has diverged continues as if it had not. */
   stopsOnDivergence = true;
   stopsOnTie = false;
@@ -39,37 +75,24 @@ export class Verifier {
   /** The index that a state on disk or from a repair already reflects, or 0. */
   storedIndex: LogIndex = 0;
   pending = new PendingChecksums();
-  /** This node's latest hash. Its value is 0 while it is being computed. */
-  own = { index: 0, hash: 0 };
-  /** The time that the latest hash has taken. */
-  hashCostMs = 0;
+  readonly own: OwnHash;
   /** Commands that this node acknowledged with a diverged state that has been replaced since. */
   #replaced: IndexRange | null = null;
 
   readonly #machine: Pick<StateMachine, "stateHash">;
   readonly #state: ReplicaState;
   readonly #listeners: Iterable<VerifierListener>;
-  readonly #monotonicMs: () => number;
-  #hashSteps: Iterator<unknown, number> | null = null;
-  /** The hash that a restored snapshot records, while the restored state is being hashed. Otherwise 0. */
-  #restoredHash = 0;
-  /** The index of the last change of the state. Only a hash from this index on covers the state. */
-  #changeIndex: LogIndex = 0;
-  /** The first changes after `verifiedIndex` and after `own.index`, or 0. */
-  #unverifiedIndex: LogIndex = 0;
-  #unhashedIndex: LogIndex = 0;
-  /** The last index at which this node's hash was compared, whatever the result. */
-  #comparedIndex: LogIndex = 0;
-  /** The index of the last entry that showed a divergence. Only a later hash can end it. */
-  #detectedIndex: LogIndex = 0;
-  /** The last entry whose outcome on this node is not the majority's for certain. */
-  #unconfirmedIndex: LogIndex = 0;
-  /** The last entry that succeeded on this node, but that no majority is known to have accepted. */
-  #unacceptedIndex: LogIndex = 0;
+  #health: Health = AGREEING;
+  readonly #coverage: Coverage = {
+    changeIndex: 0,
+    unhashedIndex: 0,
+    unverifiedIndex: 0,
+    comparedIndex: 0,
+  };
+  readonly #doubts: Doubts = { unconfirmedIndex: 0, unacceptedIndex: 0 };
   readonly #acknowledged = { firstIndex: 0, lastIndex: 0 };
   #waiters: Waiter[] = [];
-  /** The contents of the checkpoints that are in the log, and may not be applied yet. */
-  readonly #ahead = { rejected: new Set<LogIndex>(), nextIndex: 0, hashIndex: 0 };
+  readonly #logged = new LoggedVerdicts();
 
   constructor(
     machine: Pick<StateMachine, "stateHash">,
@@ -80,7 +103,16 @@ export class Verifier {
     this.#machine = machine;
     this.#state = state;
     this.#listeners = listeners;
-    this.#monotonicMs = monotonicMs;
+    this.own = new OwnHash(machine, monotonicMs, (index, isIntact) => {
+      // If the snapshot itself is wrong, the entry that showed it follows in the log.
+      if (!isIntact) this.markDiverged(index, index);
+      else if (this.#coversDetection(index)) this.markRepaired();
+    });
+  }
+
+  /** The first index at which this node may differ from the majority, or null unless it differs. */
+  get divergedIndex(): LogIndex | null {
+    return this.#health.kind === "diverged" ? this.#health.firstIndex : null;
   }
 
   /** True if this node must serve neither queries nor proposals. */
@@ -112,12 +144,12 @@ export class Verifier {
   }
 
   get needsHash(): boolean {
-    return this.canHash && this.own.index < this.#changeIndex;
+    return this.canHash && this.own.index < this.#coverage.changeIndex;
   }
 
   /** The first change that no hash has confirmed, or 0. */
   get unverifiedIndex(): LogIndex {
-    return this.#unverifiedIndex;
+    return this.#coverage.unverifiedIndex;
   }
 
   /** The commands that this node has acknowledged as the leader, and that are not verified yet. */
@@ -142,25 +174,12 @@ export class Verifier {
 
   /** Reads the checkpoints among entries that were recovered or appended. */
   readAhead(entries: readonly Entry[]): void {
-    const ahead = this.#ahead;
-    for (const { kind, data } of entries) {
-      if (kind !== "command" || !isCheckpoint(data)) continue;
-      const { firstIndex, checksums, hashIndex } = readReplicaEntry(data) as Checkpoint;
-      const endIndex = firstIndex + checksums.length;
-      // If two leaders' checkpoints overlap, the first one counts.
-      const startIndex = Math.max(firstIndex, ahead.nextIndex, this.#state.commandIndex + 1);
-      for (let index = startIndex; index < endIndex; index += 1) {
-        if (checksums[index - firstIndex] === REJECTED_CHECKSUM) ahead.rejected.add(index);
-      }
-      ahead.nextIndex = Math.max(ahead.nextIndex, endIndex);
-      ahead.hashIndex = Math.max(ahead.hashIndex, hashIndex);
-    }
+    this.#logged.read(entries, this.#state.commandIndex);
   }
 
   /** Returns true if the log records that the cluster rejected an entry that is not applied yet. */
   wasRejected(index: LogIndex): boolean {
-    const { rejected } = this.#ahead;
-    return rejected.size > 0 && rejected.has(index);
+    return this.#logged.wasRejected(index);
   }
 
   /** Returns true if `range` overlaps this node's unverified commands, even those of a replaced state. */
@@ -171,9 +190,9 @@ export class Verifier {
   }
 
   recordChange(index: LogIndex): void {
-    this.#changeIndex = Math.max(this.#changeIndex, index);
-    this.#unverifiedIndex ||= index;
-    this.#unhashedIndex ||= index;
+    this.#coverage.changeIndex = Math.max(this.#coverage.changeIndex, index);
+    this.#coverage.unverifiedIndex ||= index;
+    this.#coverage.unhashedIndex ||= index;
   }
 
   recordAcknowledgment(index: LogIndex): void {
@@ -181,7 +200,10 @@ export class Verifier {
     if (index !== this.#state.commandIndex) {
       // The response to a duplicate is the cached result of any earlier command.
       this.recordChange(index);
-      firstIndex = Math.min(index, this.canHash ? this.#unverifiedIndex : this.pending.firstIndex);
+      firstIndex = Math.min(
+        index,
+        this.canHash ? this.#coverage.unverifiedIndex : this.pending.firstIndex,
+      );
     }
     this.#acknowledged.firstIndex = Math.min(this.#acknowledged.firstIndex || index, firstIndex);
     this.#acknowledged.lastIndex = index;
@@ -225,39 +247,11 @@ export class Verifier {
   }
 
   *finishHash(): Steps<void> {
-    while (this.stepHash()) yield;
+    while (this.own.step()) yield;
   }
 
   get isCheckingRestored(): boolean {
-    return this.#restoredHash !== 0;
-  }
-
-  /** Continues the hash in progress. Returns true if it needs more steps. */
-  stepHash(): boolean {
-    if (this.#hashSteps === null) return false;
-    const startMs = this.#monotonicMs();
-    const step = this.#hashSteps.next();
-    this.hashCostMs += this.#monotonicMs() - startMs;
-    if (step.done !== true) return true;
-    this.#hashSteps = null;
-    const { index } = this.own;
-    this.own = { index, hash: step.value };
-    if (this.isCheckingRestored) {
-      const isIntact = step.value === this.#restoredHash;
-      // This confirms nothing, so the node still asks for a comparison with the other members.
-      this.abortHash();
-      // If the snapshot itself is wrong, the entry that showed it follows in the log.
-      if (!isIntact) this.markDiverged(index, index);
-      else if (this.#detectedIndex <= index) this.markRepaired();
-    }
-    return false;
-  }
-
-  abortHash(): void {
-    this.#hashSteps?.return?.();
-    this.#hashSteps = null;
-    this.#restoredHash = 0;
-    this.own = { index: 0, hash: 0 };
+    return this.own.kind === "checking-restore";
   }
 
   *applyCheckpoint(checkpoint: Checkpoint, index: LogIndex): Steps<void> {
@@ -283,13 +277,14 @@ export class Verifier {
 
   /** Returns true if a checkpoint has confirmed this node's outcome of an applied entry. */
   isConfirmed(index: LogIndex): boolean {
-    const agrees = index > this.#unconfirmedIndex && index < (this.divergedIndex ?? Infinity);
+    const agrees =
+      index > this.#doubts.unconfirmedIndex && index < (this.divergedIndex ?? Infinity);
     return this.#state.version > 0 && index < this.pending.firstIndex && agrees;
   }
 
   /** Returns true if a majority has accepted a settled entry that succeeded on this node. */
   isAccepted(index: LogIndex): boolean {
-    return index > this.#unacceptedIndex;
+    return index > this.#doubts.unacceptedIndex;
   }
 
   /** Calls `done` once checkpoints cover the outcomes through `index`, or with false if this node differs. */
@@ -301,7 +296,11 @@ export class Verifier {
   whenCompared(index: LogIndex, done: (agrees: boolean) => void): void {
     // A node that continues despite a divergence may agree with the majority by now.
     if (this.divergedIndex !== null) this.recordChange(index);
-    this.#wait({ index, stateIndex: this.canHash ? Math.min(index, this.#changeIndex) : 0, done });
+    this.#wait({
+      index,
+      stateIndex: this.canHash ? Math.min(index, this.#coverage.changeIndex) : 0,
+      done,
+    });
   }
 
   /**
@@ -309,67 +308,61 @@ export class Verifier {
    * A replay skips the earlier hashes, so the state may differ unnoticed until then.
    */
   whenLoggedHashCompared(index: LogIndex, done: (agrees: boolean) => void): void {
-    const { hashIndex } = this.#ahead;
+    const { hashIndex } = this.#logged;
     this.#wait({ index: 0, stateIndex: this.canHash && hashIndex > index ? hashIndex : 0, done });
   }
 
   markDiverged(firstIndex: LogIndex, detectedIndex: LogIndex): void {
-    this.#detectedIndex = detectedIndex;
-    if (this.divergedIndex !== null) return;
-    this.divergedIndex = firstIndex;
+    const known = this.divergedIndex;
+    this.#health = { kind: "diverged", firstIndex: known ?? firstIndex, detectedIndex };
+    if (known !== null) return;
     for (const listener of this.#listeners) listener.onDiverged?.(firstIndex);
   }
 
   markRepaired(): void {
     if (this.divergedIndex === null) return;
-    this.divergedIndex = null;
+    this.#health = AGREEING;
     for (const listener of this.#listeners) listener.onRepaired?.();
   }
 
   /** Forgets what this node has computed through `index`, because another state applies from there. */
   reset(index: LogIndex): void {
-    this.abortHash();
+    this.own.abort();
     this.pending = new PendingChecksums();
-    this.#changeIndex = index;
+    this.#coverage.changeIndex = index;
     this.baseIndex = index;
-    this.#unconfirmedIndex = index;
-    this.#unverifiedIndex = 0;
+    this.#doubts.unconfirmedIndex = index;
+    this.#coverage.unverifiedIndex = 0;
     this.verifiedIndex = 0;
     for (const { done } of this.#waiters.splice(0)) done(false);
   }
 
   #wait(waiter: Waiter): void {
     const ignoresTie = this.#state.tiedIndex > 0 && !this.stopsOnDivergence;
-    const isCompared = waiter.stateIndex <= this.#comparedIndex || ignoresTie;
+    const isCompared = waiter.stateIndex <= this.#coverage.comparedIndex || ignoresTie;
     const isReady = isCompared && waiter.index < this.pending.firstIndex;
     if (this.isQuarantined || isReady) waiter.done(!this.isQuarantined);
     else this.#waiters.push(waiter);
   }
 
   #startHash(index: LogIndex, restoredHash = 0): void {
-    this.abortHash();
+    this.own.abort();
     if (!this.canHash || index < this.storedIndex) return;
     // A node that replays or catches up compares only the last hash in its log.
-    if (restoredHash === 0 && index < this.#ahead.hashIndex) return;
-    this.own = { index, hash: 0 };
-    this.#restoredHash = restoredHash;
-    this.#unhashedIndex = 0;
-    this.hashCostMs = 0;
-    this.#hashSteps = hashInSteps(this.#machine);
-    if (this.stepHash()) for (const listener of this.#listeners) listener.onHashStarted?.();
+    if (restoredHash === 0 && index < this.#logged.hashIndex) return;
+    this.#coverage.unhashedIndex = 0;
+    this.own.start(index, restoredHash);
+    if (this.own.step()) for (const listener of this.#listeners) listener.onHashStarted?.();
   }
 
   #compareOutcomes(checkpoint: Checkpoint, index: LogIndex): void {
     const lastIndex = checkpoint.firstIndex + checkpoint.checksums.length - 1;
     const { differingIndex, unconfirmedIndex, unacceptedIndex } = this.pending.settle(checkpoint);
-    this.#unacceptedIndex = Math.max(this.#unacceptedIndex, unacceptedIndex);
-    this.#unconfirmedIndex = Math.max(this.#unconfirmedIndex, unconfirmedIndex);
-    for (const rejectedIndex of this.#ahead.rejected) {
-      if (rejectedIndex > lastIndex) break;
-      this.#ahead.rejected.delete(rejectedIndex);
-    }
+    this.#doubts.unacceptedIndex = Math.max(this.#doubts.unacceptedIndex, unacceptedIndex);
+    this.#doubts.unconfirmedIndex = Math.max(this.#doubts.unconfirmedIndex, unconfirmedIndex);
+    this.#logged.forgetThrough(lastIndex);
     if (differingIndex > 0) {
-      const unverifiedIndex = (this.canHash && this.#unverifiedIndex) || differingIndex;
+      const unverifiedIndex = (this.canHash && this.#coverage.unverifiedIndex) || differingIndex;
       this.markDiverged(Math.min(differingIndex, unverifiedIndex), index);
       // The next hash shows whether the states differ too.
       this.recordChange(index);
@@ -378,43 +371,28 @@ export class Verifier {
 
   #compareHash(confirmedHash: number, index: LogIndex): void {
     const { own } = this;
-    this.#comparedIndex = own.index;
+    assert(own.kind === "complete", "only a complete hash can be compared");
+    this.#coverage.comparedIndex = own.index;
     if (own.hash !== confirmedHash) {
-      return this.markDiverged(Math.min(this.#unverifiedIndex || own.index, own.index), index);
+      return this.markDiverged(
+        Math.min(this.#coverage.unverifiedIndex || own.index, own.index),
+        index,
+      );
     }
-    if (own.index < this.#detectedIndex) return;
+    if (!this.#coversDetection(own.index)) return;
     this.verifiedIndex = own.index;
-    this.#unverifiedIndex = this.#unhashedIndex;
+    this.#coverage.unverifiedIndex = this.#coverage.unhashedIndex;
     this.#confirmAcknowledged(own.index);
     this.markRepaired();
+  }
+
+  /** Returns true if the state at `index` includes everything that has shown a difference. */
+  #coversDetection(index: LogIndex): boolean {
+    return this.#health.kind === "agreeing" || this.#health.detectedIndex <= index;
   }
 
   #confirmAcknowledged(index: LogIndex): void {
     const range = this.#acknowledged;
     range.firstIndex = range.lastIndex > index ? Math.max(range.firstIndex, index + 1) : 0;
   }
-}
-
-function overlaps(left: IndexRange, right: IndexRange): boolean {
-  return left.firstIndex <= right.lastIndex && right.firstIndex <= left.lastIndex;
-}
-
-export function isCovered(
-  { firstIndex, lastIndex }: IndexRange,
-  ranges: readonly IndexRange[],
-): boolean {
-  return ranges.some((range) => range.firstIndex <= firstIndex && lastIndex <= range.lastIndex);
-}
-
-/** Returns the smallest range that contains all the given ones. */
-export function spanOf(ranges: readonly IndexRange[]): IndexRange {
-  return {
-    firstIndex: Math.min(...ranges.map(({ firstIndex }) => firstIndex)),
-    lastIndex: Math.max(...ranges.map(({ lastIndex }) => lastIndex)),
-  };
-}
-
-export function* hashInSteps(machine: Pick<StateMachine, "stateHash">): Generator<unknown, number> {
-  const hash = machine.stateHash!();
-  return checksumOf(typeof hash === "object" && "next" in hash ? yield* hash : hash);
 }

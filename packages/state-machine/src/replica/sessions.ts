@@ -1,0 +1,83 @@
+/** Puts the session layer in front of a replica's state machine. */
+import { SESSION_LIMITS, withSessions } from "@raftarium/node";
+import type {
+  Applied,
+  LogIndex,
+  Restore,
+  ResultCodec,
+  SessionLimits,
+  SessionMachine,
+  StateMachine,
+  Steps,
+} from "@raftarium/node";
+import { NO_RESULT } from "./batch-applier.ts";
+
+/** The outcome of the entries that no client waits for, and of commands that are skipped. */
+export const NOTHING: Applied<Uint8Array> = { result: NO_RESULT, changes: [] };
+
+const BYTES_CODEC: ResultCodec<Uint8Array> = {
+  encode: (result) => (result === NO_RESULT ? null : result),
+  decode: (bytes) => bytes,
+};
+
+/**
+ * The session limits for a state machine that stores its own state on disk. After a restart it
+ * skips the commands that it has already applied, so their results are lost. All nodes must still
+ * evict the same sessions, so only the number of results counts, and each result's size is capped.
+ */
+const ON_DISK_LIMITS: SessionLimits = {
+  ...SESSION_LIMITS,
+  bytesMax: Infinity,
+  bytesPerSessionMax: Infinity,
+};
+const ON_DISK_RESULT_BYTES_MAX = 1024;
+const ON_DISK_CODEC: ResultCodec<Uint8Array> = {
+  encode: (result) =>
+    result === NO_RESULT || result.length > ON_DISK_RESULT_BYTES_MAX ? null : result,
+  decode: (bytes) => bytes,
+};
+
+export interface SessionHooks {
+  /** Returns true for a command that the state on disk already reflects. */
+  skips(index: LogIndex): boolean;
+  /** Returns false while the snapshot being restored is older than the state on disk. */
+  restores(): boolean;
+  /** Receives each command that is no duplicate, with `NOTHING` if it was skipped, and returns its outcome. */
+  record(command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>): Applied<Uint8Array>;
+}
+
+export function withReplicaSessions(
+  machine: StateMachine,
+  hooks: SessionHooks,
+): SessionMachine<Uint8Array> {
+  const adapter: StateMachine = {
+    apply: (command, index, context) =>
+      hooks.record(
+        command,
+        index,
+        hooks.skips(index) ? NOTHING : machine.apply(command, index, context),
+      ),
+    applyInSteps(command, index, context) {
+      const steps = !hooks.skips(index) && machine.applyInSteps?.(command, index, context);
+      return steps ? afterSteps(steps, (applied) => hooks.record(command, index, applied)) : null;
+    },
+    query: (query) => machine.query(query),
+    snapshot: () => machine.snapshot(),
+    restore: (index) => (hooks.restores() ? machine.restore(index) : NO_RESTORE),
+    describe: (command) => machine.describe(command),
+    intent: (command) => machine.intent?.(command),
+    rows: (rowsMax) => machine.rows(rowsMax),
+    maintenance: () => machine.maintenance?.() ?? null,
+    snapshotBytes: () => machine.snapshotBytes?.() ?? Number.MAX_SAFE_INTEGER,
+    freesSpace: (command) => machine.freesSpace?.(command) ?? false,
+  };
+  return machine.storedIndex === undefined
+    ? withSessions(adapter, BYTES_CODEC)
+    : withSessions(adapter, ON_DISK_CODEC, ON_DISK_LIMITS);
+}
+
+const NO_RESTORE: Restore = { write() {}, end() {}, isComplete: () => true };
+
+function* afterSteps<Value>(steps: Steps<Value>, finish: (value: Value) => Value): Steps<Value> {
+  return finish(yield* steps);
+}
