@@ -15,14 +15,14 @@ import { SESSION_LIMITS } from "../../packages/node/src/sessions/table.ts";
 import {
   authRequirementOf,
   type AuthRequirement,
-} from "../../packages/services/src/auth/permissions.ts";
+} from "../../packages/services/src/access-control/permissions.ts";
 import { BODY_BYTES_MAX } from "../../packages/server/src/http/request-body.ts";
-import { SMALL_BYTES_MAX } from "../../packages/services/src/rpc/backpressure.ts";
+import { SMALL_BYTES_MAX } from "../../packages/services/src/request-path/backpressure.ts";
 import {
   FLAT_TXN_FIELDS_PER_OPERATION,
   TXN_FIELDS_MIN,
 } from "../../packages/server/src/rpc/request-limits.ts";
-import { STALLED_MS_MAX } from "../../packages/services/src/rpc/stream-budget.ts";
+import { STALLED_MS_MAX } from "../../packages/services/src/request-path/stream-budget.ts";
 import { AUTH_STORE_BYTES_MAX } from "../../packages/services/src/handlers/auth.ts";
 import { PEER_URLS_MAX } from "../../packages/services/src/handlers/cluster.ts";
 import { CLIENT_SERVICES } from "../../packages/services/src/start.ts";

@@ -9,7 +9,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     packageName: "services",
     patches: [
       {
-        file: "rpc/dispatcher.ts",
+        file: "request-path/dispatcher.ts",
         from: '      if (outcome === "unknown") return request.fail(failure);\n',
         to: '      isRetryable ||= outcome === "unknown";\n',
       },
@@ -20,7 +20,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     packageName: "services",
     patches: [
       {
-        file: "rpc/dispatcher.ts",
+        file: "request-path/dispatcher.ts",
         from: 'if (outcome.kind === "unknown") return',
         to: "if (outcome.kind === null) return",
       },
@@ -31,7 +31,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     packageName: "services",
     patches: [
       {
-        file: "rpc/dispatcher.ts",
+        file: "request-path/dispatcher.ts",
         from: "    request.inFlight = true;\n    return false",
         to: "    return false",
       },
@@ -112,7 +112,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     packageName: "services",
     patches: [
       {
-        file: "rpc/cooperative-scheduler.ts",
+        file: "request-path/cooperative-scheduler.ts",
         from: "while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX.value)",
         to: "while (this.#waiting.length > 0)",
       },

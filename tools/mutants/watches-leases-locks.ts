@@ -99,7 +99,7 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
     packageName: "services",
     patches: [
       {
-        file: "rpc/confirm-leadership.ts",
+        file: "request-path/confirm-leadership.ts",
         from: "  node.read((outcome) => {",
         to: '  return done({ kind: "applied", index: 0, term, result: null });\n  node.read((outcome) => {',
       },

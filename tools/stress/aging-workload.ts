@@ -6,7 +6,7 @@
 import { bytesOf, createKv, encodeCommand, type Command } from "@raftarium/kv";
 import { RpcError, type Caller } from "@raftarium/protocol/rpc";
 import { createCryptography } from "../../packages/server/src/auth/cryptography.ts";
-import { Authenticator } from "../../packages/services/src/auth/principals.ts";
+import { Authenticator } from "../../packages/services/src/access-control/principals.ts";
 import type { EventLoop } from "../../packages/services/src/base/event-loop.ts";
 import type { NodeCost } from "./capped-cluster.ts";
 

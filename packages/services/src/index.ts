@@ -7,11 +7,11 @@
  *     handlers.put(call, done);    // the transport implements `Call`
  *     services.close();            // fails the open requests
  */
-export type { Cryptography, Claims, JwtProvider } from "./auth/cryptography.ts";
-export { AccessGuard } from "./auth/guard.ts";
-export { authRequirementOf } from "./auth/permissions.ts";
-export { Authenticator } from "./auth/principals.ts";
-export { BuiltInTokenProvider } from "./auth/tokens.ts";
+export type { Cryptography, Claims, JwtProvider } from "./access-control/cryptography.ts";
+export { AccessGuard } from "./access-control/guard.ts";
+export { authRequirementOf } from "./access-control/permissions.ts";
+export { Authenticator } from "./access-control/principals.ts";
+export { BuiltInTokenProvider } from "./access-control/tokens.ts";
 export { API_VERSION } from "./base/api-version.ts";
 export { spawn } from "@raftarium/client-core";
 export { failed, goStatusName, ERROR_MESSAGES } from "./base/errors.ts";
@@ -24,9 +24,13 @@ export {
   rejectionError,
   withoutEtcdPrefix,
   type RaftErrorCode,
-} from "./embedded/errors.ts";
-export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
-export type { LocalRequest } from "./embedded/local-client.ts";
+} from "./local-client/errors.ts";
+export {
+  LocalClient,
+  createRequestError,
+  checkRequestOptions,
+} from "./local-client/local-client.ts";
+export type { LocalRequest } from "./local-client/local-client.ts";
 export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";
 export { SNAPSHOT_STREAMS_MAX, whenReadyForBackup } from "./handlers/snapshot-stream.ts";
 export { describeQuery, stateMachineService } from "./handlers/state-machine.ts";
@@ -40,9 +44,9 @@ export {
   superviseReplica,
 } from "./replica/reports.ts";
 export type { DivergenceRecord } from "./replica/reports.ts";
-export { SMALL_BYTES_MAX } from "./rpc/backpressure.ts";
-export { setClientId, clientOf } from "./rpc/client-info.ts";
-export { ForwardedCalls } from "./rpc/forwarded-calls.ts";
+export { SMALL_BYTES_MAX } from "./request-path/backpressure.ts";
+export { setClientId, clientOf } from "./request-path/client-info.ts";
+export { ForwardedCalls } from "./request-path/forwarded-calls.ts";
 export type {
   HostedKv,
   HostedCustom,
@@ -50,14 +54,19 @@ export type {
   Logger,
   BackupChunk,
   ServiceHost,
-} from "./rpc/host.ts";
-export { errorOfResponse } from "./rpc/peer-ports.ts";
-export type { SendToPeer, PeerRequest, PeerResult, PeerChannel } from "./rpc/peer-ports.ts";
-export { ReadPath } from "./rpc/reads.ts";
-export { RpcTracker } from "./rpc/request.ts";
-export { clusterIdOf } from "./rpc/response-headers.ts";
-export { STALLED_MS_MAX } from "./rpc/stream-budget.ts";
-export { WritePath } from "./rpc/writes.ts";
-export { handOverLeadership } from "./runtime/handover.ts";
-export { TickSource, createNodeClock } from "./runtime/tick-source.ts";
+} from "./request-path/host.ts";
+export { errorOfResponse } from "./request-path/peer-ports.ts";
+export type {
+  SendToPeer,
+  PeerRequest,
+  PeerResult,
+  PeerChannel,
+} from "./request-path/peer-ports.ts";
+export { ReadPath } from "./request-path/reads.ts";
+export { RpcTracker } from "./request-path/request.ts";
+export { clusterIdOf } from "./request-path/response-headers.ts";
+export { STALLED_MS_MAX } from "./request-path/stream-budget.ts";
+export { WritePath } from "./request-path/writes.ts";
+export { handOverLeadership } from "./handover.ts";
+export { TickSource, createNodeClock } from "./tick-source.ts";
 export { CLIENT_SERVICES, startServices, type NodeServices, type PublishService } from "./start.ts";

@@ -22,8 +22,8 @@ interface Probe extends Syntax {
 
 /** The expression for the node that runs a file. Any other file runs within a step of its core. */
 const NODE_IDS: Readonly<Record<string, string>> = {
-  "packages/services/src/rpc/dispatcher.ts": "this.#node.basicStatus().id",
-  "packages/services/src/rpc/reads.ts": "this.#requests.host.nodeId",
+  "packages/services/src/request-path/dispatcher.ts": "this.#node.basicStatus().id",
+  "packages/services/src/request-path/reads.ts": "this.#requests.host.nodeId",
 };
 
 /** Lists the statements and the calls of a syntax tree, each before its children. */

@@ -61,7 +61,7 @@ const APPLY = core(
   "const entries =",
   "core.effects.push(",
 );
-const RETRY = services("rpc/dispatcher", "retry", "this.#ports.later(");
+const RETRY = services("request-path/dispatcher", "retry", "this.#ports.later(");
 
 /** The first function of each decision is one that no variant of Raft replaces. */
 export const DECISION_CODE = {
@@ -120,8 +120,13 @@ export const DECISION_CODE = {
 
   // Some writes reach `#forward` only after the core has refused them, so the call is not marked.
   forward: [
-    services("rpc/dispatcher", "forwardToLeader", "const isLeaderRemote =", "if (isLeaderRemote…"),
-    services("rpc/dispatcher", "#forward", "else this.#ports.forward("),
+    services(
+      "request-path/dispatcher",
+      "forwardToLeader",
+      "const isLeaderRemote =",
+      "if (isLeaderRemote…",
+    ),
+    services("request-path/dispatcher", "#forward", "else this.#ports.forward("),
   ],
   "hold-write": [RETRY],
   append: [core("replication", "appendOwn", "const entry:", "core.log.append(")],
@@ -195,7 +200,7 @@ export const DECISION_CODE = {
   ],
   "serve-read": [core("reads", "releaseReady", "if (index <=")],
   "serve-serializable-read": [
-    services("rpc/reads", "read", "if (!read.serializable)", "this.#writes.acknowledged."),
+    services("request-path/reads", "read", "if (!read.serializable)", "this.#writes.acknowledged."),
   ],
 
   "change-members": [

@@ -3,7 +3,7 @@ import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/cli
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
 import { endpointsOf } from "@raftarium/node";
-import { nextJoinStep, type LeaveStep } from "@raftarium/services/kubernetes";
+import { nextJoinStep, type LeaveStep } from "@raftarium/services/pod-membership";
 import type { Member } from "@raftarium/protocol/etcd";
 import { Retry, isPermanentRefusal, retryChange } from "@raftarium/system/retry-change";
 import type { NodeConfig } from "../config/load.ts";

@@ -1,6 +1,6 @@
 /** Tests how pods are mapped to addresses and members. */
 import { expect, test } from "vitest";
-import { ordinalAt, planPodStart, podOf } from "@raftarium/services/kubernetes";
+import { ordinalAt, planPodStart, podOf } from "@raftarium/services/pod-membership";
 
 const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };

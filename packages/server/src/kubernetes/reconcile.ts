@@ -13,7 +13,7 @@ import {
   shouldRemainMember,
   silentPods,
   type Pod,
-} from "@raftarium/services/kubernetes";
+} from "@raftarium/services/pod-membership";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 import { connectToMembers, type MembershipClient } from "./membership-client.ts";

@@ -2,8 +2,8 @@
 import { hostname } from "node:os";
 import { DataDirectoryError } from "@raftarium/disk";
 import { isBlank, isSameAddress } from "@raftarium/node";
-import { planPodStart, podOf } from "@raftarium/services/kubernetes";
-import type { Pod, PodPlan, PodSettings } from "@raftarium/services/kubernetes";
+import { planPodStart, podOf } from "@raftarium/services/pod-membership";
+import type { Pod, PodPlan, PodSettings } from "@raftarium/services/pod-membership";
 import { hasStartedBefore } from "../base/incarnation.ts";
 import type { Log } from "../base/logger.ts";
 import { reachableMembers } from "../commands/recover.ts";

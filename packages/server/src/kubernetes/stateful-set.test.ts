@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { createAuthority } from "@raftarium/certificates/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { shouldRemainMember } from "@raftarium/services/kubernetes";
+import { shouldRemainMember } from "@raftarium/services/pod-membership";
 import { readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
 const account = mkdtempSync(join(tmpdir(), "raftarium-account-"));

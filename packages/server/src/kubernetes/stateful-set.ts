@@ -5,7 +5,7 @@
 import { request } from "node:https";
 import { join } from "node:path";
 import { createIdentityCheck } from "@raftarium/grpc/tls";
-import type { StatefulSet } from "@raftarium/services/kubernetes";
+import type { StatefulSet } from "@raftarium/services/pod-membership";
 import { readCertificates } from "@raftarium/system/bounded-files";
 
 export interface ApiServer {

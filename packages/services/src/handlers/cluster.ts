@@ -13,8 +13,8 @@ import {
 import { Cluster, type MemberAddRequest, type MemberSchema } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { failed } from "../base/errors.ts";
-import type { ServiceHost } from "../rpc/host.ts";
-import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { ServiceHost } from "../request-path/host.ts";
+import type { ResponseHeaders } from "../request-path/response-headers.ts";
 import {
   RESTART_ADVICE,
   LEARNER_NOT_READY_MESSAGE,
@@ -23,8 +23,8 @@ import {
   type PlannedChange,
 } from "./member-change.ts";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
-import type { ReadPath } from "../rpc/reads.ts";
-import type { WritePath } from "../rpc/writes.ts";
+import type { ReadPath } from "../request-path/reads.ts";
+import type { WritePath } from "../request-path/writes.ts";
 
 type Member = MessageInitShape<typeof MemberSchema>;
 type MemberHost = Pick<ServiceHost, "isAddress" | "isSecure" | "clientUrlsOf" | "foundsByDefault">;

@@ -4,10 +4,10 @@ import type { Call, ServiceHandlers } from "@raftarium/protocol/rpc";
 import { Election, type LeaderKey } from "@raftarium/protocol/election";
 import { queueRange, updateEntry } from "@raftarium/kv";
 import { failed } from "../base/errors.ts";
-import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
+import type { StreamAccount, StreamBudget } from "../request-path/stream-budget.ts";
 import type { WaitQueues } from "./wait-queues.ts";
 import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
-import { coroutineHandler } from "../rpc/inner-call.ts";
+import { coroutineHandler } from "../request-path/inner-call.ts";
 
 export function electionService(
   queues: WaitQueues,

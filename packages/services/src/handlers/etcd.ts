@@ -18,9 +18,9 @@ import { LeaseService } from "./lease.ts";
 import { WaitQueues } from "./wait-queues.ts";
 import { lockService } from "./lock.ts";
 import { unimplementedService } from "./unimplemented.ts";
-import type { FailoverChecks } from "../rpc/require-leader.ts";
-import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import { StreamBudget } from "../rpc/stream-budget.ts";
+import type { FailoverChecks } from "../request-path/require-leader.ts";
+import type { ResponseHeaders } from "../request-path/response-headers.ts";
+import { StreamBudget } from "../request-path/stream-budget.ts";
 import { WatchService } from "./watch.ts";
 
 export const KV_SERVICES = [KV, Watch, Lease, Lock, Election, Auth] as const;

@@ -2,7 +2,7 @@
 import type { ServiceHandlers } from "@raftarium/protocol/rpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { Lock } from "@raftarium/protocol/lock";
-import { callInternally, coroutineHandler } from "../rpc/inner-call.ts";
+import { callInternally, coroutineHandler } from "../request-path/inner-call.ts";
 import type { WaitQueues } from "./wait-queues.ts";
 
 const NO_VALUE = new Uint8Array(0);

@@ -21,8 +21,8 @@ import type {
   Term,
 } from "@raftarium/node";
 import { failed } from "../base/errors.ts";
-import type { Rpc } from "../rpc/request.ts";
-import type { WriteOperation, WritePath } from "../rpc/writes.ts";
+import type { Rpc } from "../request-path/request.ts";
+import type { WriteOperation, WritePath } from "../request-path/writes.ts";
 
 export type MembershipApi = Pick<
   NodeApi<unknown>,

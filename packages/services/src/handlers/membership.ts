@@ -10,7 +10,7 @@ import { nodeIdOfMember } from "./cluster.ts";
 import { failed } from "../base/errors.ts";
 import { RESTART_ADVICE, LEARNER_NOT_READY_MESSAGE, memberChangeHandler } from "./member-change.ts";
 import type { MembershipApi, PlannedChange } from "./member-change.ts";
-import type { WritePath } from "../rpc/writes.ts";
+import type { WritePath } from "../request-path/writes.ts";
 
 const { setVoters } = MembershipService.method;
 type SetVotersRequest = MessageShape<typeof setVoters.input>;

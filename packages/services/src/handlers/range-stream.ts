@@ -16,7 +16,7 @@ import {
 import { Chunks } from "@raftarium/protocol/chunks";
 import { rangeFromWire } from "@raftarium/protocol/kv";
 import { failed, kvFailure } from "../base/errors.ts";
-import { callInternally } from "../rpc/inner-call.ts";
+import { callInternally } from "../request-path/inner-call.ts";
 import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
 
 /**

@@ -13,8 +13,8 @@ import {
 } from "@raftarium/node";
 import { SessionService } from "@raftarium/protocol/machine";
 import { failed } from "../base/errors.ts";
-import { sessionClusterIdOf, type IdentifiedNode } from "../rpc/session-headers.ts";
-import type { WriteOperation, WritePath } from "../rpc/writes.ts";
+import { sessionClusterIdOf, type IdentifiedNode } from "../request-path/session-headers.ts";
+import type { WriteOperation, WritePath } from "../request-path/writes.ts";
 
 export function sessionService(
   writes: WritePath,

@@ -3,7 +3,7 @@ import { Replica } from "@raftarium/state-machine/replica";
 import { type StateMachine } from "@raftarium/node";
 import { Status, type RpcError } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
-import { AccessGuard } from "../auth/guard.ts";
+import { AccessGuard } from "../access-control/guard.ts";
 import { SNAPSHOT_STREAMS_MAX, snapshotHandler } from "./snapshot-stream.ts";
 
 /** Serves backups at a follower of node 2, whose state machine stores its own state on disk. */

@@ -9,11 +9,11 @@ import { Maintenance } from "@raftarium/protocol/etcd";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
 import { ALLOW_EXCLUDED_HEADER } from "@raftarium/protocol/headers";
 import { headerToWire } from "@raftarium/protocol/kv";
-import type { AccessGuard } from "../auth/guard.ts";
+import type { AccessGuard } from "../access-control/guard.ts";
 import { exclusionErrorOf, failed } from "../base/errors.ts";
 import { divergenceText } from "../replica/reports.ts";
-import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
-import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { HostedStateMachine, ServiceHost } from "../request-path/host.ts";
+import type { ResponseHeaders } from "../request-path/response-headers.ts";
 import { API_VERSION } from "../base/api-version.ts";
 import type { Cancel } from "@raftarium/client-core";
 

@@ -9,8 +9,8 @@ import { Status, type ServiceHandlers } from "@raftarium/protocol/rpc";
 import type { NodeId } from "@raftarium/node";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { TokenService } from "@raftarium/protocol/machine";
-import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import type { BuiltInTokenProvider } from "../auth/tokens.ts";
+import type { HostedKv, ServiceHost } from "../request-path/host.ts";
+import type { BuiltInTokenProvider } from "../access-control/tokens.ts";
 import type { Cancel } from "@raftarium/client-core";
 
 const POLL_INTERVAL_MS = 10_000;

@@ -18,11 +18,11 @@ import type {
 import { KV, Lease, type RangeResponse, type ResponseHeader } from "@raftarium/protocol/etcd";
 import { fromKvResponse, toRangeRequest, toTxnRequest } from "@raftarium/protocol/kv-client";
 import { ERROR_MESSAGES, failed, failureOf, unknown } from "../base/errors.ts";
-import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
+import { callInternally, type OuterCall } from "../request-path/inner-call.ts";
 import { sleep, spawn, waitFor, type Coroutine } from "@raftarium/client-core";
-import type { ServiceHost } from "../rpc/host.ts";
-import type { FailoverChecks, RequireLeaderCheck } from "../rpc/require-leader.ts";
-import type { StaleNodeCheck } from "../rpc/stale-node.ts";
+import type { ServiceHost } from "../request-path/host.ts";
+import type { FailoverChecks, RequireLeaderCheck } from "../request-path/require-leader.ts";
+import type { StaleNodeCheck } from "../request-path/stale-node.ts";
 
 /** The TTL in seconds of the lease that is granted for a request without one. */
 const DEFAULT_LEASE_TTL = 60n;

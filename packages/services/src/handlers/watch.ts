@@ -23,14 +23,14 @@ import {
 import { headerToWire } from "@raftarium/protocol/kv";
 import { WatchResponseEncoder, type WatchEventBatch } from "@raftarium/protocol/watch-codec";
 import { failureOf, exclusionErrorOf, failed, goStatusName } from "../base/errors.ts";
-import { clientOf } from "../rpc/client-info.ts";
-import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import type { RpcTracker } from "../rpc/request.ts";
-import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import type { StaleNodeCheck } from "../rpc/stale-node.ts";
-import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
-import { WatchMemory } from "../rpc/watch-memory.ts";
-import type { WritePath } from "../rpc/writes.ts";
+import { clientOf } from "../request-path/client-info.ts";
+import type { HostedKv, ServiceHost } from "../request-path/host.ts";
+import type { RpcTracker } from "../request-path/request.ts";
+import type { ResponseHeaders } from "../request-path/response-headers.ts";
+import type { StaleNodeCheck } from "../request-path/stale-node.ts";
+import type { StreamAccount, StreamBudget } from "../request-path/stream-budget.ts";
+import { WatchMemory } from "../request-path/watch-memory.ts";
+import type { WritePath } from "../request-path/writes.ts";
 import type { Cancel } from "@raftarium/client-core";
 
 /** The approximate memory of a stream without watches. */

@@ -1,7 +1,7 @@
 /** The clocks of a playground node's state machine, which obey Freeze, Step and Speed. */
 import type { Cancel } from "@raftarium/client-core";
 import type { EventLoop } from "../base/event-loop.ts";
-import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
+import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
 
 type Clock = Pick<EventLoop, "nowMs" | "wallMs" | "after">;
 

@@ -1,7 +1,7 @@
 /** Runs a `ReplicaCoordinator` with the host's clocks, peers and files. */
 import { knob } from "@raftarium/bytes";
 import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
-import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
+import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
 import { createClusterClock } from "./cluster-clock.ts";
 import { observeDivergence } from "./reports.ts";
 import { replicaClient, type Enter } from "./service.ts";

@@ -3,8 +3,8 @@ import { labelOf, pluralize } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/node";
 import { decodeOutcome, formatValue } from "@raftarium/state-machine";
 import type { Replica, ReplicaListener } from "@raftarium/state-machine/replica";
-import type { HostedCustom, Logger, ServiceHost } from "../rpc/host.ts";
-import { formatRejection } from "../rpc/observed-response.ts";
+import type { HostedCustom, Logger, ServiceHost } from "../request-path/host.ts";
+import { formatRejection } from "../request-path/observed-response.ts";
 
 /** The log names this many failures in a window of the cluster's time, and then says that more follow. */
 const FAILURES_PER_WINDOW_MAX = 100;

@@ -7,8 +7,13 @@ import {
   podRecord,
   shouldRemainMember,
   silentPods,
-} from "@raftarium/services/kubernetes";
-import type { Pod, PodMembership, PodSettings, StatefulSet } from "@raftarium/services/kubernetes";
+} from "@raftarium/services/pod-membership";
+import type {
+  Pod,
+  PodMembership,
+  PodSettings,
+  StatefulSet,
+} from "@raftarium/services/pod-membership";
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";

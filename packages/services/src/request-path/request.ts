@@ -39,8 +39,8 @@ import {
 } from "@raftarium/protocol/headers";
 import { clientOf, formatClientHeader } from "./client-info.ts";
 import { indeterminateErrorOf, requestEndOf, failed, failureOf, unknown } from "../base/errors.ts";
-import type { AccessGuard } from "../auth/guard.ts";
-import type { Authenticator } from "../auth/principals.ts";
+import type { AccessGuard } from "../access-control/guard.ts";
+import type { Authenticator } from "../access-control/principals.ts";
 import { describeResponse } from "./observed-response.ts";
 import type { ServiceHost } from "./host.ts";
 import { Backpressure } from "./backpressure.ts";

@@ -18,7 +18,7 @@ import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
 import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
 import { failed } from "../base/errors.ts";
 import { pollUntil } from "../base/event-loop.ts";
-import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import type { HostedKv, ServiceHost } from "../request-path/host.ts";
 import { withCertificateRetry } from "./certificate-retry.ts";
 import { authRequirementOf, findRecheck, type AuthRequirement } from "./permissions.ts";
 import { Authenticator } from "./principals.ts";

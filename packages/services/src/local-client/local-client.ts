@@ -28,7 +28,7 @@ import {
 import type { Cancel } from "@raftarium/client-core";
 import type { Signal } from "@raftarium/client-core";
 import { LEARNER_NOT_READY_MESSAGE } from "../handlers/member-change.ts";
-import type { ServiceHost } from "../rpc/host.ts";
+import type { ServiceHost } from "../request-path/host.ts";
 import {
   Status,
   encodeMessage,

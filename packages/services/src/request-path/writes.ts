@@ -22,7 +22,7 @@ import type { RequestDescription } from "./open-request.ts";
 import type { RoutedWrite } from "./dispatcher.ts";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { MembershipService, StateMachineService } from "@raftarium/protocol/machine";
-import { NOT_CAUGHT_UP, type LeaderCheck } from "../auth/guard.ts";
+import { NOT_CAUGHT_UP, type LeaderCheck } from "../access-control/guard.ts";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
 import { failed, kvFailure, exclusionErrorOf } from "../base/errors.ts";
 import { Forwarder, isMisdirected } from "./forwarding.ts";

@@ -7,7 +7,7 @@ import { ERRORS } from "@raftarium/kv";
 import type { NodeApi } from "@raftarium/node";
 import { toRpcError, type AnyHandler, type Call, type RpcError } from "@raftarium/protocol/rpc";
 import { pollUntil } from "../base/event-loop.ts";
-import type { ServiceHost } from "../rpc/host.ts";
+import type { ServiceHost } from "../request-path/host.ts";
 import { INVALID_TOKEN, type Authenticator } from "./principals.ts";
 import { NOT_CAUGHT_UP, type AuthTracker } from "./tracker.ts";
 

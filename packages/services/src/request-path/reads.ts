@@ -4,7 +4,7 @@
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import type { Steps } from "@raftarium/node";
 import type { Chunks, RpcError, Call, Respond } from "@raftarium/protocol/rpc";
-import { NOT_CAUGHT_UP, type GuardedRead } from "../auth/guard.ts";
+import { NOT_CAUGHT_UP, type GuardedRead } from "../access-control/guard.ts";
 import { Rpc, type RpcTracker } from "./request.ts";
 import type { WritePath } from "./writes.ts";
 

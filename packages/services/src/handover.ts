@@ -2,7 +2,7 @@
 import type { NodeApi, NodeId, PeerProgress, RaftStatus } from "@raftarium/node";
 import type { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import { waitFor, type Coroutine } from "@raftarium/client-core";
-import { pollUntil, type EventLoop } from "../base/event-loop.ts";
+import { pollUntil, type EventLoop } from "./base/event-loop.ts";
 
 /** The time allowed for the leadership transfer. After it, the node shuts down regardless. */
 const TRANSFER_TIMEOUT_MS = 1500;

@@ -187,6 +187,6 @@ function findRule(method: DescMethod): MethodRule<DescMethod> {
   if (rule !== undefined) return rule;
   const name = `${method.parent.typeName}/${method.name}`;
   throw new Error(
-    `cannot serve ${name}: expected its requirement in auth/permissions.ts, found none`,
+    `cannot serve ${name}: expected its requirement in access-control/permissions.ts, found none`,
   );
 }

@@ -5,7 +5,7 @@
 import { knob } from "@raftarium/bytes";
 import type { NodeApi } from "@raftarium/node";
 import type { Cancel } from "@raftarium/client-core";
-import type { EventLoop } from "../base/event-loop.ts";
+import type { EventLoop } from "./base/event-loop.ts";
 
 /**
  * The maximum number of missed ticks that are reported when the timer fires late. Any further delay

@@ -7,10 +7,10 @@ import { Status, decodeMessage, pathOf, type UnaryMethod } from "@raftarium/prot
 import { expect, test, vi } from "vitest";
 import type { EventLoop } from "../base/event-loop.ts";
 import { createProposeBatchHandler } from "../handlers/proposal-batch.ts";
-import { ForwardedCalls } from "../rpc/forwarded-calls.ts";
-import type { SendToPeer } from "../rpc/peer-ports.ts";
-import { AccessGuard } from "../auth/guard.ts";
-import { RpcTracker } from "../rpc/request.ts";
+import { ForwardedCalls } from "../request-path/forwarded-calls.ts";
+import type { SendToPeer } from "../request-path/peer-ports.ts";
+import { AccessGuard } from "../access-control/guard.ts";
+import { RpcTracker } from "../request-path/request.ts";
 import type { RaftError } from "./errors.ts";
 import { LocalClient } from "./local-client.ts";
 import { ProposalBatcher } from "./proposal-batcher.ts";

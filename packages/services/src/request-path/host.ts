@@ -3,7 +3,7 @@ import type { NodeApi, NodeId, SessionNotice, StateMachine } from "@raftarium/no
 import type { Replica } from "@raftarium/state-machine/replica";
 import type { RequestHost } from "./open-request.ts";
 import type { KvLimits, KvMachine, KvResult, LessorListener } from "@raftarium/kv";
-import type { AuthenticatorOptions } from "../auth/principals.ts";
+import type { AuthenticatorOptions } from "../access-control/principals.ts";
 import type { BackpressureLimits } from "./backpressure.ts";
 import type { WatchMemoryLimits } from "./watch-memory.ts";
 import type { PeerChannel, SendToPeer } from "./peer-ports.ts";

@@ -11,8 +11,8 @@ import { Status, decodeMessage, encodeMessage, pathOf } from "@raftarium/protoco
 import { outcomeOf } from "../base/errors.ts";
 import { TIMER_MS_MAX } from "@raftarium/client-core";
 import { BATCH_COMMANDS_MAX } from "../handlers/proposal-batch.ts";
-import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
-import { errorOfResponse } from "../rpc/peer-ports.ts";
+import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
+import { errorOfResponse } from "../request-path/peer-ports.ts";
 import type { RequestAttempt } from "./local-call.ts";
 
 /** A batch must fit into a request on the peer stream, which takes at most 64 KiB. */
