@@ -1,5 +1,5 @@
 /** The client's side of sessions (thesis, section 6.3): sequence numbers and their acknowledgment. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { SessionPosition } from "@raftarium/node";
 
 /** Numbers the writes of one session. Several may be in flight, and they may end in any order. */

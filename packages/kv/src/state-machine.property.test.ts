@@ -4,7 +4,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { withKnobs } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import { decodeResult } from "./codec/result.ts";
 import {
   decodeCommand,

@@ -1,5 +1,5 @@
 /** Building blocks for incremental work: tasks, work budgets and an incremental sort. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { KeyValue } from "./types.ts";
 
 /**

@@ -1,5 +1,5 @@
 /** Proposes the state machine's maintenance command, such as an MVCC compaction, as the log grows. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { LogIndex } from "@raftarium/raft";
 import type { NodeApi } from "./api.ts";
 import type { StateMachine } from "./ports.ts";

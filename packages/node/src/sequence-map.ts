@@ -1,5 +1,5 @@
 /** An array-backed map for mostly ascending integer keys. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { assert } from "@raftarium/raft/assert";
 
 /**

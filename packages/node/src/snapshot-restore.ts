@@ -1,5 +1,5 @@
 /** Restores the state machine from a snapshot in storage. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { LogIndex } from "@raftarium/raft";
 import type { StateMachine, Storage } from "./ports.ts";
 

@@ -3,7 +3,7 @@
  * nothing in Raft slows it down when only its own disk lags, and its unwritten entries would grow
  * without bound.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Entry, NodeId, RaftStatus } from "@raftarium/raft";
 
 /** Proposals wait while more than this many bytes of entries are queued for the disk. */

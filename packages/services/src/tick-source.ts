@@ -2,7 +2,7 @@
  * Converts wall-clock time into ticks of cluster time, at any speed. While no timer is due, the
  * source sleeps and then reports the elapsed ticks together, so an idle node uses little CPU.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { NodeApi } from "@raftarium/node";
 import type { Cancel } from "@raftarium/client-core";
 import type { EventLoop } from "./base/event-loop.ts";

@@ -5,7 +5,8 @@
  *
  * The caller of a `QueueProcedure` executes each yielded request and passes the response back in.
  */
-import { ByteWriter, bytesOf, knob, prefixEnd } from "@raftarium/bytes";
+import { ByteWriter, bytesOf, prefixEnd } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type {
   Compare,
   DeleteRangeRequest,

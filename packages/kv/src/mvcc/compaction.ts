@@ -2,7 +2,7 @@
  * MVCC compaction: the compact command, and the policy for automatic compaction. A compaction only
  * raises the oldest readable revision. `Store.prune` frees the memory later, a little at a time.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { encodeCommand } from "../codec/command.ts";
 import { ERRORS } from "../errors.ts";
 import type { KvResult } from "../types.ts";

@@ -1,5 +1,6 @@
 /** Computes a checksum of the store at a revision, for comparing replicas (etcd's HashKV). */
-import { ByteWriter, crc32c, knob } from "@raftarium/bytes";
+import { ByteWriter, crc32c } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { writeLeaseId } from "./entry-codec.ts";
 import { checkRevision, visitRange } from "./range.ts";
 import { BYTES_PER_WORK_UNIT, WorkBudget, WORK_UNITS_PER_READ, type Steps } from "../steps.ts";

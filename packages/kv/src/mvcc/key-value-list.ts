@@ -4,7 +4,8 @@
  *
  *     key  value  create revision  mod revision  version
  */
-import { ByteReader, ByteWriter, compareBytes, knob } from "@raftarium/bytes";
+import { ByteReader, ByteWriter, compareBytes } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { WORK_UNITS_PER_READ, sortIndexes, type WorkBudget, type Steps } from "../steps.ts";
 import type { KeyValue, SortTarget } from "../types.ts";
 

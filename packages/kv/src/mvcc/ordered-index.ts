@@ -2,7 +2,7 @@
  * An index of items sorted by name. It is a sorted array split into chunks, so an insertion shifts
  * at most one chunk and a lookup takes two binary searches.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { assert } from "@raftarium/raft/assert";
 import { partitionPoint } from "./binary-search.ts";
 

@@ -3,7 +3,7 @@
  * short-lived arrays do not fragment their memory. A freed allocation is reused for another page of
  * the same size.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { assert } from "@raftarium/raft/assert";
 
 /** A region of a block that one page uses. */

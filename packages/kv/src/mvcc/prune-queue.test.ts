@@ -1,6 +1,6 @@
 /** Tests the order of pruning, and that the queue's memory does not depend on the revision number. */
 import { GCProfiler } from "node:v8";
-import { withKnobs } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import { expect, test } from "vitest";
 import { createKv, type KvMachine } from "../state-machine.ts";
 import { all, apply, del, put, responseOf } from "../testing/requests.ts";

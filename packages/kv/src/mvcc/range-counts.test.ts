@@ -1,7 +1,8 @@
 /** Tests that paginated reads stay exact with cached counts, and that a page's cost is bounded. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { bytesOf, nameOf, withKnobs } from "@raftarium/bytes";
+import { bytesOf, nameOf } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import { createKv, type KvMachine } from "../state-machine.ts";
 import { runToCompletion } from "../steps.ts";
 import { ReferenceModel, normalizeResult } from "../testing/reference-model.ts";

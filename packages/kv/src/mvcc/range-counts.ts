@@ -3,7 +3,7 @@
  * end, so without the cache a whole list would take quadratic time. A committed revision never
  * changes, so no write invalidates an entry.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 
 const ENTRIES_MAX = knob("rangeCounts.entriesMax", 1024, [2]);
 /** Fewer keys are cheap to count again, and their entries would evict those of long lists. */

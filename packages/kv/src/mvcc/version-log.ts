@@ -11,7 +11,8 @@
  * Values are never overwritten, so views of them stay valid. Pruning removes every record up to the
  * compacted revision, so a long-lived value does not retain its block.
  */
-import { ByteReader, ByteWriter, knob } from "@raftarium/bytes";
+import { ByteReader, ByteWriter } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { assert } from "@raftarium/raft/assert";
 import { retainBytes } from "./byte-copies.ts";
 import { isTombstoneAt, readVersion, writeVersion } from "./entry-codec.ts";

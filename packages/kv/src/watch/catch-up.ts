@@ -4,7 +4,7 @@
  * One task builds one batch at a time, so the memory in use does not grow with the number of
  * watches. Owners take turns, as do the watches of each owner.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Store } from "../mvcc/store.ts";
 import { BYTES_PER_WORK_UNIT, WORK_UNITS_PER_READ, WorkBudget, type Steps } from "../steps.ts";
 import { containsKey, eventsOfKey, sizeOfEvent, visitEvents, type KvEvent } from "./events.ts";

@@ -1,5 +1,6 @@
 /** Derives watch events from the MVCC history, in write order. */
-import { ByteReader, ByteWriter, compareBytes, knob, nameOf } from "@raftarium/bytes";
+import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { endNameOf } from "../key-range.ts";
 import type { ChangedKey } from "../mvcc/changed-keys.ts";
 import { KeyValueList } from "../mvcc/key-value-list.ts";

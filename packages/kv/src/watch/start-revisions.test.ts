@@ -1,5 +1,6 @@
 /** Tests that a watch receives exactly the events from its start revision on, however it falls behind. */
-import { bytesOf, nameOf, withKnobs } from "@raftarium/bytes";
+import { bytesOf, nameOf } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeCommand } from "../codec/command.ts";

@@ -2,7 +2,7 @@
  * Writes a peer's bounded message queue to a stream, respecting backpressure. When a stream breaks,
  * its provider (packages/transport or the simulator) attaches a new one.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Envelope } from "../ports.ts";
 import { OutboundQueue, envelopeBytesOf, type QueueLimits } from "./outbound-queue.ts";
 

@@ -1,7 +1,7 @@
 /**
  * A bounded queue of messages to one peer, in which snapshot chunks do not block other messages.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Envelope } from "../ports.ts";
 import { messageKindOf } from "@raftarium/observer";
 

@@ -3,7 +3,8 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
 import { expect, test } from "vitest";
-import { bytesOf, withKnobs } from "@raftarium/bytes";
+import { bytesOf } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import { createKv, encodeCommand, encodePut, runToCompletion } from "@raftarium/kv";
 import type {
   KeyValue,

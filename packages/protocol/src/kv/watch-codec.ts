@@ -2,7 +2,7 @@
  * Encodes watch responses. Events are encoded in segments, and all watches that receive the same
  * events share the segments, so a response adds only its own id to them.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { KvEvent } from "@raftarium/kv";
 import { ChunkWriter, Chunks } from "../base/chunks.ts";
 import { encodeHeader } from "./incremental-codec.ts";

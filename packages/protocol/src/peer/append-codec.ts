@@ -3,7 +3,7 @@
  * path of writes and reads. The bytes are identical to those of the generated code, which handles
  * all other messages.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
 import type { Message } from "@raftarium/raft";
 import type { Envelope } from "./envelope.ts";

@@ -1,5 +1,5 @@
 /** Implements KV.RangeStream, which returns a range at one revision in chunks of bounded size. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { Status, encodeMessage, toRpcError } from "@raftarium/protocol/rpc";

@@ -2,7 +2,7 @@
  * Implements etcdserverpb.Maintenance.Snapshot, which streams a backup at the pace at which the
  * client reads.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, type ServerStreamCall, type RpcError } from "@raftarium/protocol/rpc";
 import { Maintenance } from "@raftarium/protocol/etcd";

@@ -2,7 +2,7 @@
  * Runs the wait queues behind locks and elections, by making KV calls and watches on behalf of
  * waiting clients.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
 import { abandonEntry, waitUntilFirst, FifoSet, dequeue, queueRange, enqueue } from "@raftarium/kv";
 import type {

@@ -3,7 +3,7 @@
  * It queues requests until there is a leader, and adds timeouts and signals. `CallState` decides on
  * retries and outcomes, as it does for a remote client.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { create, fromBinary } from "@bufbuild/protobuf";
 import type {
   DescMessage,

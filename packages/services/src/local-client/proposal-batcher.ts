@@ -2,7 +2,8 @@
  * Forwards the small proposals of one event loop turn to the leader in one request. Each command has
  * its own position in a session, so its caller can repeat it separately if it gets no result.
  */
-import { allocatePooled, knob } from "@raftarium/bytes";
+import { allocatePooled } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { loggedCommand } from "@raftarium/node";
 import type { LogIndex, SessionPosition } from "@raftarium/node";
 import type { ForwardedResponse } from "@raftarium/protocol";

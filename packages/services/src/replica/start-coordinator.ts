@@ -1,5 +1,5 @@
 /** Runs a `ReplicaCoordinator` with the host's clocks, peers and files. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
 import { createClusterClock } from "./cluster-clock.ts";

@@ -3,7 +3,7 @@
  * connection has too many buffered bytes, its further requests wait while those of other
  * connections proceed. The responses of streams count too; see stream-budget.ts.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Call } from "@raftarium/protocol/rpc";
 import { assert } from "@raftarium/raft/assert";
 import type { EventLoop } from "../base/event-loop.ts";

@@ -3,7 +3,7 @@
  * time budget per event loop turn in round-robin order, so that timers, peers and other clients are
  * served in between.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Steps } from "@raftarium/node";
 
 /**

@@ -1,5 +1,5 @@
 /** Encodes a response with a long list without blocking the event loop. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 import { Chunks, encodeMessage } from "@raftarium/protocol/rpc";
 import type { Steps } from "@raftarium/node";

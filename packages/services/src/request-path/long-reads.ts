@@ -2,7 +2,7 @@
  * Limits the concurrency of reads that take more than one step. The size of a response is unknown
  * until it is built, so memory is bounded by running one such read per client and a few in total.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Steps } from "@raftarium/node";
 import { isSteps, type CooperativeScheduler } from "./cooperative-scheduler.ts";
 

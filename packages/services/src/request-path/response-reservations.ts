@@ -2,7 +2,7 @@
  * Bounds the memory for the responses to writes that read ranges. Such a response is built when the
  * write is applied, which cannot wait for memory, so the write waits before it is proposed.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
 import { assert } from "@raftarium/raft/assert";
 import type { EventLoop } from "../base/event-loop.ts";

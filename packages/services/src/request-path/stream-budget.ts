@@ -6,7 +6,7 @@
  * A stream asks before it sends. If it is refused, it drops the response and builds it again when
  * its turn comes, so a waiting stream holds no memory.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { MessageInitShape, DescMessage } from "@bufbuild/protobuf";
 import { Chunks, type ServerStreamCall } from "@raftarium/protocol/rpc";
 import { FifoSet } from "@raftarium/kv";

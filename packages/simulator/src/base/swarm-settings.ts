@@ -1,6 +1,6 @@
 /** Defines the fault kinds and the parameters of one simulation run. */
 
-import type { KnobValues } from "@raftarium/bytes";
+import type { KnobValues } from "@raftarium/knobs";
 import type { SessionLimits } from "@raftarium/node";
 import type { Probe, ProbeArea } from "./probes.ts";
 import { HOST_FAULT_KINDS } from "./host-faults.ts";

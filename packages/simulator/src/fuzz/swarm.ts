@@ -3,7 +3,8 @@
  * and sets their intensity. Such varied runs find more bugs than runs that all use the same mix
  * (swarm testing: Groce et al., ISSTA 2012). Most seeds then focus on one part of the system.
  */
-import { bytesOf, crc32c, listKnobs, type KnobValues } from "@raftarium/bytes";
+import { bytesOf, crc32c } from "@raftarium/bytes";
+import { listKnobs, type KnobValues } from "@raftarium/knobs";
 import { COMMON_PROBES, PROBES_BY_AREA } from "../base/probes.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";

@@ -1,4 +1,4 @@
-import { withKnobs } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { runSteps } from "@raftarium/node";

@@ -1,5 +1,6 @@
 /** Encodes and decodes the answer to a query in steps, so that a large one does not delay heartbeats. */
-import { ByteWriter, knob } from "@raftarium/bytes";
+import { ByteWriter } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Steps } from "@raftarium/node";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
 import { unwrapDraft } from "../drafts/draft.ts";

@@ -1,7 +1,7 @@
 /** Tests defined state machines: atomic commands, the encoding, snapshots and the table. */
 /* oxlint-disable unicorn/no-array-sort -- The tests change the state in place on purpose. */
 import { types } from "node:util";
-import { withKnobs } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import * as fc from "fast-check";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { EntryContext } from "@raftarium/node";

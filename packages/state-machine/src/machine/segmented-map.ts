@@ -3,7 +3,7 @@
  * election timeout at two million keys. Objects expose no hash by which to choose a shard, so the
  * segments are filled in turn, and a lookup tries each of them.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 
 /** A power of two, because that is where a Map would be rehashed again. */
 const SEGMENT_KEYS_MAX = knob("segmentedMap.segmentKeysMax", 2 ** 19, [16, 256]);

@@ -1,5 +1,5 @@
 /** Tests that the snapshot of a large state needs no large Map, which V8 would rehash at once. */
-import { withKnobs } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import { expect, test, vi } from "vitest";
 import { fromUtf8 } from "./encoding.ts";
 import { SnapshotWriter } from "./snapshots.ts";

@@ -6,7 +6,8 @@
  * The log stores these hashes, so a change to this function needs a new cluster version.
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
-import { crc32c, knob } from "@raftarium/bytes";
+import { crc32c } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Steps } from "@raftarium/node";
 import { isContextFunction } from "./context.ts";
 import {

@@ -1,5 +1,5 @@
 /** Tests a leader's batches and their replay, with a fake node whose log the test commits. */
-import { withKnobs } from "@raftarium/bytes";
+import { withKnobs } from "@raftarium/knobs";
 import {
   EntryContext,
   LATEST_CLUSTER_VERSION,

@@ -3,7 +3,7 @@
  * one term from cluster version 5. Many batches can be in flight. Each depends on all earlier ones, so
  * replicas ignore a batch that follows a missing one, and the leader then makes a new tip.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { loggedCommand } from "@raftarium/node";
 import type { ProposalOutcome, Steps } from "@raftarium/node";
 import type { LogIndex, ProposalRefusal, Term } from "@raftarium/raft";

@@ -9,7 +9,8 @@
  * Numbers are varints, and byte strings have their length before them. `effects` is a JSON array with one
  * item for each command that reached the state machine (see effects/format.ts). The timer key is JSON too.
  */
-import { ByteReader, ByteWriter, EMPTY, allocatePooled, knob } from "@raftarium/bytes";
+import { ByteReader, ByteWriter, EMPTY, allocatePooled } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Term } from "@raftarium/raft";
 import type { EffectsJson } from "../effects/format.ts";
 import { fromUtf8, toUtf8 } from "../machine/encoding.ts";

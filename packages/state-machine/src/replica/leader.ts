@@ -2,7 +2,7 @@
  * The work of a custom state machine's leader during one term. It polls the members, and appends the
  * entries of entries.ts one at a time, so that each decision is based on all earlier ones.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { membersOf, votersOf, type LogIndex, type NodeId, type Term } from "@raftarium/raft";
 import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
 import { rulesFor } from "../rules.ts";

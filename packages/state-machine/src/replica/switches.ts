@@ -1,5 +1,6 @@
 /** Decides when a cluster switches to a later cluster version or state machine version. */
-import { formatSize, knob } from "@raftarium/bytes";
+import { formatSize } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import { membersOf, votersOf } from "@raftarium/raft";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION, type Steps } from "@raftarium/node";
 import { rulesFor } from "../rules.ts";

@@ -3,7 +3,7 @@
  * timer only if that one is due and has the entry's command. Otherwise the entry misses, and has no
  * effect. Each replica decides this from its own state, so a timer fires once whatever leaders append.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { ProposalOutcome } from "@raftarium/node";
 import { encodeTimerCommand, type Timer } from "../machine/timers.ts";
 import { Alarm } from "./alarm.ts";

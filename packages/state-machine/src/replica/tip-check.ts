@@ -2,7 +2,7 @@
  * Compares the tip with the state that its logged effects build, from time to time. A bug in the
  * encoding would damage all replicas equally, so their own comparison could not find it.
  */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { StateMachine } from "@raftarium/node";
 import { hashInSteps } from "./own-hash.ts";
 import type { CoordinatorPorts } from "./ports.ts";

@@ -1,5 +1,5 @@
 /** Opens, verifies and reads completed snapshot files. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { SnapshotMetadata } from "@raftarium/node";
 
 import type { DiskFile } from "../disk.ts";

@@ -14,16 +14,8 @@
  * The header's checksum does not cover the format version. A later format must compute the checksum
  * differently, because a header with a valid checksum and another version counts as corrupt.
  */
-import {
-  ByteReader,
-  ByteWriter,
-  crc32c,
-  getU32,
-  getU64,
-  knob,
-  putU32,
-  putU64,
-} from "@raftarium/bytes";
+import { ByteReader, ByteWriter, crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { Configuration, Identities, NodeId, SnapshotMetadata } from "@raftarium/node";
 
 import { FORMAT_VERSION } from "../wal/records.ts";

@@ -1,5 +1,5 @@
 /** Monitors free disk space so that the next snapshot fits. */
-import { knob } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
 import type { LogIndex, SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
