@@ -1,5 +1,3 @@
-import { runSteps } from "@raftarium/node";
-import { type VersionedMachine } from "@raftarium/state-machine/replica";
 import { defineStateMachine, encodeValue } from "@raftarium/state-machine";
 import { expect, test } from "vitest";
 import { withMigrationCheck } from "./migration-check.ts";
@@ -38,22 +36,4 @@ test.each([
   ["an item, and copies another one", { jobs: [OPEN, DONE], open: [OPEN] }],
 ])("a migration that drops %s fails", (_, changes) => {
   expect(() => migrateTo(changes)).toThrow("to keep the data in jobs");
-});
-
-test("the trial still notices that the context replaces a default parameter of migrate", () => {
-  const previous = defineStateMachine({ name: "price", initial: () => ({ price: 1 }), apply() {} });
-  const next = defineStateMachine({
-    ...previous,
-    version: 2,
-    previous,
-    // oxlint-disable-next-line typescript/no-useless-default-assignment -- the mistake under test
-    migrate: ({ price }, factor: unknown = 100) => ({ price: price * Number(factor) }),
-  });
-  const machine = withMigrationCheck(
-    next as never,
-    undefined,
-  ).create() as unknown as VersionedMachine;
-  machine.versions.begin(1);
-  const migrateAndHash = machine.prepareTrial(2, { index: 1 } as never, true);
-  expect(runSteps(migrateAndHash())).not.toBe(runSteps(migrateAndHash()));
 });

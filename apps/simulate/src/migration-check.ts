@@ -40,8 +40,6 @@ export function withMigrationCheck(
     onLoss(violation);
     return after;
   };
-  // The trial needs the length to notice a second parameter with a default value.
-  Object.defineProperty(checked, "length", { value: migrate.length });
   // The properties of `migrate` say to which version it belongs.
   return defineStateMachine({ ...definition, migrate: Object.assign(checked, migrate) as never });
 }

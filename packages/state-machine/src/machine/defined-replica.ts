@@ -18,7 +18,6 @@ import {
   isRejection,
   type CommandRejection,
 } from "./encoding.ts";
-import { callWithContext, omittingUnreadContext } from "./migration.ts";
 import { refusePromise, rejectionOf } from "./rejections.ts";
 import { Runner } from "./runner.ts";
 import type { DefinedStateMachine, Spec } from "./spec.ts";
@@ -61,12 +60,7 @@ function createReplicaWith(current: VersionedState): DefinedReplica {
     specs: current.specs,
     isRejection,
     timers: () => current.timers,
-    prepareTrial: (version, context, omitsUnreadContext = false) =>
-      current.prepareTrial(
-        version,
-        context,
-        omitsUnreadContext ? omittingUnreadContext() : callWithContext,
-      ),
+    prepareTrial: (version, context) => current.prepareTrial(version, context),
     stateHash: () => current.hash(),
     heapBytes: () => current.heapBytes,
     *fork() {

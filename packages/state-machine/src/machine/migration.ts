@@ -1,5 +1,5 @@
 /** Calls a definition's `initial` and `migrate`, and checks what they return. */
-import type { MigrationContext, Steps } from "@raftarium/node";
+import type { Steps } from "@raftarium/node";
 import { rulesFor } from "../rules.ts";
 import { withContext, type LoggedContext } from "./context.ts";
 import { formatValue } from "./display.ts";
@@ -18,9 +18,6 @@ import {
   unsupportedValueError,
   withFakeDateAdvice,
 } from "./values.ts";
-
-/** Calls a version's `migrate`. */
-export type CallMigrate = (spec: Spec, state: object, context: MigrationContext) => unknown;
 
 /**
  * The key under which a definition's `migrate` names its version. It tells a migration that a later
@@ -57,28 +54,6 @@ export function hasMigration(spec: Spec, context: LoggedContext): boolean {
   return rulesFor(context).repeatsMigrations || target === versionOf(spec);
 }
 
-export const callWithContext: CallMigrate = (spec, state, context) => spec.migrate!(state, context);
-
-/**
- * Omits the context if a `migrate` does not require it, and has not read it in an earlier call. A program
- * for Raftarium 0.3.0 may have a second parameter of its own, whose default the context would replace.
- */
-export function omittingUnreadContext(): CallMigrate {
-  const unread = new Set<Spec>();
-  return (spec, state, context) => {
-    if (spec.migrate!.length >= 2) return spec.migrate!(state, context);
-    if (unread.has(spec)) return spec.migrate!(state);
-    let isRead = false;
-    const get = (target: object, key: string | symbol): unknown => {
-      isRead ||= key in target && !(key in Object.prototype);
-      return Reflect.get(target, key);
-    };
-    const migrated = spec.migrate!(state, new Proxy<MigrationContext>(context, { get }));
-    if (!isRead) unread.add(spec);
-    return migrated;
-  };
-}
-
 /**
  * Returns the migrated state. The migration may change `state`.
  *
@@ -89,7 +64,6 @@ export function migrateTo(
   state: object,
   context: LoggedContext,
   timers: TimerDraft,
-  call: CallMigrate,
   copiesResult: boolean,
 ): object {
   const rules = rulesFor(context);
@@ -98,7 +72,7 @@ export function migrateTo(
     if (hasMigration(spec, context)) {
       const migrated = rules.repeatsMigrations
         ? spec.migrate!(state)
-        : withContext(context, timers, (given) => call(spec, state, given));
+        : withContext(context, timers, (given) => spec.migrate!(state, given));
       if (!isObject(migrated)) {
         throw new TypeError(`expected migrate to return the state, got ${formatValue(migrated)}`);
       }

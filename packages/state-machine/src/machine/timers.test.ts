@@ -258,7 +258,7 @@ test("migrate lists, schedules and cancels timers, and neither a trial nor a thr
   rig.run(({ schedule }) => [schedule("a", 10, "a"), schedule("b", 20, "b")]);
   rig.upgrade();
   fails = false;
-  runSteps(rig.replica.prepareTrial(2, false)());
+  runSteps(rig.replica.prepareTrial(2)());
   expect(rig.keys).toEqual(["a", "b"]);
   rig.upgrade();
   expect(rig.keys).toEqual(["c", "b"]);
@@ -271,7 +271,7 @@ test("migrate lists, schedules and cancels timers, and neither a trial nor a thr
 test("the two runs of a trial differ if migrate sets different timers", () => {
   let atMs = 0;
   const rig = new Rig(WITH_TIMERS, ({ schedule }) => schedule("a", (atMs += 1), "a"));
-  const trial = rig.replica.prepareTrial(2, false);
+  const trial = rig.replica.prepareTrial(2);
   expect(runSteps(trial())).not.toBe(runSteps(trial()));
 });
 

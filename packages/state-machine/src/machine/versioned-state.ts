@@ -10,7 +10,6 @@ import { applyWrite, type Write } from "../drafts/writes.ts";
 import { missingVersionError, type StateMachineVersions } from "../replica/versions.ts";
 import { withLoggedGlobals } from "./logged-globals.ts";
 import {
-  callWithContext,
   fieldsOf,
   hasMigration,
   hashMigrated,
@@ -18,7 +17,6 @@ import {
   migrateTo,
   migrationError,
   versionOf,
-  type CallMigrate,
 } from "./migration.ts";
 import { SnapshotReader, SnapshotWriter } from "./snapshots.ts";
 import type { Spec } from "./spec.ts";
@@ -72,15 +70,14 @@ export class VersionedState implements StateMachineVersions {
     let state = needsCopy ? this.copy() : this.state;
     const timers = new TimerDraft(context, this.timers, this.timers.all());
     withLoggedGlobals(context, () => {
-      for (const spec of specs)
-        state = migrateTo(spec, state, context, timers, callWithContext, true);
+      for (const spec of specs) state = migrateTo(spec, state, context, timers, true);
     });
     if (isTrial || specs.length === 0) return;
     this.replace(version, state);
     this.timers.commit(timers.end());
   }
 
-  prepareTrial(version: number, context: ApplyContext, call: CallMigrate): () => Steps<number> {
+  prepareTrial(version: number, context: ApplyContext): () => Steps<number> {
     const specs = this.#specsThrough(version);
     const copying = this.#copyTwice(this.state);
     const table = this.timers;
@@ -92,7 +89,7 @@ export class VersionedState implements StateMachineVersions {
       // The hash rejects the same values as a copy, so the last result needs none.
       withLoggedGlobals(context, () => {
         for (const spec of specs)
-          state = migrateTo(spec, state, context, timers, call, versionOf(spec) < version);
+          state = migrateTo(spec, state, context, timers, versionOf(spec) < version);
       });
       try {
         return yield* hashMigrated(state, timers.end(), context);

@@ -141,16 +141,6 @@ const withOptionalContext = (_: Runs, { index } = { index: 0 }): Runs => ({ runs
 test.each([
   ["is nondeterministic", () => ({ runs: (outerCount += 1) }), "the same state twice"],
   [
-    "has its own second parameter",
-    ({ runs }: Runs, factor = 100) => ({ runs: runs * factor }),
-    "whose default value",
-  ],
-  [
-    "stores its own second parameter",
-    (state: Runs, plan = "free") => ({ ...state, plan }),
-    "whose default value",
-  ],
-  [
     "stores a function",
     () => ({ runs: [migrate] }),
     /^cannot migrate to version 2: .* got a function/,

@@ -186,13 +186,10 @@ export class MigrationTrial {
 
   *#run(version: number): Steps<void> {
     try {
-      if (!(yield* this.#runsAgree(version, true))) {
-        // Two runs with the same arguments tell the two causes apart.
-        const problem = (yield* this.#runsAgree(version, false))
-          ? "expected the second parameter of migrate to be the context, found one whose default " +
-            "value the context replaces; make that value a constant, or remove the default to use the context"
-          : "expected migrate to give the same state twice, got different ones; take the time and " +
-            "random numbers from its second argument";
+      if (!(yield* this.#runsAgree(version))) {
+        const problem =
+          "expected migrate to give the same state twice, got different ones; take the time and " +
+          "random numbers from its second argument";
         throw new Error(`cannot migrate to version ${version}: ${problem}`);
       }
       this.result = { triedVersion: version, trialError: "" };
@@ -201,8 +198,8 @@ export class MigrationTrial {
     }
   }
 
-  *#runsAgree(version: number, omitsUnreadContext: boolean): Steps<boolean> {
-    const migrateAndHash = this.#replica.prepareTrial(version, omitsUnreadContext);
+  *#runsAgree(version: number): Steps<boolean> {
+    const migrateAndHash = this.#replica.prepareTrial(version);
     const hash = yield* migrateAndHash();
     this.#resumeMs = this.#ports.monotonicMs() + TRIAL_PAUSE_MS;
     yield;

@@ -53,14 +53,8 @@ export interface VersionedMachine extends StateMachine {
   /**
    * Returns a function that may be called twice. Each call migrates a copy of the same state, and hashes
    * the outcome.
-   *
-   * @param omitsUnreadContext true to run `migrate` without a context that its first run has ignored
    */
-  prepareTrial(
-    version: number,
-    context: ApplyContext,
-    omitsUnreadContext?: boolean,
-  ): () => Steps<number>;
+  prepareTrial(version: number, context: ApplyContext): () => Steps<number>;
 }
 
 export interface StateMachineVersions {
