@@ -13,7 +13,7 @@ import { ClientModel } from "./client.ts";
 import { ClusterState } from "./cluster-state.ts";
 import type { Moment } from "./concern.ts";
 import type { KeyRegistration } from "./lease-records.ts";
-import type { CommittedChange } from "./watches.ts";
+import type { CommittedChange } from "./watch-records.ts";
 
 const CLIENTS_MAX = 64;
 const HISTORY_MAX = 1024;

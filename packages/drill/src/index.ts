@@ -24,5 +24,5 @@ export { renewalIntervalUs, type Lease } from "./lease-records.ts";
 export { createLiveFindings } from "./live.ts";
 export { busyLoopPauseUsMax } from "./loops.ts";
 export { exitDefect } from "./process.ts";
-export type { WatchedRange } from "./watches.ts";
+export type { WatchedRange } from "./watch-records.ts";
 export { findWriteShortfall, type WriteSample, type WriteShortfall } from "./write-rate.ts";
