@@ -11,7 +11,6 @@ import type { JsonObject } from "./events.ts";
 import { createNodeFormatter } from "./explain/format.ts";
 import { nodeNameOf } from "./fields.ts";
 import { NodeNames } from "./node-names.ts";
-import { nodeMentionedInLine } from "./node-mentions.ts";
 import type { Proof } from "./rules/absences.ts";
 import { RunChecks, type FindingReport } from "./run-checks.ts";
 import { RunSeparation, type Ambiguity } from "./runs/run-separation.ts";
@@ -406,4 +405,18 @@ function markFollowUps(findings: readonly RecordedFinding[]): readonly Finding[]
       ? { ...finding, cause: `${FOLLOW_UP} ${finding.cause}`.trim() }
       : finding,
   );
+}
+
+/** Number of leading characters to search. Names later in a line usually refer to other nodes. */
+const SEARCHED_LENGTH_MAX = 100;
+const NODE_MENTION =
+  /[[(<{]\s*(?:[a-z]+[ :=#]*)?([\w.-]{1,20})\s*[\])>}]|\b(?:node|server|peer|raft|replica|s|n)[ :=#_-]*(\d+|[a-z]\d*)\b/gi;
+
+/** Finds the node that a program's own log line refers to: `[2] …`, `S2 …`, `node 2: …`. */
+function nodeMentionedInLine(text: string, idOf: (name: string) => NodeId | null): NodeId | null {
+  for (const [, bracketed, labeled] of text.slice(0, SEARCHED_LENGTH_MAX).matchAll(NODE_MENTION)) {
+    const nodeId = idOf(bracketed ?? labeled ?? "");
+    if (nodeId !== null) return nodeId;
+  }
+  return null;
 }

@@ -4,8 +4,7 @@
  * survives an election. Unlike in etcd, a call that waits for a lock or an election ends like a stream.
  */
 import type { DescService } from "@bufbuild/protobuf";
-import { LeaderlessTimer } from "./leaderless-timer.ts";
-import type { NodeApi } from "@raftarium/node";
+import type { NodeApi, NodeId } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
 import { Status, withPrecheck } from "@raftarium/protocol/rpc";
 import type { Call, ServerStreamCall, ServiceHandlers, RpcError } from "@raftarium/protocol/rpc";
@@ -26,6 +25,21 @@ const CANNOT_LOG_IN = failed(
 export interface FailoverChecks {
   readonly requireLeader: RequireLeaderCheck;
   readonly staleNode: StaleNodeCheck;
+}
+
+/** Tracks how long the node has had no leader. */
+class LeaderlessTimer {
+  #durationMs = 0;
+
+  /**
+   * Updates the timer. Returns true if there has been no leader for a whole request timeout.
+   *
+   * @param elapsedMs the time since the last call
+   */
+  update(leaderId: NodeId | null, elapsedMs: number, requestTimeoutMs: number): boolean {
+    this.#durationMs = leaderId === null ? this.#durationMs + elapsedMs : 0;
+    return leaderId === null && this.#durationMs >= requestTimeoutMs;
+  }
 }
 
 export class RequireLeaderCheck {
