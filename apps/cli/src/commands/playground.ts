@@ -72,10 +72,10 @@ export function addPlaygroundCommands(program: Command, runCommand: RunCommand):
     run(({ printCluster }, context) => printCluster(context)),
   );
   for (const [kind, { command: described }] of Object.entries(NODE_ACTIONS)) {
-    if (described === undefined) continue;
-    const [name, help, done] = described;
+    if (described === null) continue;
+    const { name, help, success } = described;
     nodeCommand(name, help).action((nodeId: number) =>
-      send({ kind: kind as NodeActionKind, nodeId }, `node ${nodeId} ${done}`),
+      send({ kind: kind as NodeActionKind, nodeId }, `node ${nodeId} ${success}`),
     );
   }
   command("add", "add a node, which becomes a voter once it has caught up").action(() =>
