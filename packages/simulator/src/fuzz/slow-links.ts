@@ -34,6 +34,19 @@ const REQUEST_TIMEOUT_MS = 60_000;
 /** Repeated packet loss can stall TCP for this long. */
 const STALL_US = 1_000_000;
 const POLL_US = 50_000;
+/** A leader needs a majority without one follower, which takes this many nodes. */
+const NODES_MIN = 3;
+/** A value of this size exceeds `bytesPerAppendMax`, and spans several snapshot chunks. */
+const LARGE_VALUE_BYTES = 1.5 * MIB;
+/** An upper bound on the state with one large value. */
+const STATE_BYTES_MAX = 2 * MIB;
+/** The links stall when they have had the time for this share of a snapshot. */
+const STALL_SHARE = 0.8;
+/**
+ * The share of a snapshot that the same leader may send after the stall. It allows for the chunks
+ * that the stall and the election waste, but not for starting over.
+ */
+const RESUMED_SHARE_MAX = 0.7;
 
 export function overridesForSlowLinks(sampled: Swarm, rng: Rng): Partial<Swarm> {
   const kinds = rng.shuffled(FAULTS).slice(0, rng.integer(1, 3));
@@ -49,6 +62,7 @@ export function overridesForSlowLinks(sampled: Swarm, rng: Rng): Partial<Swarm> 
     priorities: false,
     leaseReads: rng.happens(0.5),
     bytesPerAppendMax: MIB,
+    // Most seeds use small chunks, and some use chunks of half a large value.
     snapshotChunkBytes: MIB * rng.pick([0.25, 0.25, 0.75]),
     faults: kinds.map((kind) => ({ kind, intervalUs: 6_000_000, durationUs: 1_500_000 })),
     network: { ...sampled.network, reorder: false },
@@ -93,7 +107,10 @@ export class SlowTransfers {
         .progress.every(
           ({ matchIndex, recentlyActive }) => recentlyActive && matchIndex >= checker.commitIndex,
         ) === true;
-    if (fleet.all.length < 3 || !this.#phase.expect("every node to catch up", hasSettled, 0))
+    if (
+      fleet.all.length < NODES_MIN ||
+      !this.#phase.expect("every node to catch up", hasSettled, 0)
+    )
       return;
     const leader = leaderOf(fleet)!;
     if (!this.#startSnapshot(leader, "bulk 1")) return;
@@ -102,7 +119,9 @@ export class SlowTransfers {
     counts.add("snapshot crossed slow links");
     // A second value makes the snapshot much larger than the chunks that an election wastes.
     this.#isolate([]);
-    if (!this.#phase.expect("every node to catch up", hasSettled, this.#transferUs(2 * MIB)))
+    if (
+      !this.#phase.expect("every node to catch up", hasSettled, this.#transferUs(STATE_BYTES_MAX))
+    )
       return;
     if (this.#startSnapshot(leader, "bulk 2")) this.#checkStall(leader);
   }
@@ -112,21 +131,24 @@ export class SlowTransfers {
     const { fleet, network, checker } = this.#run;
     const [late, ...others] = fleet.all.filter((process) => process !== leader);
     this.#isolate([late!]);
-    if (!this.#expectWrite(leader, key, 1.5 * MIB, 1.5 * MIB)) return false;
+    if (!this.#expectWrite(leader, key, LARGE_VALUE_BYTES, LARGE_VALUE_BYTES)) return false;
     const largeIndex = checker.commitIndex;
+    // Once the leader has compacted the large entry, the follower can catch up only by a snapshot.
     while (leader.running!.node.status().firstIndex <= largeIndex + 1) {
       if (!this.#expectWrite(leader, "alive", 1, 0)) return false;
     }
     network.reconnect(leader.nodeId, late!.nodeId);
-    this.#isolate(others.slice(Math.floor(fleet.all.length / 2) - 1));
+    const majority = Math.floor(fleet.all.length / 2) + 1;
+    // The leader and the late follower are two of the majority. Only the rest of it stays connected.
+    this.#isolate(others.slice(majority - 2));
     return true;
   }
 
-  /** Stalls the leader's links after four fifths of a snapshot. Starting over would take too long. */
+  /** Stalls the leader's links near the end of a snapshot. Starting over would take too long. */
   #checkStall(leader: VirtualProcess): void {
     const { fleet, network, timeline, counts, runUntil } = this.#run;
     const stateBytes = measureState(leader);
-    if (!runUntil(timeline.nowUs() + this.#transferUs(0.8 * stateBytes))) return;
+    if (!runUntil(timeline.nowUs() + this.#transferUs(STALL_SHARE * stateBytes))) return;
     const cuts = this.#cutsTo([leader]);
     network.addFaults(cuts);
     if (!runUntil(timeline.nowUs() + STALL_US)) return;
@@ -134,7 +156,8 @@ export class SlowTransfers {
     if (!this.#phase.expect("a leader", () => leaderOf(fleet) !== null, 0)) return;
     // Another leader has another snapshot.
     const next = leaderOf(fleet)!;
-    if (this.#expectWrite(next, "alive", 1, (next === leader ? 0.7 : 1) * stateBytes))
+    const remainingBytes = next === leader ? RESUMED_SHARE_MAX * stateBytes : stateBytes;
+    if (this.#expectWrite(next, "alive", 1, remainingBytes))
       counts.add("snapshot outlasted an election");
   }
 
