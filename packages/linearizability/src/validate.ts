@@ -7,6 +7,13 @@ export type ReportedOperation = Omit<Operation, "outcome"> & {
   readonly outcome: Outcome | "failed";
 };
 
+/** Replaces `failed` with `fail`. Any other operation is returned itself, because results refer to it. */
+export function normalizeOutcome(operation: ReportedOperation): Operation {
+  return operation.outcome === "failed"
+    ? { ...operation, outcome: "fail" }
+    : (operation as Operation);
+}
+
 const KINDS = new Set<unknown>(["put", "get", "delete", "cas", "txn"]);
 
 /**

@@ -60,7 +60,7 @@ export function withHistoryRoutes(
         faults: clients.faults(stream.recorded()),
         note: [...historyCoverageNotes(clients), ...incompletenessReasons(clients)].join("; "),
         asides: formatStaleReads(clients.staleReads()),
-        isWhole: clients.unchecked().size === 0,
+        hasUncheckedOperations: clients.unchecked().size > 0,
         home: "/",
         fonts: webUi.fonts ?? {},
       });

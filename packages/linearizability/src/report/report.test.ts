@@ -92,3 +92,11 @@ test("the report loads no external resources", () => {
 test("an empty history produces a report", () => {
   expect(page([], []).html).toContain("0 operations of 0 clients on 0 keys");
 });
+
+test("the report shows the client library's outcome `failed` as `fail`", () => {
+  const render = (outcome: "fail" | "failed"): string => {
+    const history = [...stale, { ...okOperation(5, 10, 20, put("3")), outcome }];
+    return historyPage({ title: "", history, result: checkLinearizable(history) });
+  };
+  expect(render("failed")).toBe(render("fail"));
+});
