@@ -268,8 +268,8 @@ describe("a copy of the context", () => {
     ["JSON", (context) => JSON.parse(JSON.stringify(context))],
     ["structuredClone", (context) => structuredClone(context)],
   ])("stores and returns only its data: %s", ([, copy]) => {
-    const pair = new Pair(() => ({ last: {} as object | undefined }));
-    const result = pair.run((state, context) => (state.last = copy(context, state.last!)));
+    const pair = new Pair(() => ({ last: {} as object }));
+    const result = pair.run((state, context) => (state.last = copy(context, state.last)));
     expect([result, pair.state.last]).toStrictEqual([data, data]);
   });
 });
