@@ -66,6 +66,20 @@ test("a node handles a message that is addressed to its own directory id", () =>
   expect(node.raft.basicStatus()).toMatchObject({ term: 5, votedFor: 3 });
 });
 
+test("a node without a leader learns the term of an unregistered member that cannot win, and of no other founder", () => {
+  const identities = { clusterId: 101, directories: { 1: 101, 2: 102 } };
+  const log = [configurationEntry(1, 1, { ...voters(1, 2, 3), identities })];
+  const node = member(1, { recovered: recovered(1, log, { commitIndex: 1 }) });
+  receive(node, 3, requestVote(5, [9, 4]), {});
+  receive(node, 4, requestVote(5, [0, 0]), {});
+  expect(node.raft.status().term).toBe(1);
+  receive(node, 3, requestVote(5, [0, 0]), {});
+  expect(node.raft.status()).toMatchObject({ term: 5, votedFor: null });
+  receive(node, 2, append(5, [1, 1], []), { clusterId: 101 });
+  receive(node, 3, requestVote(6, [0, 0]), {});
+  expect(node.raft.status()).toMatchObject({ term: 5, leaderId: 2 });
+});
+
 test("a follower accepts any leader before directory ids are registered", () => {
   const node = new Driver(optionsFor(2, { directoryId: 102 }));
   receive(node, 1, append(1, [0, 0], [command(1, 1)]), {});
