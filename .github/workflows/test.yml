@@ -1,4 +1,4 @@
-# Runs the README's test command and the slow tests as parallel jobs.
+# Runs the README's test command and the three groups of `pnpm test:slow` as parallel jobs.
 name: Tests
 
 on:
@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: [test, "test:slow"]
+        script: [test, "test:browser", "test:processes", "test:rest"]
     env:
       SCRIPT: ${{ matrix.script }}
     steps:
