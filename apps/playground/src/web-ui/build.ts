@@ -24,7 +24,7 @@ const PROGRAMS = "examples/your-own-program";
 /** The source directories of the web UI. */
 const SOURCES = [WEB_UI_DIRECTORY, "packages", PROGRAMS];
 /** Vite's output directory, as set in apps/web/vite.config.ts. */
-const BUILT = join(WEB_UI_DIRECTORY, "dist/page");
+export const BUILT_PAGE_DIRECTORY = join(WEB_UI_DIRECTORY, "dist/page");
 const FONTS = "@fontsource-variable";
 const MAIN = fileURLToPath(new URL("./build-main.ts", import.meta.url));
 
@@ -38,7 +38,7 @@ export async function ensureWebUiBuilt(
   report: (text: string) => void,
 ): Promise<string> {
   const isFresh = (directory: string) => !isStale(root, join(directory, "index.html"), SOURCES);
-  const defaultDirectory = join(root, BUILT);
+  const defaultDirectory = join(root, BUILT_PAGE_DIRECTORY);
   if (isFresh(defaultDirectory)) return defaultDirectory;
   const dist = buildDirectory(defaultDirectory, dataDir);
   if (isFresh(dist)) return dist;
