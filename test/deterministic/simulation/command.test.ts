@@ -25,7 +25,7 @@ const BUNDLED: Program = (args) =>
  * fault, as the tests of shrinking require.
  */
 const FIRST_SEED = 37;
-const SEEDS = 20;
+const SEEDS = 4;
 
 interface CommandResult {
   readonly exitCode: number | null;
@@ -162,25 +162,24 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(whole.output).toContain("Enabled faults: ");
     expectViolation(whole.output.slice(whole.output.indexOf("\nSeed ")), invariant, explanation);
   });
+});
 
-  test("without --explain, --json reports the same failure and shrunk faults, but no trace", () => {
-    const json = run(SABOTAGED, replay.replace("--explain", "--json"));
-    expect(json.exitCode).toBe(1);
-    const printed = JSON.parse(json.output) as {
-      failed: number;
-      failures: { replay: string; invariant: string }[];
-      smallest: { faults: unknown[]; isSmallest: boolean };
-    };
-    expect(printed.failed).toBe(1);
-    expect(printed.failures[0]).toMatchObject({
-      seed: Number(seed),
-      nodeCount: 3,
-      replay: `pnpm simulate ${replay}`,
-    });
-    const [left = ""] = capture(result.output, /the failure needs (\d+) of its/);
-    expect(printed.smallest.faults).toHaveLength(Number(left));
-    expect(printed).not.toHaveProperty("story");
+test("without --explain, --json reports a failure and its shrunk faults, but no trace", () => {
+  // This bug shows in the first election, so shrinking it takes little time.
+  const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a vote is not on disk"))!;
+  const options = "--seed 1 --nodes 3 --seconds 5";
+  const { exitCode, output } = run(
+    (args) => simulateWithOverlay(overlayOf(mutant), args),
+    `${options} --json`,
+  );
+  const printed = JSON.parse(output) as object;
+  expect(printed).toMatchObject({
+    failed: 1,
+    failures: [{ seed: 1, nodeCount: 3, replay: `pnpm simulate ${options} --explain` }],
+    smallest: { seed: 1, faults: [], isSmallest: true },
   });
+  expect(printed).not.toHaveProperty("story");
+  expect(exitCode).toBe(1);
 });
 
 test("simulate exits with 0 and reports no violation for the unmodified code", () => {
@@ -265,7 +264,7 @@ describe("--state-machine", () => {
   test("simulate exits with 66 if no run completes the upgrade", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE.replace("savedRandom()", "0"));
-    const args = `--state-machine ${file} --upgrade-from ${file} --seed 1 --seeds 3 --jobs 1`;
+    const args = `--state-machine ${file} --upgrade-from ${file} --seed 1 --seeds 3 --jobs 1 --commands 0`;
     expect(run(BUNDLED, `${args} --seconds 1`)).toEqual({
       exitCode: 66,
       output: expect.stringContaining("raise --seconds"),

@@ -52,22 +52,4 @@ export function testRestartsAndRestores(project: ExternalProject): void {
     expect(run("node sqlite/main.mjs greeting")).toContain('{"text":"later","revision":3}');
     expect(readme("raftarium restore").map(run).at(-1)).toContain('{"text":"hi","revision":2}');
   });
-
-  test("a sole voter runs its leader task once, and a replay emits no applied events", () => {
-    project.write(
-      "sole-voter.mjs",
-      `import { defineStateMachine, startNode } from "raftarium/server";
-      const address = "127.0.0.1:0";
-      const node = await startNode({
-        id: 1, listen: address, peers: [{ id: 1, address }], dataDir: "sole-voter",
-        stateMachine: defineStateMachine({ name: "empty", initial: () => ({}), apply() {} }),
-      });
-      node.on("applied", () => console.log("applied"));
-      await new Promise((resolve) => node.whileLeader(() => resolve(console.log("job"))));
-      await node.propose(null, { timeoutMs: 60_000 });
-      await node.stop();`,
-    );
-    for (let start = 0; start < 3; start += 1)
-      expect(project.exec("node", "sole-voter.mjs")).toBe("job\napplied\n");
-  });
 }

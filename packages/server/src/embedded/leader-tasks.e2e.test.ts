@@ -58,6 +58,20 @@ test("a node that leads again starts its task only after the earlier run has end
     .toEqual([true, false]);
 });
 
+test("a restarted sole voter runs its task once, and its replay emits no applied events", async () => {
+  const options = { ...singleNodeOptions(), stateMachine };
+  for (let start = 0; start < 3; start += 1) {
+    const events: string[] = [];
+    {
+      await using node = await startNode(options);
+      node.on("applied", () => events.push("applied"));
+      await new Promise((resolve) => node.whileLeader(() => resolve(events.push("task"))));
+      await node.propose(1);
+    }
+    expect(events).toEqual(["task", "applied"]);
+  }
+});
+
 test("a task that throws is logged, aborted and restarted with a growing backoff", async () => {
   const logger = recordingLogger();
   await using node = await startNode({ ...singleNodeOptions(), logger });
