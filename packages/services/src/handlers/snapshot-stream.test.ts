@@ -112,3 +112,13 @@ test("the idle timeout fails a backup, releases its snapshot and starts a waitin
   expect(released).toHaveBeenCalledOnce();
   expect(waiting.write).toHaveBeenCalledOnce();
 });
+
+test("the idle timeout begins again with each chunk, so a backup may take any time", () => {
+  const { open, timers } = serve();
+  const { write, end } = open();
+  const [first] = timers;
+  write.mock.lastCall![1]();
+  expect([timers.size, timers.has(first!)]).toEqual([1, false]);
+  write.mock.lastCall![1]();
+  expect([timers.size, end.mock.calls]).toEqual([0, [[]]]);
+});
