@@ -82,7 +82,8 @@ test("no health check, backup, subscription or leader task keeps the process ali
     import { startCluster } from "./index.ts";
     const stateMachine = defineStateMachine({ name: "empty", initial: () => ({}), apply() {} });
     // A timer with this timeout would outlast the test.
-    const cluster = await startCluster({ nodes: 2, stateMachine, timing: { requestTimeoutMs: 600_000 } });
+    const timing = { requestTimeoutMs: 600_000, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
+    const cluster = await startCluster({ nodes: 2, stateMachine, timing });
     const node = await cluster.leader();
     const check = (path) => new Promise((resolve) =>
       get("http://" + node.address + path, { agent: false }, (response) => resolve(response.resume().statusCode))

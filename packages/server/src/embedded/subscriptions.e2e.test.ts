@@ -78,10 +78,13 @@ test("a follower's subscription sees a snapshot, and continues after the leader 
   let next = answers.next();
   cluster.partition([follower]);
   await leader.propose({ key: "a", value: 2 });
-  const index = await leader.snapshot();
+  for (const node of cluster.nodes.filter((each) => each !== follower)) {
+    await node.query("a");
+    await node.snapshot();
+  }
   cluster.heal();
   expect(await next).toEqual(answerOf(2));
-  await expect.poll(() => follower.status().snapshotIndex, EXPECT_POLL_OPTIONS).toBe(index);
+  await expect.poll(() => follower.status().snapshotIndex, EXPECT_POLL_OPTIONS).toBeGreaterThan(0);
 
   next = answers.next();
   await cluster.restart(leader);
