@@ -1,10 +1,9 @@
 /** Implements `node.propose`. It is the hot path, so a proposal costs one promise and no `await`. */
 import { StateMachineService, type ProposeResponse } from "@raftarium/protocol/machine";
-import type { LocalClient, RaftError } from "@raftarium/services";
+import { rejectionError, type LocalClient, type RaftError } from "@raftarium/services";
 import { decodeOutcome } from "@raftarium/state-machine";
 import type { Replica } from "@raftarium/state-machine/replica";
 import type { RequestOptions } from "./api.ts";
-import { rejectionError } from "./encoding.ts";
 
 export interface ProposalHost {
   readonly client: LocalClient;
