@@ -91,10 +91,11 @@ export class Subscriptions {
       const waiter: Waiter = () => {
         this.#idle.delete(waiter);
         this.#due.delete(waiter);
-        signal.removeEventListener("abort", waiter);
+        signal.removeEventListener("abort", onAbort);
         return ask().then(resolve, reject);
       };
-      signal.addEventListener("abort", waiter);
+      const onAbort = (): void => void waiter();
+      signal.addEventListener("abort", onAbort);
       if (askedCount === this.#changeCount) return void this.#idle.add(waiter);
       this.#due.add(waiter);
       void this.#runRounds();
