@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { ConnectError } from "@connectrpc/connect";
-import { DRILL_NODE_VARIABLE } from "@raftarium/protocol/headers";
 import { UsageError } from "@raftarium/system/command-line";
 import type { PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { nowUs } from "@raftarium/app-playground/base/clock";
@@ -118,8 +117,6 @@ function startCluster(
   { options, assets, progress }: SessionContext,
   certificates: Certificates | undefined,
 ): Promise<Playground> {
-  // The nodes inherit this process's environment.
-  process.env[DRILL_NODE_VARIABLE] = "true";
   return startPlayground(
     {
       nodes: options.nodes,

@@ -31,10 +31,7 @@ async function expireTokens(run: ScenarioRun): Promise<void> {
   await requireActivity(run);
   run.beginFault();
   run.disturb();
-  // This replaces the signing key, so the nodes reject older tokens as etcd rejects expired ones.
-  // Open streams survive, as they survive an expiry, because of `streamsSurviveNewKey`.
-  await authOf(run.cluster).authDisable({}, CALL_OPTIONS);
-  await authOf(run.cluster).authEnable({}, CALL_OPTIONS);
+  await run.cluster.expireTokens();
   run.disturb();
 }
 

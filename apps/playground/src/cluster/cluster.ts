@@ -152,6 +152,15 @@ export function createClusterController(options: ClusterOptions) {
       await supervisor.stop(nodeId).finally(() => connections.setDraining(nodeId, false));
     },
     ...createRaftActions(connections, options),
+    /** Expires the auth tokens that have been issued so far. */
+    async expireTokens(): Promise<void> {
+      const request = { issuedBeforeMs: Date.now() };
+      const expireAt = ({ nodeId }: ProcessView): Promise<unknown> => {
+        const { control } = connections.require(nodeId, "expire the tokens of");
+        return awaitNodeCall(nodeId, "expire its tokens", control.expireTokens(request));
+      };
+      await Promise.all(supervisor.views().map(expireAt));
+    },
     /** Registers a node without starting it. `restart` starts it. */
     add(spec: NodeSpec): void {
       supervisor.add(spec);

@@ -13,7 +13,7 @@ import type { NodeSettings } from "./controls.ts";
  */
 function configure(timing: RaftTiming): Promise<NodeSettings | string> {
   return new Promise((resolve) => {
-    const service = controlService({ configure: resolve } as never);
+    const service = controlService({ configure: resolve } as never, {} as never);
     const request = create(ConfigureRequestSchema, { speed: 1, timing });
     service.configure({ request } as never, (error) => {
       if (error !== null) resolve((error as Error).message);
@@ -28,7 +28,7 @@ test("Configure passes valid Raft timing to the controls and rejects invalid tim
 });
 
 test("a node without a client gate rejects client faults", async () => {
-  const service = controlService({} as never);
+  const service = controlService({} as never, {} as never);
   const clients = [{ clientId: "pid-812", fault: ClientFault.CUT }];
   const request = create(ConfigureRequestSchema, { speed: 1, clients });
   const error = await new Promise((resolve) => service.configure({ request } as never, resolve));

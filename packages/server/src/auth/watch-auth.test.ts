@@ -94,10 +94,17 @@ test("the watch of an expired token survives an unrelated auth change", async ()
   expect(await watch.next()).toBe("later");
 });
 
-test("at a drill's node, a watch survives a new signing key, but its token cannot create another", async () => {
-  await using node = await serveWithAuth({ streamsSurviveNewKey: true });
-  const { watch } = await annWatches(node);
-  await replaceKeyAndPut(node);
+test("a watch survives the early expiry of its token, which then serves no request", async () => {
+  await using node = await serveWithAuth();
+  const { asRoot: expired, watch } = await annWatches(node);
+  const expiryMs = Date.now() + 1;
+  const clock = vi.spyOn(NODE_LOOP, "wallMs").mockReturnValue(expiryMs);
+  onTestFinished(() => clock.mockRestore());
+  node.services.expireTokens(expiryMs);
+  await expect(put(node, "refused", expired)).rejects.toThrow("invalid auth token");
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  await callUnary(node.client, method.roleAdd, { name: "other" }, asRoot);
+  await put(node, "later", asRoot);
   expect(await watch.next()).toBe("later");
   expect(await watch.create()).toBe(
     "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",

@@ -154,6 +154,7 @@ define(ObserverService, { observe: ["root", "stream"], getProcess: ["root", "nev
 define(NodeControlService, {
   configure: ["root", "never"],
   resetClient: ["root", "never"],
+  expireTokens: ["root", "never"],
   step: ["root", "never"],
   campaign: ["root", "never"],
   transferLeadership: ["root", "never"],

@@ -27,11 +27,6 @@ export interface AuthenticatorOptions {
    * access.
    */
   readonly operatorKey?: string | undefined;
-  /**
-   * True if open streams survive a new signing key. Only a drill's nodes set this, because the drill
-   * replaces the key to imitate the expiry of etcd's tokens.
-   */
-  readonly streamsSurviveNewKey?: boolean;
   /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
   readonly jwt?: JwtProvider | undefined;
   /**
@@ -122,6 +117,8 @@ export class Authenticator {
   authorize(call: CallWithCredentials, request: GuardedRequest): RpcError | null {
     const principal = this.authenticate(call);
     if (principal instanceof RpcError) return principal;
+    // As in etcd, a stream outlives its token, but cannot create another watch with it.
+    if (this.tokens.hasExpiredEarly(tokenIn(call) ?? "")) return INVALID_TOKEN;
     const refusal = KEY_REQUESTS.has(request.kind) ? this.checkKeyAccess(call) : null;
     return refusal ?? this.authorizePrincipal(principal, request);
   }
@@ -133,8 +130,7 @@ export class Authenticator {
   principalOfOpenStream(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
-    const kept = this.#options.streamsSurviveNewKey ? this.#principals.get(call.caller) : undefined;
-    const principal = kept ?? this.authenticate(call);
+    const principal = this.authenticate(call);
     if (principal instanceof RpcError || principal === "nobody") return null;
     if (principal === "cluster") return principal;
     // A deleted user cannot log in again, so return the old principal and let the permission check

@@ -49,6 +49,7 @@ export class BuiltInTokenProvider {
   /** The time of the last use at any node, by the token's digest. */
   readonly #sharedUseMs = new Map<string, number>();
   #trimmedMs = -Infinity;
+  #expiredBeforeMs = 0;
 
   constructor(users: () => AuthStore, crypto: Cryptography, nowMs: () => number) {
     this.#crypto = crypto;
@@ -68,7 +69,20 @@ export class BuiltInTokenProvider {
 
   /** Issues the same token for all of a principal's calls in a second, because the leader caches it. */
   signForForwarding(principal: Exclude<Principal, "nobody">): string {
-    return this.sign(principal, Math.floor(this.#nowMs() / USE_RESOLUTION_MS) * USE_RESOLUTION_MS);
+    const secondMs = Math.floor(this.#nowMs() / USE_RESOLUTION_MS) * USE_RESOLUTION_MS;
+    return this.sign(principal, Math.max(secondMs, this.#expiredBeforeMs));
+  }
+
+  /** Expires all earlier tokens, however recently they were used. */
+  expireIssuedBefore(timeMs: number): void {
+    this.#expiredBeforeMs = timeMs;
+  }
+
+  /** Returns true if `expireIssuedBefore` has expired the token. */
+  hasExpiredEarly(token: string): boolean {
+    if (this.#expiredBeforeMs === 0) return false;
+    const issuedMs = decodeClaims(token.split(".")[0]!)[2];
+    return typeof issuedMs === "number" && issuedMs < this.#expiredBeforeMs;
   }
 
   /**
@@ -81,7 +95,7 @@ export class BuiltInTokenProvider {
     const cached = this.#cache.get(token);
     const isCacheValid = cached?.secret === secret && nowMs - cached.usedMs < IDLE_TTL_MS;
     const found = isCacheValid ? cached : verify(this.#crypto, token, secret);
-    if (found === null) return null;
+    if (found === null || found.issuedMs < this.#expiredBeforeMs) return null;
     if (nowMs - found.usedMs >= IDLE_TTL_MS) {
       const sharedMs = this.#sharedUseMs.get(digestOf(this.#crypto, token));
       if (sharedMs === undefined || nowMs - sharedMs >= IDLE_TTL_MS) return null;
