@@ -61,7 +61,7 @@ export async function restoreFiles(
       (files) => formatRestoreCommand(files, { ...args, revisionBump: error.bump }),
     );
     return refuseCommand(
-      `${error.message}\nRun each node's command on its host, within a day. A later restore needs a new number.\n${commands.join("\n")}`,
+      `${error.message}\nRun each node's command on its host, within a day, and use no number that another host prints. A later restore needs a new number.\n${commands.join("\n")}`,
     );
   }
 }

@@ -44,8 +44,8 @@ export class MissingBumpError extends Error {
   /** A value for `--bump-revision` that is high enough. */
   readonly bump: number;
 
-  constructor(given: number | undefined, bump: number) {
-    const found = given === undefined ? "none" : `${given}, with which revisions could repeat`;
+  /** @param found the given number and why it cannot serve, or "none" */
+  constructor(found: string, bump: number) {
     super(
       `cannot restore a part of a cluster: expected the same --bump-revision on each host, got ${found}`,
     );
@@ -107,7 +107,12 @@ export function restoreStartOf(
   const isUnused = bumped > lastUsedNumber || bumped === options.unfinishedIndex;
   if (isUnused && bumped >= unusedAt(nowMs - BUMP_LIFETIME_MS))
     return { ...startAt(bumped), usedNumber: Math.max(bumped, unused, lastUsedNumber) };
-  throw new MissingBumpError(bump, aboveUsed(unused) - base);
+  const reason = isUnused
+    ? "which is too low or more than a day old"
+    : "which is not above an earlier restore of this node. If the other nodes already serve this " +
+      "backup, replace this member instead (docs/guides/membership.md)";
+  const found = bump === undefined ? "none" : `${bump}, ${reason}`;
+  throw new MissingBumpError(found, aboveUsed(unused) - base);
 }
 
 /** Returns 0 for an invalid date, and stays within 53 bits for a date that is centuries ahead. */
