@@ -24,7 +24,7 @@ export function clusterSequenceOf(options: SimulationOptions): SequenceFailure |
   });
   if (violation === null) return null;
   // Any node may have got the new release early. Of a definition, only the leader's release matters.
-  if (isUpgrade && !isDefinition(options.stateMachine!)) steps.unshift({ kind: "deploy" });
+  if (isUpgrade && !isDefinition(options.stateMachine)) steps.unshift({ kind: "deploy" });
   // A migration that fails in its trial never reaches the log.
   if (isUpgrade && !steps.some(({ kind }) => kind === "upgrade")) {
     steps.push({ kind: "upgrade", context: { ...context, index: context.index + 1 } });

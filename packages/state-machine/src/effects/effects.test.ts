@@ -268,7 +268,7 @@ describe("a copy of the context", () => {
     ["JSON", (context) => JSON.parse(JSON.stringify(context))],
     ["structuredClone", (context) => structuredClone(context)],
   ])("stores and returns only its data: %s", ([, copy]) => {
-    const pair = new Pair(() => ({ last: {} as object }));
+    const pair = new Pair((): { last: object } => ({ last: {} }));
     const result = pair.run((state, context) => (state.last = copy(context, state.last)));
     expect([result, pair.state.last]).toStrictEqual([data, data]);
   });
