@@ -1,6 +1,6 @@
 /** Generates the client API's lists of methods and limits from the server's own definitions. */
 import { formatSize } from "@raftarium/bytes";
-import { RenewalService } from "@raftarium/protocol/machine";
+import { RenewalService, StateMachineService } from "@raftarium/protocol/machine";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
 import { TURN_MS_MAX } from "../../packages/grpc/src/admission/admission-queue.ts";
@@ -51,9 +51,10 @@ function callerOf(method: DescMethod): string {
 }
 
 export function servicesList(): string {
-  const services = [...CLIENT_SERVICES, RenewalService].toSorted((a, b) =>
-    a.typeName.localeCompare(b.typeName, "en"),
-  );
+  // A custom state machine has no users, so the page describes its services below this list.
+  const services = [...CLIENT_SERVICES, RenewalService]
+    .filter((service) => service !== StateMachineService)
+    .toSorted((a, b) => a.typeName.localeCompare(b.typeName, "en"));
   const lines = services.flatMap(({ typeName, methods }) => [
     `- ${code(typeName)}`,
     ...[...new Set(methods.map(callerOf))].map((caller) => {
@@ -115,7 +116,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   [
     "requests in progress",
     setting("limits.inflightRequestBytesMax"),
-    `the node stops reading; ${TOO_MANY_REQUESTS} once ${QUEUE_BUDGET_MULTIPLE} times as much waits`,
+    `the node stops reading; once the waiting requests take ${QUEUE_BUDGET_MULTIPLE} times this limit, further ones get ${TOO_MANY_REQUESTS}`,
   ],
   [
     "client connections, on Linux",
