@@ -60,6 +60,23 @@ test("the playground's nodes use Connect, including one that is added later", as
   for (const id of [1, 2, 3]) expect(fileOf(id)).toContain("\npeerTransport: connect\n");
 });
 
+test("a node may found the cluster only while the members are the founders", async () => {
+  const { start, fileOf, first } = await storedCluster();
+  const foundingOf = (id: number) => fileOf(id).match(/^(bootstrap|join): .*/gm);
+  expect(foundingOf(1)).toEqual(["bootstrap: true"]);
+  first.add(3, "127.0.0.1:20001");
+  expect(foundingOf(1)).toEqual(["join: true"]);
+  first.remove(2);
+  rmSync(first.dataDirOf(1), { recursive: true });
+  const second = await start(0, true);
+  expect(foundingOf(1)).toEqual(["join: true"]);
+  expect(fileOf(1).match(/\{ id: \d/g)).toEqual(["{ id: 1", "{ id: 3"]);
+  await second.clear();
+  expect(foundingOf(1)).toEqual(["bootstrap: true"]);
+  second.remove(2);
+  expect(foundingOf(1)).toEqual(["join: true"]);
+});
+
 test("startup fails if the nodes' saved ports are in use, unless --port is given, which moves the nodes to new ports", async () => {
   const { start, ports, fileOf, first } = await storedCluster();
   first.add(3, "127.0.0.1:20001");
