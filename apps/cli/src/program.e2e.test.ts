@@ -93,6 +93,7 @@ describe("exit codes", () => {
   test.each([
     [[], "expected a command or --action"],
     [["sing"], "unknown command 'sing'"],
+    [["import", "--from", "127.0.0.1:1"], "use raftarium import"],
     [["put"], "missing required argument 'key'"],
     [["put", "a", "1", "2"], "too many arguments for 'put'. Expected 2 arguments but got 3"],
     [["check-history", "a", "b"], "too many arguments for 'check-history'. Expected 1 argument"],
@@ -350,6 +351,15 @@ test("member list prints the members, and member add sends the new member's addr
   );
   expect(added.stderr).toContain('- { id: 6, address: "127.0.0.1:7106" }');
   expect(added.stderr).toContain(`--endpoints ${client.endpoint} member promote 6`);
+});
+
+test("member add warns only if a remote member could not reach a loopback address", async () => {
+  // The fake node dials no member.
+  const client = await startFakeNodeCli();
+  const remote = await client(["member", "add", "host.invalid:7101", "--id", "2"]);
+  expect(remote.stderr).toContain("node 2 cannot reach the loopback address of node 1.");
+  const local = await client(["member", "add", "[::1]:7102", "--id", "2"]);
+  expect(local.stderr).not.toContain("warning");
 });
 
 test("member voters sets the voters and prints the member list", async () => {

@@ -16,6 +16,7 @@ import { parseNodeIds, parseInteger, formatTableLines } from "../text.ts";
 const WATCH_INTERVAL_MS = 1000;
 /** The default timeout of `status` is short, because one paused node delays the whole table. */
 const STATUS_TIMEOUT_MS = 2000;
+const LOOPBACK_ADDRESS = /^(localhost|127\.[\d.]+|\[::1\]):\d+$/;
 const CLEAR_SCREEN = "\u001B[2J\u001B[H";
 
 export function addClusterCommands(program: Command, run: RunCommand): void {
@@ -167,7 +168,22 @@ peers:
 ${members.map((peer) => `  - { id: ${peer.ID}, address: "${addressesOf(peer).join()}" }`).join("\n")}
 
 Start the node:
-  raftarium node --config node${id}.yaml${isLearner ? `\n${promotion}` : ""}`;
+  raftarium node --config node${id}.yaml${isLearner ? `\n${promotion}` : ""}${formatLoopbackWarning(member, members)}`;
+}
+
+function hasOnlyLoopback(member: Member): boolean {
+  return addressesOf(member).every((address) => LOOPBACK_ADDRESS.test(address));
+}
+
+/** Returns a warning if the new member may run on another host, and some members are only local. */
+function formatLoopbackWarning(added: Member, members: readonly Member[]): string {
+  const ids = members.filter(hasOnlyLoopback).map(({ ID }) => ID);
+  if (ids.length === 0 || hasOnlyLoopback(added)) return "";
+  return `
+
+warning: from another host, node ${added.ID} cannot reach the loopback address of node ${ids.join(", ")}.
+First move each such member to an address that other hosts can reach (docs/guides/membership.md#move-a-node),
+and use that address in peers above.`;
 }
 
 interface Members {

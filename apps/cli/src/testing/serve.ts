@@ -44,7 +44,7 @@ export async function startFakeNodeCli(
       const { peerURLs, isLearner } = call.request;
       const [id = "0"] = call.metadata.get("raftarium-member-id");
       const member = { ID: BigInt(String(id)), name: "new", peerURLs, isLearner };
-      done(null, { member, members: [member] });
+      done(null, { member, members: [{ ID: 1n, peerURLs: ["http://127.0.0.1:1"] }, member] });
     },
   });
   addService(server, MembershipService, {
