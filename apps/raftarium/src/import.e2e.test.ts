@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { createSecureServer, type SecureServerOptions } from "node:http2";
-import type { AddressInfo } from "node:net";
+import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Outcome, RaftClient } from "@raftarium/client";
@@ -210,4 +210,12 @@ test("an import from a source with TLS names the missing option", async () => {
       expect((await run([newFile(), "--from", address, ...flags])).output).toContain(advice);
     }),
   );
+});
+
+test("an import with https:// suggests http:// if the source closes the connection, as etcd without TLS does", async () => {
+  const server = createServer((socket) => socket.resume().end());
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  expect((await run([newFile(), "--from", url])).output).toContain("with http:// in --from");
 });

@@ -161,6 +161,9 @@ function adviceFor({ failure }: SourceError, { fromCacert, fromCert }: ImportFla
   const { code, message } = failure;
   if (code === "permission denied" || message.includes("user name is empty"))
     return "\nPass --from-user with a user who may read all keys and list the leases, such as root.";
+  // Without TLS, etcd closes the connection and sends nothing that would identify its protocol.
+  if (message.includes("before secure TLS connection was established"))
+    return "\nIf the source does not use TLS, name it with http:// in --from.";
   // TLS 1.2 has no alert of its own for a missing certificate.
   if (
     fromCert === undefined &&
