@@ -13,7 +13,6 @@ import {
   type FounderFile,
 } from "@raftarium/server/config/founder-files";
 import { loadConfig, rejectCopiedFile } from "@raftarium/server/config/load";
-import { hasFounders } from "@raftarium/server/data-dir/founders";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
 import { printLine } from "@raftarium/system";
 import { EXIT_USAGE, shellQuote } from "@raftarium/system/command-line";
@@ -44,6 +43,12 @@ export async function restoreFiles(
   args: NodeOptions,
   log: Log,
 ): Promise<string> {
+  // Without a backup among the arguments, the last file of `--config` has been taken for it.
+  if (tryToLoad(args.restore!) !== null) {
+    refuseCommand(
+      `cannot restore: expected a backup, found the configuration file ${args.restore}; name the backup before --config`,
+    );
+  }
   const nodes = [first, ...loadFounderFiles(args.configFiles.slice(1))];
   requireOneCluster(nodes);
   refuseSkippedNodes(nodes, args);
@@ -73,18 +78,12 @@ function refuseSkippedNodes(nodes: readonly FounderFile[], args: NodeOptions): v
   if (nodes.some(({ config }) => config.join)) return;
   const local = listLocalFounders(first.config);
   const skipped = local.filter((id) => !hasNode(nodes, id));
-  const isFounded = (id: number): boolean => {
-    const found = findFounder(first, id);
-    return found !== null && hasFounders(found.config.dataDir);
-  };
-  // This unsafe mode may restore one node at a time, unless another one is ready to start without it.
-  const isAllowed = args.unsafeKeepRevisions ? !skipped.some(isFounded) : skipped.length === 0;
-  if (isAllowed) return;
+  if (skipped.length === 0) return;
   const files = [...args.configFiles, ...skipped.map((id) => guessFile(first, id))];
   refuseCommand(
     `cannot restore: expected the file of every node at a loopback address, got none for node ${skipped.join(", ")}, ` +
-      "which could then serve an empty store. If a majority of the old nodes still has its data, " +
-      "replace the lost member instead (docs/guides/membership.md). To restore the whole cluster, run:\n" +
+      "which could then serve an empty store. If a running cluster has only lost a member, " +
+      "replace that member instead (docs/guides/membership.md). To restore the whole cluster, run:\n" +
       formatRestoreCommand(files, args),
   );
 }

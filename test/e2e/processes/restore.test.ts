@@ -176,18 +176,20 @@ test("a restore needs the file of every local node, and prints the command that 
   const { run, expectRefusal } = await openTwoNodes("127.0.0.1");
   const line = "restore backup.db --config node1.json node2.json";
   expect(await expectRefusal("--bump-revision", "7")).toEqual([`${line} --bump-revision 7`]);
+  const keep = "--unsafe-keep-revisions";
+  expect(await expectRefusal(keep)).toEqual([`${line} ${keep}`]);
   expect(await run(line.split(" "))).toEqual({
     code: 0,
     output: expect.stringMatching(/^node 1 .*\nnode 2 .*Start the nodes/s),
   });
 });
 
-test("--unsafe-keep-revisions restores one local node at a time, unless another one is founded", async () => {
+test("a restore without a backup does not take a configuration file for it", async () => {
   const { run } = await openTwoNodes("127.0.0.1");
-  await run(["node", "--bootstrap", "node1.json"]);
-  const line = "restore backup.db --unsafe-keep-revisions --config node1.json";
-  expect(await run(line.replace("node1", "node2").split(" "))).toMatchObject({ code: 64 });
-  expect(await run(line.split(" "))).toMatchObject({ code: 0 });
+  expect(await run(["restore", "--config", "node1.json", "node2.json"])).toEqual({
+    code: 64,
+    output: expect.stringContaining("expected a backup, found the configuration file node2.json"),
+  });
 });
 
 test("a restore on several hosts prints each host's command, and changes nothing without it", async () => {

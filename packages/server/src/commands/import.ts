@@ -98,7 +98,14 @@ export async function importBackup(
   }
 
   const cluster = `etcd-${first.clusterId.toString(16)}`;
-  const metadata = { cluster, stateMachine: "kv", revision, index: revision, takenAt } as const;
+  const metadata = {
+    cluster,
+    stateMachine: "kv",
+    revision,
+    index: revision,
+    takenAt,
+    isImported: true,
+  } as const;
   const save = (): Promise<void> => replaceFile(file, streamBackup(metadata, snapshot()));
   // Leases cannot be listed at a revision, so one may end just before the list is read. The second
   // pass reads the same keys, and so knows all their leases.

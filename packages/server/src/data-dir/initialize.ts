@@ -16,6 +16,7 @@ import {
   markUnfinished,
 } from "../base/unfinished.ts";
 import type { NodeConfig } from "../config/load.ts";
+import { hasFounders } from "./founders.ts";
 import { isNodeFileName } from "./node-files.ts";
 import { inspectDirectory, openLockedDirectory } from "./open.ts";
 
@@ -54,7 +55,7 @@ interface LockedDirectory extends OpenedDisk {
  * Writes the storage of directories without data. Until all of them are written, a marker in each
  * keeps nodes from starting there, and shows that the node's files may be deleted.
  *
- * @param prepare verifies the input. If it rejects, the directories stay as they were.
+ * @param prepare verifies the input. If it rejects, only the founded directories stay marked.
  * @param beforeUnlock is called whether or not the writing has succeeded
  */
 export async function initializeDataDirectories(
@@ -106,7 +107,8 @@ async function requireBlank({ disk, config }: LockedDirectory): Promise<void> {
 /** Removes what a refused restore has created. */
 async function removeTraces(directory: LockedDirectory): Promise<void> {
   const { dataDir } = directory.config;
-  if (!directory.isRepeated) markFinished(dataDir, "restore");
+  // Without its marker, a founded node would start and serve an empty store.
+  if (!directory.isRepeated && !hasFounders(dataDir)) markFinished(dataDir, "restore");
   if (!directory.hadLockFile) await Promise.allSettled([rm(join(dataDir, "lock.db"))]);
   // This removes only an empty directory.
   if (!directory.hadDirectory) await Promise.allSettled([rmdir(dataDir)]);
