@@ -152,15 +152,7 @@ export function createClusterController(options: ClusterOptions) {
       await supervisor.stop(nodeId).finally(() => connections.setDraining(nodeId, false));
     },
     ...createRaftActions(connections, options),
-    /** Expires the auth tokens that have been issued so far. */
-    async expireTokens(): Promise<void> {
-      const request = { issuedBeforeMs: Date.now() };
-      const expireAt = ({ nodeId }: ProcessView): Promise<unknown> => {
-        const { control } = connections.require(nodeId, "expire the tokens of");
-        return awaitNodeCall(nodeId, "expire its tokens", control.expireTokens(request));
-      };
-      await Promise.all(supervisor.views().map(expireAt));
-    },
+    expireTokens: () => expireTokens(connections, supervisor.views()),
     /** Registers a node without starting it. `restart` starts it. */
     add(spec: NodeSpec): void {
       supervisor.add(spec);
@@ -222,4 +214,17 @@ function createRaftActions(connections: NodeConnections, { stream, attached }: C
       await awaitNodeCall(leaderId, "transfer leadership", response);
     },
   };
+}
+
+/** Expires the auth tokens that have been issued so far. */
+async function expireTokens(
+  connections: NodeConnections,
+  nodes: readonly ProcessView[],
+): Promise<void> {
+  const request = { issuedBeforeMs: Date.now() };
+  const expireAt = ({ nodeId }: ProcessView): Promise<unknown> => {
+    const { control } = connections.require(nodeId, "expire the tokens of");
+    return awaitNodeCall(nodeId, "expire its tokens", control.expireTokens(request));
+  };
+  await Promise.all(nodes.map(expireAt));
 }

@@ -156,7 +156,7 @@ export async function findFailingSequence(
   if (transcript === null) return null;
   let reason =
     obstacle?.explanation ??
-    "the failure also depends on a generator, or on state outside the machine";
+    "the failure also depends on a generator, on state outside the machine, or on a value that no seed repeats, such as randomUUID()";
   if (signal.aborted) reason = "the reduction was interrupted";
   if (!options.shrinks) reason = "--no-shrink was given";
   const confirmed = await inNewThread({ kind: "confirm", failure });

@@ -56,8 +56,8 @@ export class Proposals {
     };
     const onError = (error: unknown): void => {
       const { code, outcome } = error as RaftError;
-      const isCause =
-        replica.verifier.lacksMajority && (code === "timeout" || code === "no-leader");
+      const isBlocked = replica.verifier.isQuarantined || replica.tieBlocksProposals;
+      const isCause = isBlocked && (code === "timeout" || code === "no-leader");
       reject(isCause ? host.divergenceError(outcome) : error);
     };
     // If the only voter has diverged, no other node can take over, so fail at once.

@@ -57,13 +57,9 @@ function createRig() {
   const status = { id: 1, leaderId: 2, role: "follower", term: 1, appliedIndex: 0, configuration };
   const node = { basicStatus: () => status, status: () => status };
   const listeners = new Set<{ onCommand(index: 0, command: null, result: Uint8Array): void }>();
-  const verifier = { isStoppedByTie: false };
   const isConfirmed = (index: number): boolean => index === 1;
-  const hosted = {
-    node,
-    replica: { listeners, verifier, isConfirmed },
-    commandBytesMax: 10_000,
-  } as never;
+  const replica = { listeners, isConfirmed, tieBlocksProposals: false };
+  const hosted = { node, replica, commandBytesMax: 10_000 } as never;
   /** The commands' ids in the order of sending: a list for a batch, and a number for a call of Propose. */
   const sent: (number | number[])[] = [];
   const positions: string[] = [];
@@ -133,15 +129,15 @@ function createRig() {
     log[index - 1]!({ kind: "applied", index, term: 1, result } as never);
   }
   // A tie makes the follower send both separately.
-  verifier.isStoppedByTie = true;
+  replica.tieBlocksProposals = true;
   proposeInOneTurn(0, 0);
-  verifier.isStoppedByTie = false;
+  replica.tieBlocksProposals = false;
   expect(sent.splice(0)).toEqual([0, 0]);
   positions.length = 0;
   host.requestEnded.mockClear();
   const follower = { client, propose, proposeInOneTurn, sent, positions, ends, onAcknowledged };
   const leader = { handler, requests, log, apply, replies, unread };
-  return { loop, host, status, verifier, listeners, ...follower, ...leader };
+  return { loop, host, status, replica, listeners, ...follower, ...leader };
 }
 
 type Rig = ReturnType<typeof createRig>;
@@ -191,7 +187,7 @@ test.each([
 test.each<[string, (rig: Rig) => unknown]>([
   ["no other is in flight", ({ replies }) => replies.forEach((reply) => reply())],
   ["the node is observed", ({ host }) => host.observing.mockReturnValue(true)],
-  ["a tie has stopped the node", ({ verifier }) => (verifier.isStoppedByTie = true)],
+  ["a tie has stopped the node", ({ replica }) => (replica.tieBlocksProposals = true)],
   [
     "an earlier result was large",
     ({ listeners }) => listeners.forEach((each) => each.onCommand(0, null, new Uint8Array(4001))),

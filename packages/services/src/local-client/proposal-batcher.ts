@@ -84,7 +84,7 @@ export class ProposalBatcher {
   ): RequestAttempt | null {
     const { replica, commandBytesMax } = this.#hosted;
     if (command.length > Math.min(COMMAND_BYTES_MAX.value, commandBytesMax)) return null;
-    if (this.#hasLargeResults || replica.verifier.isStoppedByTie) return null;
+    if (this.#hasLargeResults || replica.tieBlocksProposals) return null;
     const attempt = new BatchedAttempt(encodePooled(command, position), timeoutMs, onOutcome);
     const isFull =
       this.#queue.length >= Math.min(this.#commandsMax, BATCH_COMMANDS_MAX.value) ||

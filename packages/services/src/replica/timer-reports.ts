@@ -78,7 +78,7 @@ function describeFailure(replica: Replica, key: string, result: Uint8Array): str
       : `That was attempt ${failure.attempts}, and the next one follows in ${(failure.retryMs - replica.state.timeMs) / 1000} s`;
   return (
     `the command of the timer ${formatValue(key)} threw ${name}: ${message}. ${fate}. ` +
-    "Correct apply, or let it return instead of throwing if the timer is obsolete"
+    "Correct apply, or let it return instead of throwing if the timer is obsolete. node.timers() lists all timers"
   );
 }
 

@@ -10,7 +10,7 @@ import {
   objectKindOf,
   type PlainObject,
 } from "../machine/values.ts";
-import { ITEMS, KEYS, type EffectsJson } from "./format.ts";
+import { ALL_KEYS, ITEMS, KEYS, type EffectsJson } from "./format.ts";
 
 const NONE: readonly never[] = [];
 const NO_TIMER_CHANGES: TimerChanges = new Map();
@@ -61,6 +61,10 @@ class Decoder {
     const kind = objectKindOf(base);
     if (record[0] === KEYS) {
       if (kind === "array" || isLeaf(kind)) throw new StateMismatch();
+      if (record[2] === ALL_KEYS) {
+        if (!(base instanceof Map || base instanceof Set)) throw new StateMismatch();
+        return { kind: "keys", base, deleted: [...base.keys()], written: this.#values(record, 3) };
+      }
       const end = 3 + (record[2] as number);
       const deleted = end === 3 ? NONE : this.#values(record, 3, end);
       return { kind: "keys", base, deleted, written: this.#values(record, end) };

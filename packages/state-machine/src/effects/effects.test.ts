@@ -215,6 +215,18 @@ describe("a command whose changes are too large is rejected, and names the large
   });
 });
 
+test("clearing a collection logs none of its keys", () => {
+  const keys = Array.from({ length: 1000 }, (_, index) => `key ${index}`);
+  const pair = new Pair(() => ({ map: new Map(keys.map((key) => [key, 1])), set: new Set(keys) }));
+  pair.run(({ map, set }) => {
+    map.clear();
+    set.clear();
+    map.set("key 7", 2);
+  });
+  expect(pair.effects.length).toBeLessThan(100);
+  expect(pair.state).toEqual({ map: new Map([["key 7", 2]]), set: new Set() });
+});
+
 test("a write through an object from an earlier command is rejected, also under a later tip", () => {
   const pair = new Pair(() => ({ inner: { count: 0, deep: { count: 0 }, at: new Date(0) } }));
   let kept = pair.state.inner;

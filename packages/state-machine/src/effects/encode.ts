@@ -8,10 +8,12 @@ import { toJson, toUtf8 } from "../machine/encoding.ts";
 import { PATH_CHARACTERS_MAX } from "../machine/storable.ts";
 import { formatStoredTimer, type TimerChanges } from "../machine/timers.ts";
 import { contentsOf, isLeaf, isObject, objectKindOf, type PlainObject } from "../machine/values.ts";
-import { ITEMS, KEYS, LEAF } from "./format.ts";
+import { ALL_KEYS, ITEMS, KEYS, LEAF } from "./format.ts";
 
 /** Every node holds a command's effects in memory several times, and applies them in one step. */
 export const EFFECTS_BYTES_MAX = 32 * 1024 * 1024;
+/** A node that accepts commands on a full disk has room for this and for the rest of its batch. */
+const FULL_DISK_BYTES_MAX = 256 * 1024;
 export const NO_EFFECTS = "[]";
 
 /** A shorter array is always written in full, unless its items are objects. */
@@ -24,12 +26,13 @@ type Reached = Pick<TransactionRunner, "placeOf" | "places">;
 /**
  * Returns the effects as JSON text.
  *
- * @throws RangeError if they exceed `EFFECTS_BYTES_MAX`
+ * @throws RangeError if they exceed `EFFECTS_BYTES_MAX`, or the limit on a full disk
  */
 export function encodeEffects(
   writes: readonly Write[],
   timers: TimerChanges,
   reached: Reached,
+  isDiskFull = false,
 ): string {
   if (writes.length === 0 && timers.size === 0) return NO_EFFECTS;
   const encoder = new Encoder(reached);
@@ -37,15 +40,17 @@ export function encodeEffects(
   encoder.addTimers(timers);
   // The lower bound keeps a huge command from exhausting the memory in `JSON.stringify`.
   let bytes = encoder.bytesMin;
-  if (bytes <= EFFECTS_BYTES_MAX) {
+  const bytesMax = isDiskFull ? FULL_DISK_BYTES_MAX : EFFECTS_BYTES_MAX;
+  if (bytes <= bytesMax) {
     const text = encoder.toText();
     // A UTF-16 code unit needs at most three bytes.
-    if (3 * text.length <= EFFECTS_BYTES_MAX) return text;
+    if (3 * text.length <= bytesMax) return text;
     bytes = toUtf8(text).length;
-    if (bytes <= EFFECTS_BYTES_MAX) return text;
+    if (bytes <= bytesMax) return text;
   }
+  const limit = `${formatSize(bytesMax)}${isDiskFull ? " while the disk is full" : ""}`;
   throw new RangeError(
-    `expected the changes of a command to take at most ${formatSize(EFFECTS_BYTES_MAX)}, got at least ` +
+    `expected the changes of a command to take at most ${limit}, got at least ` +
       `${formatSize(bytes)}, of which the largest part is in ${findLargestPath(writes, timers, reached)}; ` +
       "divide the work among several commands, and change records in place instead of rebuilding their collection",
   );
@@ -99,9 +104,8 @@ class Encoder {
     }
     const record: unknown[] =
       write.kind === "keys"
-        ? [KEYS, target, write.deleted.length]
+        ? this.#beginKeys(target, write.base, write.deleted)
         : [ITEMS, target, write.start, write.end, write.baseEnd, write.moves];
-    if (write.kind === "keys") for (const key of write.deleted) record.push(this.#item(key));
     const { base, written } = write;
     for (let at = 0; at < written.length; at += 2) {
       const key = written[at];
@@ -118,6 +122,15 @@ class Encoder {
     if (changes.size === 0) return;
     this.#timers = listTimerChanges(changes);
     for (const text of this.#timers) this.bytesMin += text?.length ?? 0;
+  }
+
+  #beginKeys(target: number, base: object, deleted: readonly unknown[]): unknown[] {
+    const isCollection = base instanceof Map || base instanceof Set;
+    if (deleted.length > 0 && isCollection && deleted.length === base.size)
+      return [KEYS, target, ALL_KEYS];
+    const record: unknown[] = [KEYS, target, deleted.length];
+    for (const key of deleted) record.push(this.#item(key));
+    return record;
   }
 
   #item(value: unknown, replaced?: unknown): unknown {

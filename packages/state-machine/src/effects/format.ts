@@ -9,7 +9,7 @@
  *   a byte array is a tagged value.
  * - `writes` has one record for each changed object (see drafts/writes.ts):
  *   `[0, target, deleted count, …deleted, …written]`, `[1, target, start, end, base end, moves, …written]`
- *   or `[2, target, offset, value]`.
+ *   or `[2, target, offset, value]`. The deleted count -1 stands for all keys of a Map or a Set.
  * - `timers` has alternating keys and stored timers, with null for a timer that was removed.
  *
  * An item is `[number]` for a located object, `[~index]` for a new one, and otherwise a value in the
@@ -21,6 +21,7 @@
  */
 
 export const [KEYS, ITEMS, LEAF] = [0, 1, 2] as const;
+export const ALL_KEYS = -1;
 
 export type EffectsJson = readonly [
   writes?: readonly (readonly unknown[])[],

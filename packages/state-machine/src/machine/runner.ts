@@ -79,7 +79,7 @@ export class Runner {
     try {
       const { result, timerChanges } = this.#runWithCopies(work, true);
       const writes = transactions.prepare(this.#current.state, false);
-      const effects = encodeEffects(writes, timerChanges, transactions);
+      const effects = encodeEffects(writes, timerChanges, transactions, context.isDiskFull);
       this.#current.write(writes);
       return { result, timerChanges, hasWritten: writes.length > 0, effects };
     } finally {

@@ -218,6 +218,19 @@ test("full disks refuse commands before they run, except those that free space",
   expect([rig.outcomes, rig.leader.apply.mock.calls.length]).toEqual([["disk-full", 2], 3]);
 });
 
+test("on a full disk, one batch of bounded size is in flight, so that the reserve can hold it", () => {
+  const rig = new Rig();
+  rig.refusalOf = (_, command) => (command ? null : "disk-full");
+  rig.propose({ add: "a" });
+  rig.propose({ add: "x".repeat(300_000) });
+  expect(rig.log).toHaveLength(1);
+  rig.commit();
+  rig.commit();
+  const message = expect.stringContaining("at most 256 KiB while the disk is full");
+  expect(rig.outcomes).toEqual([2, expect.objectContaining({ message })]);
+  expect(rig.follower.items).toEqual(["a"]);
+});
+
 describe("a batch of several entries", () => {
   test("takes effect at its last one, also after a snapshot between them", () => {
     const rig = new Rig();

@@ -146,7 +146,10 @@ export class BatchProposer {
       const refusalOf = (command: Uint8Array): ProposalRefusal | null =>
         refusal === null || this.#blocked !== null ? refusal : node.proposalRefusal(0, command);
       if (refusal !== null) this.#refuseQueued(refusalOf);
-      this.#runBatch(tip, refusal !== null, refusalOf, deadlineMs);
+      // The reserve of a full disk may hold only one more batch, so the next waits for its outcome.
+      if (refusal !== null && this.#pendingEntryCount > 0) return;
+      tip.isDiskFull = refusal !== null;
+      this.#runBatch(tip, refusalOf, deadlineMs);
     } while (this.#tip === tip && this.#queue.length > 0 && ports.monotonicMs() < deadlineMs);
     if (this.#tip !== tip) return;
     if (this.#queue.length > 0) this.#flushSoon();
@@ -169,10 +172,8 @@ export class BatchProposer {
     });
   }
 
-  /** @param freesSpace true if only the commands that free space were admitted */
   #runBatch(
     tip: Tip,
-    freesSpace: boolean,
     refusalOf: (command: Uint8Array) => ProposalRefusal | null,
     deadlineMs: number,
   ): void {
@@ -201,7 +202,12 @@ export class BatchProposer {
     if (writer.count === 0) return;
     this.#timersInFlight += timerCount;
     this.#lastSerial += 1;
-    const header = { term: this.#term, serial: this.#lastSerial, firstNumber, freesSpace };
+    const header = {
+      term: this.#term,
+      serial: this.#lastSerial,
+      firstNumber,
+      freesSpace: tip.isDiskFull,
+    };
     this.#send({
       tip,
       proposals: queue.splice(0, count),
@@ -241,7 +247,7 @@ export class BatchProposer {
     this.#pendingEntryCount -= 1;
     if (!isApplied && tip === this.#tip) this.discardTip();
     if (this.#tip === null) this.#host.wake();
-    else if (this.#blocked !== null) this.#flushSoon();
+    else if (this.#blocked !== null || this.#queue.length > 0) this.#flushSoon();
   }
 
   #finishBatch(batch: Batch, outcome: Outcome): void {

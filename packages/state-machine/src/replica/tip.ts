@@ -27,6 +27,8 @@ export class Tip {
   lastNumber: CommandNumber;
   /** The `timeMs` of the commands, which never decreases. */
   timeMs: number;
+  /** True while the commands must fit into the reserved space of a full disk. */
+  isDiskFull = false;
   readonly #term: Term;
   readonly #source: TipSource;
   readonly #apply: (
@@ -67,6 +69,7 @@ export class Tip {
     const { seed, clusterVersion } = state;
     const context = new EntryContext(number, this.#term, this.timeMs, seed, false, clusterVersion);
     if (timerKey !== null) context.timerKey = timerKey;
+    context.isDiskFull = this.isDiskFull;
     const { result } = this.#apply(bytes, number, context);
     const executed = this.#executed;
     this.#executed = null;
