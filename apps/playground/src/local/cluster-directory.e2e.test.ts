@@ -66,12 +66,15 @@ test("a node may found the cluster only while the members are the founders", asy
   expect(foundingOf(1)).toEqual(["bootstrap: true"]);
   first.add(3, "127.0.0.1:20001");
   expect(foundingOf(1)).toEqual(["join: true"]);
+  expect(first.lacksMajority()).toBe(false);
   first.remove(2);
   rmSync(first.dataDirOf(1), { recursive: true });
   const second = await start(0, true);
   expect(foundingOf(1)).toEqual(["join: true"]);
   expect(fileOf(1).match(/\{ id: \d/g)).toEqual(["{ id: 1", "{ id: 3"]);
+  expect(second.lacksMajority()).toBe(true);
   await second.clear();
+  expect(second.lacksMajority()).toBe(false);
   expect(foundingOf(1)).toEqual(["bootstrap: true"]);
   second.remove(2);
   expect(foundingOf(1)).toEqual(["join: true"]);

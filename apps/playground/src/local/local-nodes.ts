@@ -53,6 +53,12 @@ export async function prepareLocalNodes(
     assets.nodeProgram(),
     assets.buggyNode?.(),
   ]);
+  if (directory.lacksMajority()) {
+    report(
+      `Half or more of the nodes have no data in ${directory.path}. If no leader is elected, recover ` +
+        "from a remaining node (docs/guides/backup.md), or choose another --data-dir for a new cluster.",
+    );
+  }
   const specOf = (node: StoredMember) =>
     withOutput(
       directory.specOf(node, node.id === buggy?.nodeId ? buggy.program : program),
