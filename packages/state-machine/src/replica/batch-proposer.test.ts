@@ -205,6 +205,17 @@ test("a leader that may no longer run commands refuses those that wait, without 
   expect([rig.outcomes, rig.log, rig.leader.apply.mock.calls]).toEqual([["transferring"], [], []]);
 });
 
+test("a wrong clock under which no command has run leaves no trace in the time", () => {
+  const rig = new Rig();
+  rig.propose({ timer: ["distant", 1e10, {}] });
+  rig.nowMs += 1e9;
+  rig.proposer.step();
+  rig.settle();
+  rig.nowMs = START_MS;
+  rig.propose({ add: "a" });
+  expect(rig.leader.apply.mock.lastCall![2].timeMs).toBe(START_MS);
+});
+
 test("full disks refuse commands before they run, except those that free space", () => {
   const rig = new Rig();
   const { replicated } = rig.leader.replica;

@@ -138,7 +138,9 @@ export class BatchProposer {
     if (tip === null) return;
     const clockMs = timestamp();
     if (clockMs === null) return this.#refuseQueued(() => "transferring");
-    tip.timeMs = Math.max(tip.timeMs, Math.floor(clockMs));
+    const { timeMs: loggedMs, lastNumber } = tip;
+    const nowMs = Math.max(loggedMs, Math.floor(clockMs));
+    tip.timeMs = nowMs;
     const deadlineMs = ports.monotonicMs() + TURN_MS_MAX;
     do {
       // A batch that the node refuses would cost a new tip, so commands are refused before they run.
@@ -152,11 +154,12 @@ export class BatchProposer {
       this.#runBatch(tip, refusalOf, deadlineMs);
     } while (this.#tip === tip && this.#queue.length > 0 && ports.monotonicMs() < deadlineMs);
     if (this.#tip !== tip) return;
+    // A wrong clock that no command has seen must not hold the time ahead once it is corrected.
+    if (tip.lastNumber === lastNumber) tip.timeMs = loggedMs;
     if (this.#queue.length > 0) this.#flushSoon();
     const { first } = tip.machine.timers();
     // A timer that is due already waits for the outcome of a batch, or for the next step.
-    if (first !== undefined && dueTime(first) > tip.timeMs)
-      this.#alarm.set(dueTime(first), clockMs);
+    if (first !== undefined && dueTime(first) > nowMs) this.#alarm.set(dueTime(first), clockMs);
   };
 
   #refuseQueued(refusalOf: (command: Uint8Array) => ProposalRefusal | null): void {
