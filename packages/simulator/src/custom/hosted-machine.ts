@@ -11,7 +11,7 @@ import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import { loggerOf } from "../server/virtual-server.ts";
-import { BatchFaults } from "./batch-faults.ts";
+import type { BatchFaults } from "./batch-faults.ts";
 
 /** One incarnation of a node. */
 export interface ReplicaProcess extends CustomMachineHost {
@@ -75,10 +75,10 @@ export class ReplicaHosts {
   readonly #divergedIndexes = new Map<object, number>();
   readonly #batchFaults: BatchFaults;
 
-  constructor(scenario: MachineScenario, runOf: () => RunContext, rng: Rng) {
+  constructor(scenario: MachineScenario, runOf: () => RunContext, batchFaults: BatchFaults) {
     this.scenario = scenario;
     this.#runOf = runOf;
-    this.#batchFaults = new BatchFaults(rng);
+    this.#batchFaults = batchFaults;
   }
 
   /** Ends the faults, and the operator's deployments. */
@@ -101,6 +101,7 @@ export class ReplicaHosts {
       monotonicMs: this.#nowMs,
     });
     this.scenario.onCreated?.(host, replica);
+    this.#batchFaults.countRestores(replica, this.#runOf());
     const files = this.#divergedIndexes;
     const record = {
       read: () => files.get(disk) ?? null,
@@ -130,7 +131,9 @@ export class ReplicaHosts {
       onEffectsDiffer: () =>
         run.checker.report({ invariant: "state-machine safety", explanation, nodeIds: [nodeId] }),
     });
-    this.#batchFaults.watch(process, run);
+    this.#batchFaults.watch(process, run, () => {
+      for (const each of run.fleet.processes) if (each.running?.node === node) redeploy(each);
+    });
     this.scenario.onStarted(process);
     const propose = node.propose.bind(node);
     node.propose = (command, done, onAccepted) =>

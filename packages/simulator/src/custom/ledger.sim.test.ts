@@ -22,6 +22,7 @@ test("the ledger keeps its guarantees through switches, ties, divergence, repair
     "switch waits for a heap",
     "refused",
     "ignored",
+    "appended in a later term",
     "leader change between parts",
     "snapshot between parts restored",
   ]);
