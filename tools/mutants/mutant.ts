@@ -25,6 +25,8 @@ export interface Mutant extends Bug {
    * seed would take minutes. `pnpm mutants --ordinary` does not use them.
    */
   readonly overrides?: Partial<Swarm>;
+  /** True if the seed in seeds.txt runs the ledger, which only every 25th ordinary seed does. */
+  readonly runsLedger?: boolean;
 }
 
 /** Returns settings with little load, in which each of these faults occurs about every three seconds. */

@@ -7,6 +7,7 @@ import type { Mutant } from "./mutant.ts";
 import { BLIND_CORE_MUTANTS } from "./blind-core.ts";
 import { CONFLICTING_LOG_MUTANTS } from "./conflicting-logs.ts";
 import { CORNER_CASE_MUTANTS } from "./corner-cases.ts";
+import { EFFECTS_MUTANTS } from "./effects.ts";
 import { ELECTION_AND_REPLICATION_MUTANTS } from "./election-and-replication.ts";
 import { LEADER_MUTANTS } from "./leaders.ts";
 import { NODE_AND_STORAGE_MUTANTS } from "./node-and-storage.ts";
@@ -34,4 +35,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...REGRESSION_MUTANTS,
   ...SLOW_LINK_MUTANTS,
   ...CONFLICTING_LOG_MUTANTS,
+  ...EFFECTS_MUTANTS,
 ];

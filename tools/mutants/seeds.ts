@@ -33,7 +33,7 @@ export function readSeeds(file: URL | string = SEEDS_FILE): Map<string, Detectio
 /** Returns the invariant that a seed violates with the mutant's settings, or null if it passes. */
 export function violationOf(
   seed: number,
-  { overrides }: Mutant,
+  { overrides, runsLedger }: Mutant,
   { nodeCountOf, simulate }: Simulator = correctSimulator,
 ): string | null {
   const options = {
@@ -45,6 +45,7 @@ export function violationOf(
     ...options,
     eventsMax: EVENTS_MAX,
     ...(overrides && { overrides }),
+    ...(runsLedger && { runsLedger }),
   });
   if (violation === null) return null;
   rejectBrokenPatch(violation);

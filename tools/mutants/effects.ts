@@ -1,0 +1,66 @@
+/** Mutants of the path on which a leader runs a definition's commands, and replicas apply their effects. */
+import type { Mutant, Patch } from "./mutant.ts";
+
+const mutant = (bug: string, patch: Patch): Mutant => ({
+  bug,
+  packageName: "state-machine",
+  patches: [patch],
+  runsLedger: true,
+});
+
+export const EFFECTS_MUTANTS: readonly Mutant[] = [
+  mutant("a batch is applied although its tip belongs to an earlier term", {
+    file: "replica/batch-applier.ts",
+    from: "term !== entryTerm || ",
+    to: "",
+  }),
+  mutant("a batch is applied after a gap in the command numbers", {
+    file: "replica/batch-applier.ts",
+    from: " || firstNumber !== state.commandNumber + 1",
+    to: "",
+  }),
+  mutant("a batch is applied although one of its parts is missing", {
+    file: "replica/batch-applier.ts",
+    from: "if (offset !== sizeOfParts(before)) return false;",
+    to: "",
+  }),
+  {
+    ...mutant("a batch is completed with the parts of another one", {
+      file: "replica/batch-applier.ts",
+      from: "earlier?.term === term && earlier.serial === serial",
+      to: "earlier !== null",
+    }),
+    // The bug needs the refusal of one batch's last parts, and of the next batch's first ones.
+    overrides: { knobs: { "batch.partBytesMax": 150 }, faults: [], nodeCount: 1 },
+  },
+  mutant("a restored snapshot loses the parts of an incomplete batch", {
+    file: "replica/replica.ts",
+    from: "Object.assign(this.state, state);",
+    to: "Object.assign(this.state, state, { partialBatch: null });",
+  }),
+  mutant("a leader makes a tip before a majority has confirmed the hash at the switch", {
+    file: "replica/verifier.ts",
+    from: " && this.verifiedIndex >= this.baseIndex",
+    to: "",
+  }),
+  mutant("a leader keeps its tip after a refused batch", {
+    file: "replica/batch-proposer.ts",
+    from: "if (!isApplied && tip === this.#tip) this.discardTip();",
+    to: "",
+  }),
+  mutant("a leader acknowledges the commands of a batch that the replicas have ignored", {
+    file: "replica/batch-proposer.ts",
+    from: " && outcome.result === BATCH_APPLIED",
+    to: "",
+  }),
+  mutant("a cluster switches to effects although a voter lacks the heap", {
+    file: "replica/switches.ts",
+    from: "if (heapNeededBytes <= heapLimitBytes) return [];",
+    to: "if (heapLimitBytes > 0) return [];",
+  }),
+  mutant("a timer whose command throws is dropped", {
+    file: "machine/defined-replica.ts",
+    from: "postponeTimer(timer, error, context.timeMs)",
+    to: "null",
+  }),
+];
