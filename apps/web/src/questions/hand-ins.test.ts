@@ -9,17 +9,10 @@ const link = `https://example.org/raft/?${query}`;
 const readHandIns = (text: string) => readPastedRows(text).handIns;
 
 test.each([
-  [link, ""],
   [`Ann,<p><a href="${link.replace("&", "&amp;")}">${link}</a>&nbsp;</p>`, "Ann"],
   [`Ann;${link.replace("&", "&amp;amp;")}`, "Ann"],
   [`Ann\thttps://example.org/?url=${encodeURIComponent(encodeURIComponent(link))}&data=05`, "Ann"],
-  [`https://example.org/v3/__${link}__`, ""],
   [`Ann\t${link}<${link}>`, "Ann"],
-  [`Ann Lee: <${link}>`, "Ann Lee"],
-  [`Chloé 王 (${link})`, "Chloé 王"],
-  [`[Ann](${link})`, "Ann"],
-  [`Ann <${link}>.`, "Ann"],
-  [`Lee, Ann ${link}.`, "Lee, Ann"],
   [`${link}\tAnn\t\t`, "Ann"],
   [`Week 3\nName\tLink\r\n\t\r\nLee\tAnn\t${link}`, "Lee, Ann"],
   [`"Lee; ""Ann""","${link}"`, 'Lee; "Ann"'],
@@ -31,6 +24,37 @@ test.each([
     { context, query },
     { context: "Bo", query },
   ]);
+});
+
+test.each([
+  [link, ""],
+  [`https://example.org/v3/__${link}__`, ""],
+  [`Ann Lee: <${link}>`, "Ann Lee"],
+  [`Chloé 王 (${link})`, "Chloé 王"],
+  [`[Ann](${link})`, "Ann"],
+  [`Ann <${link}>.`, "Ann"],
+  [`Lee, Ann ${link}.`, "Lee, Ann"],
+  [`Ann, ${link}`, "Ann"],
+])("in a list, the line %j has the name %j only if the lecturer chooses so", (line, name) => {
+  expect(readHandIns(line)).toMatchObject([{ name: "", query }]);
+  expect(readPastedRows(line, { nameColumns: [0] }).handIns).toMatchObject([{ name, query }]);
+});
+
+test.each([`Hello, ${link}`, `Hi, here is my link: ${link}`])(
+  "mails that start with %j have no labels and no columns",
+  (first) => {
+    const handIn = { name: "", context: "", query, cells: [] };
+    expect(readPastedRows(`${first}\n\nThanks,\nAnn\n\nHello, ${link}`)).toMatchObject({
+      handIns: [handIn, handIn],
+      columns: ["text beside the link"],
+      ignored: ["Thanks,", "Ann"],
+    });
+  },
+);
+
+test.each(["|---|---|", "| :-- | :-: |"])("a Markdown table's line %j is no student", (rule) => {
+  const rows = readHandIns(`| Name | Link |\n${rule}\n| Ann | ${link} |`);
+  expect(rows).toMatchObject([{ name: "Ann", query }]);
 });
 
 test("in a table, a student without a link keeps a row, and each distinct link of a line gets one", () => {
@@ -62,6 +86,10 @@ test.each<[string, (mail: string) => string]>([
   ["indented", (mail) => wrap(mail, "\n").replaceAll(/^/gm, "    ")],
   ["tab-indented", (mail) => wrap(mail, "\n").replaceAll(/^/gm, "\t")],
   ["quoted-printable", (mail) => wrap(mail.replaceAll("=", "=3D"), "=\r\n")],
+  [
+    "indented quoted-printable",
+    (mail) => wrap(mail.replaceAll("=", "=3D"), "=\n").replaceAll(/^/gm, "    "),
+  ],
 ])("%s mails get the names in their links, wherever a link ends", async (_, format) => {
   const pack = (value: object) => compress(JSON.stringify(value));
   const set = await pack({ title: "", queries: ["question=next-leader&logs=1.2_1_1"] });

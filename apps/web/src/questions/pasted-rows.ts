@@ -5,11 +5,11 @@ import { unwrapLinks } from "./wrapped-links.ts";
 export interface HandIn {
   /** The text of the columns that hold names, or empty. */
   readonly name: string;
-  /** All text beside the link, which helps to recognize a row without a name. */
+  /** The text of a table's row without its link, which helps to recognize a row without a name. */
   readonly context: string;
   /** The link's query string, or empty if the row has no link to a set. */
   readonly query: string;
-  /** The row as it was pasted. */
+  /** The row as it was pasted, or no cells outside a table. */
   readonly cells: readonly string[];
 }
 
@@ -43,6 +43,10 @@ const HTML_MARKUP = /<\/?(?:a|p|br|div|span)(?:\s[^<>]*|\/)?>|&(?:nbsp|lt|gt|quo
 const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
 /** A redirect percent-encodes its target, and may itself be the target of another. */
 const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
+/** An empty cell, or one of the line below a Markdown table's header. */
+const BLANK_CELL = /^(?::?-+:?)?$/;
+/** A sentence has a space after a comma, and CSV has none. */
+const SENTENCE_COMMA = /, +/g;
 
 const LINK_TITLE = /^(?:hand-in )?(?:link|url)s?$/i;
 const STUDENT_TITLE = /\b(?:(?:sur|user|first|last|full)?_?name|id|timestamp)\b|^e-?mail\b/i;
@@ -92,7 +96,7 @@ function textsOf(cells: readonly string[]): string[] {
       .replaceAll(ENCLOSED_LINK, "")
       .replaceAll(/\s+/g, " ")
       .trim()
-      .replace(/ ?:$| -$|^\[(.*)\]$/, "$1"),
+      .replace(/ ?[:,]$| -$|^\[(.*)\]$/, "$1"),
   );
 }
 
@@ -131,7 +135,7 @@ export function readPastedRows(text: string, choices: TableChoices = {}): Pasted
       queriesOf(cell).length > 1 ? cell : cell.replaceAll(/[\r\n]+/g, " "),
     )
     .split(/[\r\n]+/)
-    .filter((line) => cellsOf(line).some(Boolean));
+    .filter((line) => !cellsOf(line).every((cell) => BLANK_CELL.test(cell)));
   // A header may follow a title, but not a link.
   const sampleAt = lines.findIndex((line) => queriesOf(line).length > 0);
   const headerChoices = [...new Set(lines.slice(0, sampleAt === -1 ? undefined : sampleAt))];
@@ -146,13 +150,13 @@ export function readPastedRows(text: string, choices: TableChoices = {}): Pasted
   const headerAt = lines.indexOf(headerLine);
   const header = cellsOf(headerLine);
   const delimiter = header.length > 1 ? delimiterOf(headerLine) : undefined;
-  const isTable = header.length > 1 || isTableRow(sample);
+  const isTable = header.length > 1 || isTableRow(sample.replaceAll(SENTENCE_COMMA, " "));
   const nameColumns =
     choices.nameColumns ?? header.flatMap((title, at) => (NAME_TITLE.test(title) ? at : []));
   const ignored: string[] = [];
-  const handIns = lines.flatMap((line, at) => {
+  const handIns = lines.flatMap((line, at): HandIn[] => {
     if (line === headerLine) return [];
-    const cells = cellsOf(line, delimiter);
+    const cells = isTable ? cellsOf(line, delimiter) : [line];
     const queries = queriesOf(line);
     const isTitle =
       at < headerAt && (cells.filter(Boolean).length < 2 || cells.length < header.length);
@@ -166,9 +170,13 @@ export function readPastedRows(text: string, choices: TableChoices = {}): Pasted
       .map((column) => texts[column])
       .filter(Boolean)
       .join(", ");
+    if (!isTable) return queries.map((query) => ({ name, context: "", query, cells: [] }));
     const context = texts.filter(Boolean).join(", ");
     return (queries.length > 0 ? queries : [""]).map((query) => ({ name, context, query, cells }));
   });
-  const columns = header.length > 1 ? header : textsOf(cellsOf(sample));
+  const titles = isTable
+    ? textsOf(cellsOf(sample))
+    : textsOf([sample]).map((beside) => beside && "text beside the link");
+  const columns = header.length > 1 ? header : titles;
   return { header, handIns, headerLine, headerChoices, columns, nameColumns, ignored };
 }

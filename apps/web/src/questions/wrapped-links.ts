@@ -9,8 +9,11 @@ const QUOTE_MARKS = /^(?:[ \t]*>)+ ?/;
 const LINK_START = /https?:\/\//;
 const ENDS_IN_LINK = /https?:\/\/[^\s"<>()]*$/;
 const FRAGMENT = /^\s*[\w&=?%./-]+/;
-/** A soft line break of quoted-printable text. An unencoded link may be wrapped after `set=`. */
-const SOFT_BREAK = /(?<![?&;](?:set|answers))=\n|=\n(?==3D)/g;
+/**
+ * A soft line break of quoted-printable text, with the next line's indentation. An unencoded link
+ * may be wrapped after `set=`.
+ */
+const SOFT_BREAK = /(?<![?&;](?:set|answers))=\n[ \t]*|=\n[ \t]*(?==3D)/g;
 
 /** Undoes as much of the quoted-printable encoding as a link needs, if the text has such a link. */
 function decodeQuotedPrintable(text: string): string {
