@@ -154,10 +154,11 @@ async function withLinked({ title, queries }: ProblemSet, link: string): Promise
 interface SetEditorProps {
   readonly set: ProblemSet;
   readonly onChange: (set: ProblemSet) => void;
+  readonly onGrow: (grown: ProblemSet) => Promise<void>;
   readonly onEdit: (at: number) => void;
 }
 
-function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
+function SetEditor({ set, onChange, onGrow, onEdit }: SetEditorProps) {
   const { title, queries } = set;
   const [pasted, setPasted] = useState("");
   const { value: items } = useResult(
@@ -221,8 +222,7 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
         <Button
           onClick={() =>
             void withLinked(set, pasted)
-              .then(checkSetSize)
-              .then(onChange)
+              .then(onGrow)
               .then(() => setPasted(""), showError)
           }
         >
@@ -239,6 +239,8 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
 export function Composer() {
   const [form, setForm] = useState(() => formOf(readSessionStorage(FORM_KEY) ?? EXAMPLE));
   const [set, setSet] = useState(loadDraftSet);
+  const latestSet = useRef(set);
+  useEffect(() => void (latestSet.current = set), [set]);
   /** The question of the set that the form replaces, if any. A set can have a question twice. */
   const [edited, setEdited] = useState(NOT_EDITED);
   const card = useRef<HTMLElement>(null);
@@ -257,10 +259,16 @@ export function Composer() {
     setSet(changed);
     saveDraftSet(changed);
   };
+  const grow = async (grown: ProblemSet) => {
+    await checkSetSize(grown);
+    // The lecturer may have edited the title during the check.
+    const { title } = latestSet.current;
+    change(title === set.title ? grown : { ...grown, title });
+  };
   const add = async () => {
     if (question === undefined) return;
     const at = editedAt === -1 ? set.queries.length : editedAt;
-    change(await checkSetSize({ ...set, queries: set.queries.toSpliced(at, 1, query) }));
+    await grow({ ...set, queries: set.queries.toSpliced(at, 1, query) });
     setEdited(NOT_EDITED);
     showNotice(`This question is now problem ${at + 1} of your set.`);
   };
@@ -302,7 +310,7 @@ export function Composer() {
           <p className="muted">The preview appears once the question is valid.</p>
         )}
       </section>
-      <SetEditor set={set} onChange={change} onEdit={edit} />
+      <SetEditor set={set} onChange={change} onGrow={grow} onEdit={edit} />
     </div>
   );
 }
