@@ -145,6 +145,40 @@ test("the editor saves the second copy of a question in its own place", async ()
   await button("Save problem 2").waitFor();
 });
 
+test("the editor keeps a title that is entered while a question is being added", async () => {
+  await openQuestions("?compose");
+  await page.getByRole("button", { name: "Add to the set", disabled: false }).waitFor();
+  const title = page.getByLabel("Title of the set");
+  await title.focus();
+  // One task does both, so the size check cannot finish in between.
+  await page.evaluate(`{
+    document.querySelector(".composer .primary").click();
+    document.execCommand("insertText", false, "Week 3");
+  }`);
+  await button("Edit problem 1").waitFor();
+  expect(await title.inputValue()).toBe("Week 3");
+});
+
+test("a lesson shows no hint of the quick start, and dates its result in the past", async () => {
+  await open("?lesson=a-write");
+  await button("All controls").click();
+  const story = page.getByRole("region", { name: "What happened" });
+  await story.waitFor();
+  expect(await page.locator(".invitation").count()).toBe(0);
+  await button("Put").click();
+  await lesson().getByText("✓ Done").waitFor();
+  const note = lesson().getByText("this describes a later moment");
+  expect(await note.count()).toBe(0);
+  await button("Unfreeze").click();
+  await story
+    .getByText(/committed/i)
+    .first()
+    .waitFor();
+  expect(await page.locator(".invitation").count()).toBe(0);
+  await page.getByRole("slider", { name: "Moment shown" }).press("Home");
+  await note.waitFor();
+});
+
 test("at 400 % zoom each step opens at its title, and a printed prediction has its options", async () => {
   await open("?lesson=a-write");
   await page.setViewportSize({ width: 320, height: 225 });

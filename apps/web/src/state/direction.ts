@@ -31,6 +31,11 @@ export function useDirectedView(): StageView | null {
   return useSelector(directionStore, ({ view, hasAllControls }) => (hasAllControls ? null : view));
 }
 
+/** Returns true while a lesson or a challenge gives the instructions, even with all controls shown. */
+export function useIsDirected(): boolean {
+  return useSelector(directionStore, ({ view }) => view !== null);
+}
+
 /** Directs the page while the calling component is mounted. The argument must be memoized. */
 export function useDirection(direction: Pick<Direction, "view" | "stage">): void {
   useLayoutEffect(() => {
