@@ -10,28 +10,41 @@ import { createLedger } from "./ledger.ts";
 const run = (seed: number) =>
   simulate({ seed, nodeCount: 2 + (seed % 2), seconds: 10, runsLedger: true });
 
-test("the ledger keeps its guarantees through switches, ties, divergence, repairs and interrupted batches", () => {
-  const missing = new Set([
+/** Runs ten seeds, and further ones until each situation has been counted. */
+function expectSituations(runSeed: typeof run, prefix: string, situations: string[]): void {
+  const missing = new Set(situations.map((each) => prefix + each));
+  for (let seed = 1; seed <= 10 || (seed <= 200 && missing.size > 0); seed += 1) {
+    const { violation, faults } = runSeed(seed);
+    expect(violation, `seed ${seed}`).toBeNull();
+    for (const [kind] of faults) missing.delete(kind);
+  }
+  expect([...missing]).toEqual([]);
+}
+
+test("the ledger keeps its guarantees through switches, ties, divergence and repairs", () => {
+  expectSituations(run, "replicas: ", [
     "switch to a later version",
+    "switch to effects",
+    "switch waits for a heap",
     "tie",
     "divergence",
     "repair",
     "source named",
     "timer rejected",
-    "switch to effects",
-    "switch waits for a heap",
+  ]);
+});
+
+test("the ledger keeps its guarantees through refused and interrupted batches", () => {
+  const overrides = { knobs: { "batch.partBytesMax": 600 }, faults: [], clientCount: 1 };
+  const runInParts: typeof run = (seed) =>
+    simulate({ seed, nodeCount: 2, seconds: 5, runsLedger: true, overrides });
+  expectSituations(runInParts, "batches: ", [
     "refused",
     "ignored",
     "appended in a later term",
     "leader change between parts",
     "snapshot between parts restored",
   ]);
-  for (let seed = 1; seed <= 10 || (seed <= 200 && missing.size > 0); seed += 1) {
-    const { violation, faults } = run(seed);
-    expect(violation, `seed ${seed}`).toBeNull();
-    for (const [kind] of faults) missing.delete(kind.replace(/^(?:replicas|batches): /, ""));
-  }
-  expect([...missing]).toEqual([]);
 });
 
 test("a repair that keeps the wrong state is found", () => {
