@@ -12,8 +12,6 @@ import { ALL_KEYS, ITEMS, KEYS, LEAF } from "./format.ts";
 
 /** Every node holds a command's effects in memory several times, and applies them in one step. */
 export const EFFECTS_BYTES_MAX = 32 * 1024 * 1024;
-/** A node that accepts commands on a full disk has room for this and for the rest of its batch. */
-const FULL_DISK_BYTES_MAX = 256 * 1024;
 export const NO_EFFECTS = "[]";
 
 /** A shorter array is always written in full, unless its items are objects. */
@@ -26,13 +24,12 @@ type Reached = Pick<TransactionRunner, "placeOf" | "places">;
 /**
  * Returns the effects as JSON text.
  *
- * @throws RangeError if they exceed `EFFECTS_BYTES_MAX`, or the limit on a full disk
+ * @throws RangeError if they exceed `EFFECTS_BYTES_MAX`
  */
 export function encodeEffects(
   writes: readonly Write[],
   timers: TimerChanges,
   reached: Reached,
-  isDiskFull = false,
 ): string {
   if (writes.length === 0 && timers.size === 0) return NO_EFFECTS;
   const encoder = new Encoder(reached);
@@ -40,17 +37,15 @@ export function encodeEffects(
   encoder.addTimers(timers);
   // The lower bound keeps a huge command from exhausting the memory in `JSON.stringify`.
   let bytes = encoder.bytesMin;
-  const bytesMax = isDiskFull ? FULL_DISK_BYTES_MAX : EFFECTS_BYTES_MAX;
-  if (bytes <= bytesMax) {
+  if (bytes <= EFFECTS_BYTES_MAX) {
     const text = encoder.toText();
     // A UTF-16 code unit needs at most three bytes.
-    if (3 * text.length <= bytesMax) return text;
+    if (3 * text.length <= EFFECTS_BYTES_MAX) return text;
     bytes = toUtf8(text).length;
-    if (bytes <= bytesMax) return text;
+    if (bytes <= EFFECTS_BYTES_MAX) return text;
   }
-  const limit = `${formatSize(bytesMax)}${isDiskFull ? " while the disk is full" : ""}`;
   throw new RangeError(
-    `expected the changes of a command to take at most ${limit}, got at least ` +
+    `expected the changes of a command to take at most ${formatSize(EFFECTS_BYTES_MAX)}, got at least ` +
       `${formatSize(bytes)}, of which the largest part is in ${findLargestPath(writes, timers, reached)}; ` +
       "divide the work among several commands, and change records in place instead of rebuilding their collection",
   );

@@ -1,11 +1,12 @@
 /** Runs a definition's functions on drafts of its state, by the rules of a cluster version. */
+import { formatSize } from "@raftarium/bytes";
 import type { Steps } from "@raftarium/node";
 import { TransactionRunner } from "../drafts/transaction.ts";
 import { encodeEffects } from "../effects/encode.ts";
 import { rulesFor } from "../rules.ts";
 import { AnswerWriter } from "./answers.ts";
 import { withContext, type LoggedContext } from "./context.ts";
-import { decodeValue, encodeResult } from "./encoding.ts";
+import { decodeValue, encodeResult, toUtf8 } from "./encoding.ts";
 import { withLoggedGlobals } from "./logged-globals.ts";
 import { refusePromise } from "./rejections.ts";
 import { runRepeatably } from "./secure-random.ts";
@@ -29,6 +30,8 @@ export interface Committed extends ApplyOutcome {
 
 /** A function that keeps asking for other copies gets a copy of the whole state after this many runs. */
 const PARTIAL_COPY_RUNS_MAX = 3;
+/** A node that accepts commands on a full disk has room for this and for the rest of its batch. */
+const FULL_DISK_BYTES_MAX = 256 * 1024;
 
 export class Runner {
   readonly #current: VersionedState;
@@ -79,7 +82,8 @@ export class Runner {
     try {
       const { result, timerChanges } = this.#runWithCopies(work, true);
       const writes = transactions.prepare(this.#current.state, false);
-      const effects = encodeEffects(writes, timerChanges, transactions, context.isDiskFull);
+      const effects = encodeEffects(writes, timerChanges, transactions);
+      if (context.isDiskFull === true) checkFitsReserve(effects, result);
       this.#current.write(writes);
       return { result, timerChanges, hasWritten: writes.length > 0, effects };
     } finally {
@@ -168,6 +172,16 @@ export class Runner {
     current.state = isExact ? copyExactly(copy) : deepCopy(copy, undefined, check);
     return { ...outcome, hasWritten: true };
   }
+}
+
+/** An entry that the disk cannot hold would block all later commands that free space. */
+function checkFitsReserve(effects: string, result: Uint8Array): void {
+  const bytes = toUtf8(effects).length + result.length;
+  if (bytes <= FULL_DISK_BYTES_MAX) return;
+  throw new RangeError(
+    `expected the changes and the result of a command to take at most ${formatSize(FULL_DISK_BYTES_MAX)} ` +
+      `while the disk is full, got ${formatSize(bytes)}; delete the data in smaller steps`,
+  );
 }
 
 const isCloneError = (error: unknown): boolean =>

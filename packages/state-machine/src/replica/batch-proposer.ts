@@ -142,6 +142,7 @@ export class BatchProposer {
     const nowMs = Math.max(loggedMs, Math.floor(clockMs));
     tip.timeMs = nowMs;
     const deadlineMs = ports.monotonicMs() + TURN_MS_MAX;
+    let awaitsOutcome: boolean;
     do {
       // A batch that the node refuses would cost a new tip, so commands are refused before they run.
       const refusal = this.#blocked === null ? node.proposalRefusal(0) : "overloaded";
@@ -149,14 +150,15 @@ export class BatchProposer {
         refusal === null || this.#blocked !== null ? refusal : node.proposalRefusal(0, command);
       if (refusal !== null) this.#refuseQueued(refusalOf);
       // The reserve of a full disk may hold only one more batch, so the next waits for its outcome.
-      if (refusal !== null && this.#pendingEntryCount > 0) return;
+      awaitsOutcome = refusal !== null && this.#pendingEntryCount > 0;
+      if (awaitsOutcome) break;
       tip.isDiskFull = refusal !== null;
       this.#runBatch(tip, refusalOf, deadlineMs);
     } while (this.#tip === tip && this.#queue.length > 0 && ports.monotonicMs() < deadlineMs);
     if (this.#tip !== tip) return;
     // A wrong clock that no command has seen must not hold the time ahead once it is corrected.
     if (tip.lastNumber === lastNumber) tip.timeMs = loggedMs;
-    if (this.#queue.length > 0) this.#flushSoon();
+    if (this.#queue.length > 0 && !awaitsOutcome) this.#flushSoon();
     const { first } = tip.machine.timers();
     // A timer that is due already waits for the outcome of a batch, or for the next step.
     if (first !== undefined && dueTime(first) > nowMs) this.#alarm.set(dueTime(first), clockMs);

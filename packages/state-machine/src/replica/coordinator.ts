@@ -95,7 +95,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
         leaderId: leaderId === id ? null : leaderId,
       });
     }
-    if (verifier.lacksMajority) return done(TRY_AGAIN);
+    if (verifier.isQuarantined || this.#replica.tieBlocksProposals) return done(TRY_AGAIN);
     if (leader.batches.hasTip && this.#held.length === 0)
       return leader.batches.propose(command, done, onAccepted);
     const timeMs = this.#held.length > 0 ? null : leader.timestamp();
