@@ -184,6 +184,14 @@ test("a batch behind a refused one has no effect, and the next tip waits for its
   rig.expectItems(["c"]);
 });
 
+test("no new tip is made while a batch with an unknown outcome may still commit", () => {
+  const rig = new Rig();
+  rig.propose({ add: "a" });
+  rig.log.shift()!.done({ kind: "unknown", leaderId: null });
+  rig.settle();
+  expect([rig.outcomes, rig.proposer.hasTip]).toEqual([["unknown"], false]);
+});
+
 test("a batch has no effect in an entry of a later term", () => {
   const rig = new Rig();
   rig.propose({ add: "a" });

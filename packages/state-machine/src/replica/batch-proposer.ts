@@ -233,7 +233,9 @@ export class BatchProposer {
       const entry = unsent.shift()!;
       this.#pendingEntryCount += 1;
       if (unsent.length > 0) {
-        node.propose(entry, (outcome) => this.#finishEntry(batch, outcome.kind === "applied"));
+        node.propose(entry, (outcome) =>
+          this.#finishEntry(batch, outcome, outcome.kind === "applied"),
+        );
         continue;
       }
       this.#blocked = null;
@@ -247,9 +249,10 @@ export class BatchProposer {
     }
   }
 
-  #finishEntry({ tip }: Batch, isApplied: boolean): void {
+  #finishEntry({ tip }: Batch, { kind }: Outcome, isApplied: boolean): void {
     assert(this.#pendingEntryCount > 0, "an entry must have only one outcome");
-    this.#pendingEntryCount -= 1;
+    // A leader that is leaving the cluster gives up on entries that may still commit, so it makes no new tip.
+    if (kind !== "unknown") this.#pendingEntryCount -= 1;
     if (!isApplied && tip === this.#tip) this.discardTip();
     if (this.#tip === null) this.#host.wake();
     else if (this.#blocked !== null || this.#queue.length > 0) this.#flushSoon();
@@ -258,7 +261,7 @@ export class BatchProposer {
   #finishBatch(batch: Batch, outcome: Outcome): void {
     const { tip, proposals, timerCount, check } = batch;
     const isApplied = outcome.kind === "applied" && outcome.result === BATCH_APPLIED;
-    this.#finishEntry(batch, isApplied);
+    this.#finishEntry(batch, outcome, isApplied);
     if (!isApplied) {
       const failure = toFailure(outcome);
       for (const { done } of proposals) done(failure);
