@@ -7,8 +7,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { chownSync, copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Namespace } from "../e2e/network/namespace.ts";
-import { missingPrerequisite } from "../e2e/network/namespace.ts";
+import { missingPrerequisite, type Namespace } from "../e2e/network/namespace.ts";
 import { packTarball, root } from "../e2e/package/external-project.ts";
 import { startChildProcess, type RunningProcess } from "../e2e/processes/spawn.ts";
 

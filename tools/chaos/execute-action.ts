@@ -2,8 +2,7 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Action, Outcome } from "@raftarium/linearizability";
 import type { Outcome as CallOutcome, RaftClient } from "@raftarium/client";
-import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protocol/etcd";
-import type { KV } from "@raftarium/protocol/etcd";
+import { Compare_CompareResult, Compare_CompareTarget, type KV } from "@raftarium/protocol/etcd";
 import { bytesOf, textOf } from "./text.ts";
 
 /**

@@ -2,8 +2,7 @@
 import { stripTypeScriptTypes } from "node:module";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { branchesOf, instrument } from "./branches.ts";
-import type { FileCoverage } from "./branches.ts";
+import { branchesOf, instrument, type FileCoverage } from "./branches.ts";
 
 const SOURCE = `function sign(value: number): number {
   if (value < 0) return -1;

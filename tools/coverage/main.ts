@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { print, markdownRow, runCommand, parseIntegerOption } from "../../test/support/command.ts";
 import { simulateWithOverlay } from "../mutants/ordinary.ts";
-import { branchesOf, instrument } from "./branches.ts";
-import type { Branch, FileCoverage } from "./branches.ts";
+import { branchesOf, instrument, type Branch, type FileCoverage } from "./branches.ts";
 
 const USAGE = `usage: pnpm simulate:coverage [options]
 

@@ -2,8 +2,7 @@
  * Mutants for node identity. A node id alone does not prove that the node still has its votes and
  * acknowledged entries.
  */
-import type { Mutant } from "./mutant.ts";
-import { WITHOUT_SCENARIO, withFaults } from "./mutant.ts";
+import { WITHOUT_SCENARIO, withFaults, type Mutant } from "./mutant.ts";
 
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {

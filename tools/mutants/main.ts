@@ -8,10 +8,8 @@ import { findViolation } from "../../test/deterministic/explore/find-violation.t
 import { loadInspectableCore } from "../../test/deterministic/explore/inspectable-core.ts";
 import { loadMutant } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
-import { readOptions, USAGE } from "./options.ts";
-import type { Options } from "./options.ts";
-import { runOracles, ORACLES } from "./oracles.ts";
-import type { OracleSearchLimits, OracleVerdicts } from "./oracles.ts";
+import { readOptions, USAGE, type Options } from "./options.ts";
+import { runOracles, ORACLES, type OracleSearchLimits, type OracleVerdicts } from "./oracles.ts";
 import { runOrdinarySeeds } from "./ordinary.ts";
 import { refreshSeeds } from "./seeds.ts";
 import { runUnitTests } from "./unit-tests.ts";

@@ -2,8 +2,7 @@
  * Implements `pnpm mutants --ordinary`, which measures the share of bugs that `pnpm simulate` finds
  * with its default settings.
  */
-import { spawnSync } from "node:child_process";
-import type { SpawnSyncReturns } from "node:child_process";
+import { spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

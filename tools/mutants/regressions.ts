@@ -1,6 +1,5 @@
 /** Mutants that restore bugs which the simulator found in this project. */
-import type { Mutant } from "./mutant.ts";
-import { LOCK_CONTENTION, withFaults } from "./mutant.ts";
+import { LOCK_CONTENTION, withFaults, type Mutant } from "./mutant.ts";
 
 export const REGRESSION_MUTANTS: readonly Mutant[] = [
   {

@@ -5,8 +5,15 @@
  */
 import type { Effect, HardState, Input, Message, Raft, RaftOptions } from "@raftarium/raft";
 import type { Core, PendingRead } from "../../packages/raft/src/core.ts";
-import { commandOf, configOf, entryOf, messageOf } from "./abstraction.ts";
-import { senderOf, snapshotOf, storedStateOf } from "./abstraction.ts";
+import {
+  commandOf,
+  configOf,
+  entryOf,
+  messageOf,
+  senderOf,
+  snapshotOf,
+  storedStateOf,
+} from "./abstraction.ts";
 import { differencesOf, type StateDifference } from "./compare.ts";
 import { brokenRule, variant } from "./specification.ts";
 import type * as Spec from "./specification.ts";

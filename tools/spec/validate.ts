@@ -1,8 +1,7 @@
 /** Runs one simulator seed, and validates every step of every core against the specification. */
 import { inspect } from "node:util";
 import type { Violation } from "@raftarium/checker";
-import { createRaft } from "@raftarium/raft";
-import type { Input, Raft, RaftOptions } from "@raftarium/raft";
+import { createRaft, type Input, type Raft, type RaftOptions } from "@raftarium/raft";
 import { nodeCountOf, simulate } from "@raftarium/simulator";
 import type { Specification } from "./specification.ts";
 import { CoreTrace, type SpecMismatch } from "./trace.ts";

@@ -7,8 +7,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { installTool } from "@raftarium/system/install-tool";
 import { print, runCommand } from "../../test/support/command.ts";
-import { readOptions, USAGE } from "./options.ts";
-import type { Options } from "./options.ts";
+import { readOptions, USAGE, type Options } from "./options.ts";
 import { summarize } from "./summary.ts";
 
 /**

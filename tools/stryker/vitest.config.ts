@@ -2,8 +2,7 @@
  * The Vitest configuration for Stryker. Fast tests run first, because the first failure kills a
  * mutant.
  */
-import { BaseSequencer } from "vitest/node";
-import type { TestSpecification } from "vitest/node";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { defineConfig } from "vitest/config";
 
 /** These test files run last because they are slow: each runs whole clusters. */

@@ -1,7 +1,6 @@
 /** Formats the responses of the KV service as text and as JSON. */
 import type { MessageShape } from "@bufbuild/protobuf";
-import type { KV } from "@raftarium/protocol/etcd";
-import type { DeleteRangeResponse, PutResponse } from "@raftarium/protocol/etcd";
+import type { KV, DeleteRangeResponse, PutResponse } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { decodePair } from "./encoded-range.ts";
 import { formatLeaseId, jsonField, type BytesFormatter } from "./text.ts";

@@ -11,8 +11,9 @@ import {
   formatViolation,
   isUpgradeUnchecked,
   replayCommand,
+  type CampaignSummary,
+  type SeedFailure,
 } from "./report.ts";
-import type { CampaignSummary, SeedFailure } from "./report.ts";
 import { formatSequence } from "./sequence/report.ts";
 import type { FailingSequence } from "./sequence/runner.ts";
 import { bySeed } from "./sequence/totals.ts";

@@ -1,9 +1,7 @@
 /** Reruns one seed to shrink it, explain it or record it. */
-import { explain, shrink } from "@raftarium/simulator";
-import type { ShrinkProgress, ShrinkResult } from "@raftarium/simulator";
+import { explain, shrink, type ShrinkProgress, type ShrinkResult } from "@raftarium/simulator";
 import { saveRecording } from "./recording.ts";
-import { machineOptionOf, simulationOptionsOf } from "./run-seed.ts";
-import type { SeedSettings } from "./run-seed.ts";
+import { machineOptionOf, simulationOptionsOf, type SeedSettings } from "./run-seed.ts";
 
 export interface InspectionRequest {
   readonly seed: number;

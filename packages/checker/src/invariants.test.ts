@@ -1,8 +1,7 @@
 /** Tests that the invariant checker detects a violation of each invariant. */
 import { beforeEach, describe, expect, test } from "vitest";
-import { createInvariantChecker } from "./invariants.ts";
+import { createInvariantChecker, type InvariantChecker } from "./invariants.ts";
 import type { EntryFact } from "./facts.ts";
-import type { InvariantChecker } from "./invariants.ts";
 
 /** Creates entries with the given terms from index 1, with content derived from index and term. */
 function entriesOf(...terms: number[]): EntryFact[] {

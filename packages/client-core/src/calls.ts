@@ -1,10 +1,11 @@
 /** Unary calls with retries and failover between endpoints. A write is never applied twice. */
-import { create, toBinary } from "@bufbuild/protobuf";
-import type {
-  DescMessage,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
+import {
+  create,
+  toBinary,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
 } from "@bufbuild/protobuf";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { ADVICE_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";

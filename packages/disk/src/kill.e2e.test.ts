@@ -7,8 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-import { openStorage } from "@raftarium/storage";
-import type { OpenedStorage } from "@raftarium/storage";
+import { openStorage, type OpenedStorage } from "@raftarium/storage";
 import { beforeEach, expect, test } from "vitest";
 
 import { NodeDisk } from "./index.ts";

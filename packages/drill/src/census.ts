@@ -3,8 +3,13 @@
  * healthy are its steady state, and a failure must leave it with neither fewer nor more.
  */
 import { dropOldest } from "@raftarium/observer";
-import { REACTION_WINDOW_US, RECOVERY_TIMEOUT_US } from "./concern.ts";
-import { availableUsSince, formatUsAsSeconds, recoveryTimeoutFor } from "./concern.ts";
+import {
+  REACTION_WINDOW_US,
+  RECOVERY_TIMEOUT_US,
+  availableUsSince,
+  formatUsAsSeconds,
+  recoveryTimeoutFor,
+} from "./concern.ts";
 import type { ClientSituation, Concern, Moment } from "./concern.ts";
 
 const GROUPS_MAX = 128;

@@ -1,6 +1,11 @@
 /** Learns which calls a client makes regularly, and checks that they continue after a failure. */
-import { REACTION_WINDOW_US, SECOND_US } from "./concern.ts";
-import { availableUsSince, formatUsAsSeconds, recoveryTimeoutFor } from "./concern.ts";
+import {
+  REACTION_WINDOW_US,
+  SECOND_US,
+  availableUsSince,
+  formatUsAsSeconds,
+  recoveryTimeoutFor,
+} from "./concern.ts";
 import type { ClientSituation, Concern, Moment } from "./concern.ts";
 
 /** A regular caller has called in at least this many seconds after its first. */

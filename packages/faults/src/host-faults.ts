@@ -1,12 +1,15 @@
 /** Derives the actions that set host faults from their descriptors, and tracks each node's faults. */
-import { HOST_FAULTS, HOST_FAULT_DESCRIPTORS, NO_HOST_FAULTS, isSetTo } from "@raftarium/observer";
-import type {
-  AnyHostFault,
-  FaultParameters,
-  HostFaultChanged,
-  HostFaultKind,
-  HostFaultParameters,
-  HostFaults,
+import {
+  HOST_FAULTS,
+  HOST_FAULT_DESCRIPTORS,
+  NO_HOST_FAULTS,
+  isSetTo,
+  type AnyHostFault,
+  type FaultParameters,
+  type HostFaultChanged,
+  type HostFaultKind,
+  type HostFaultParameters,
+  type HostFaults,
 } from "@raftarium/observer";
 import { throwFaultError } from "./fault-error.ts";
 import { validateNumberInRange } from "./link.ts";

@@ -2,13 +2,13 @@
 import type { DescService } from "@bufbuild/protobuf";
 import type { Server, ServerDuplexStream } from "@grpc/grpc-js";
 import type { RpcError } from "@raftarium/protocol/rpc";
-import { handlerOf } from "./call.ts";
-import type {
-  BidiStreamCall,
-  Caller,
-  ClientCertificate,
-  Respond,
-  ServiceHandlers,
+import {
+  handlerOf,
+  type BidiStreamCall,
+  type Caller,
+  type ClientCertificate,
+  type Respond,
+  type ServiceHandlers,
 } from "./call.ts";
 import type { ConnectionIdentity } from "./connection.ts";
 import type { RequestDecoder } from "./decoding/decoder.ts";

@@ -6,8 +6,7 @@ import { describe, expect, test } from "vitest";
 import { bytesOf, prefixEnd } from "@raftarium/bytes";
 import { encodePut } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
-import { createKv } from "./state-machine.ts";
-import type { KvMachine } from "./state-machine.ts";
+import { createKv, type KvMachine } from "./state-machine.ts";
 import type { Compare, Operation } from "./types.ts";
 import { validate } from "./validate.ts";
 

@@ -13,8 +13,7 @@ import {
   encodePut,
   encodeRange,
 } from "./codec/command.ts";
-import { createKv } from "./state-machine.ts";
-import type { KvMachine } from "./state-machine.ts";
+import { createKv, type KvMachine } from "./state-machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";
 import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/reference-model.ts";
 import { apply, del, put, WHOLE_STORE_RANGE } from "./testing/requests.ts";

@@ -6,16 +6,16 @@ import { nameOf } from "@raftarium/bytes";
 import { RANGE_NUMBER_FIELDS, hasNumberFields } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
 import { NameRanges, endNameOf, isUnbounded } from "./key-range.ts";
-import type {
-  Command,
-  KeyRange,
-  KvFailure,
-  KvLimits,
-  Operation,
-  RangeRequest,
-  TxnRequest,
+import {
+  DEFAULT_LIMITS,
+  type Command,
+  type KeyRange,
+  type KvFailure,
+  type KvLimits,
+  type Operation,
+  type RangeRequest,
+  type TxnRequest,
 } from "./types.ts";
-import { DEFAULT_LIMITS } from "./types.ts";
 
 /** Maximum lease TTL in seconds, as in etcd. */
 const LEASE_TTL_MAX = 9_000_000_000;

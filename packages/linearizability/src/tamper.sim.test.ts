@@ -3,9 +3,8 @@ import { describe, expect, test } from "vitest";
 import type { Operation } from "./history.ts";
 import { isLinearizableByBruteForce } from "./testing/brute-force.ts";
 import { createRng } from "./testing/rng.ts";
-import { generateHistory } from "./testing/histories.ts";
+import { generateHistory, type Rng, type HistoryShape } from "./testing/histories.ts";
 import { moveReturn, swapReads } from "./testing/corruptions.ts";
-import type { Rng, HistoryShape } from "./testing/histories.ts";
 import { checkLinearizable } from "./check.ts";
 
 /** Operations are so short that one often returns at the instant another is called. */

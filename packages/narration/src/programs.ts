@@ -2,15 +2,16 @@
  * Groups client connections into programs by user agent and host. One program may have a connection
  * to each node.
  */
-import { isFromWebUi, clientById } from "@raftarium/observer";
-import type {
-  ClientState,
-  ClientView,
-  ClusterView,
-  LeaseView,
-  LockContender,
-  WatchDeliveryView,
-  RequestView,
+import {
+  isFromWebUi,
+  clientById,
+  type ClientState,
+  type ClientView,
+  type ClusterView,
+  type LeaseView,
+  type LockContender,
+  type WatchDeliveryView,
+  type RequestView,
 } from "@raftarium/observer";
 
 export interface ProgramName {

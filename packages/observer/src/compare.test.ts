@@ -1,8 +1,7 @@
 /** Property-based tests for comparing two cluster views. */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { differencesBetween } from "./compare.ts";
-import type { ViewDifference } from "./compare.ts";
+import { differencesBetween, type ViewDifference } from "./compare.ts";
 import { EMPTY_VIEW } from "./fold.ts";
 import { newNode } from "./node-fold.ts";
 import type { ClusterNode, ClusterView } from "./view.ts";

@@ -14,8 +14,7 @@ import {
 import { decodeConfiguration, encodeConfiguration } from "./index.ts";
 import type { Configuration, Entry, RaftOptions, SnapshotMetadata } from "./index.ts";
 import { Log } from "./log.ts";
-import { Progress } from "./progress.ts";
-import type { SnapshotTransfer } from "./progress.ts";
+import { Progress, type SnapshotTransfer } from "./progress.ts";
 import { append, vote } from "./testing/messages.ts";
 
 const snapshotAt = (index: number, term: number): SnapshotMetadata => ({

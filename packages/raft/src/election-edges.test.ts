@@ -3,11 +3,17 @@
  * change.
  */
 import { describe, expect, test } from "vitest";
-import { Driver, messages, observations, optionsFor, recovered } from "../test/driver.ts";
-import { logOf, voters } from "../test/driver.ts";
+import {
+  Driver,
+  messages,
+  observations,
+  optionsFor,
+  recovered,
+  logOf,
+  voters,
+} from "../test/driver.ts";
 import type { Message, RaftOptions } from "./index.ts";
-import { append } from "./testing/messages.ts";
-import { requestVote, vote } from "./testing/messages.ts";
+import { append, requestVote, vote } from "./testing/messages.ts";
 
 const nodeWith = (id: number, overrides: Partial<RaftOptions> = {}): Driver =>
   new Driver(optionsFor(id, overrides));

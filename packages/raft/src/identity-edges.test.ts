@@ -1,13 +1,25 @@
 /** Edge cases of directory and cluster ids (identity.ts). */
 import { expect, test } from "vitest";
-import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
-import { registeredConfiguration, member, receive } from "../test/directories.ts";
-import { Driver, command, only, optionsFor, recovered } from "../test/driver.ts";
-import { observations, voters } from "../test/driver.ts";
+import {
+  acknowledge,
+  configurationEntry,
+  directories,
+  registeredConfiguration,
+  member,
+  receive,
+} from "../test/directories.ts";
+import {
+  Driver,
+  command,
+  only,
+  optionsFor,
+  recovered,
+  observations,
+  voters,
+} from "../test/driver.ts";
 import { loggedDirectory } from "./index.ts";
 import type { Configuration, Message, SnapshotMetadata } from "./index.ts";
-import { append } from "./testing/messages.ts";
-import { requestVote, vote } from "./testing/messages.ts";
+import { append, requestVote, vote } from "./testing/messages.ts";
 
 test("loggedDirectory uses the last configuration in the log, or else the snapshot's", () => {
   const moved = {

@@ -1,12 +1,16 @@
 /** Tests of directory and cluster ids (identity.ts). */
 import { describe, expect, test } from "vitest";
-import { acknowledge, configurationEntry, directories } from "../test/directories.ts";
-import { registeredConfiguration, member, receive } from "../test/directories.ts";
-import { Driver, optionsFor, recovered } from "../test/driver.ts";
-import { voters } from "../test/driver.ts";
+import {
+  acknowledge,
+  configurationEntry,
+  directories,
+  registeredConfiguration,
+  member,
+  receive,
+} from "../test/directories.ts";
+import { Driver, optionsFor, recovered, voters } from "../test/driver.ts";
 import { decodeConfiguration, encodeConfiguration } from "./index.ts";
-import { append, requestVote } from "./testing/messages.ts";
-import { vote } from "./testing/messages.ts";
+import { append, requestVote, vote } from "./testing/messages.ts";
 
 describe("registering directory ids", () => {
   function leader(): Driver {

@@ -7,8 +7,7 @@ import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
 import { Driver, messages, optionsFor, recovered } from "../test/driver.ts";
 import type { Message } from "./index.ts";
-import { append } from "./testing/messages.ts";
-import { requestVote, vote } from "./testing/messages.ts";
+import { append, requestVote, vote } from "./testing/messages.ts";
 
 const lease = { checkQuorum: true, leaseReads: true };
 const responses = (node: Driver, request: Message): boolean[] =>

@@ -1,8 +1,7 @@
 /** Tests that a peer recovers from a lost append after the log has been compacted. */
 import { expect, test } from "vitest";
 import { createRandom } from "../test/random.ts";
-import { createRaft } from "./index.ts";
-import type { Effect, Input } from "./index.ts";
+import { createRaft, type Effect, type Input } from "./index.ts";
 import { appendResponse, vote } from "./testing/messages.ts";
 
 /**

@@ -2,12 +2,17 @@
  * Tests that the core emits each observation exactly once, in the step in which the event happens.
  */
 import { describe, expect, test } from "vitest";
-import { command, Driver, logOf, observations, optionsFor } from "../test/driver.ts";
-import { recovered, voters } from "../test/driver.ts";
-import { encodeConfiguration } from "./index.ts";
-import type { Configuration, Entry, RaftOptions } from "./index.ts";
-import { append } from "./testing/messages.ts";
-import { requestVote, vote } from "./testing/messages.ts";
+import {
+  command,
+  Driver,
+  logOf,
+  observations,
+  optionsFor,
+  recovered,
+  voters,
+} from "../test/driver.ts";
+import { encodeConfiguration, type Configuration, type Entry, type RaftOptions } from "./index.ts";
+import { append, requestVote, vote } from "./testing/messages.ts";
 
 function observedNode(id: number, overrides: Partial<RaftOptions> = {}): Driver {
   return new Driver(optionsFor(id, { observing: true, ...overrides }));

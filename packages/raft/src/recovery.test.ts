@@ -3,8 +3,7 @@ import { describe, expect, test } from "vitest";
 import { configurationEntry, registeredConfiguration, member } from "../test/directories.ts";
 import { Driver, command, logOf, optionsFor, recovered, voters } from "../test/driver.ts";
 import { createRandom } from "../test/random.ts";
-import { loggedState, recoverAlone } from "./index.ts";
-import type { Configuration, RecoveredState } from "./index.ts";
+import { loggedState, recoverAlone, type Configuration, type RecoveredState } from "./index.ts";
 
 const survivor = { id: 3, address: "three:1", directoryId: 103, clusterId: 555 };
 const alone: Configuration = {

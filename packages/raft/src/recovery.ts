@@ -7,8 +7,16 @@
 import { encodeConfiguration } from "./configuration-codec.ts";
 import { loggedConfiguration } from "./logged.ts";
 import { membersOf } from "./quorum.ts";
-import type { Configuration, DirectoryId, Entry, HardState, NodeId } from "./types.ts";
-import type { LogIndex, RecoveredState, Term } from "./types.ts";
+import type {
+  Configuration,
+  DirectoryId,
+  Entry,
+  HardState,
+  NodeId,
+  LogIndex,
+  RecoveredState,
+  Term,
+} from "./types.ts";
 
 /**
  * The old cluster may have held elections that the survivor missed. If the new cluster reused their

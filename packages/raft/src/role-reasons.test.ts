@@ -3,12 +3,18 @@
  * operators use for debugging.
  */
 import { describe, expect, test } from "vitest";
-import { Driver, logOf, messages, observations, optionsFor } from "../test/driver.ts";
-import { recovered, voters } from "../test/driver.ts";
+import {
+  Driver,
+  logOf,
+  messages,
+  observations,
+  optionsFor,
+  recovered,
+  voters,
+} from "../test/driver.ts";
 import type { Effect, RaftOptions, Role, RoleReason, VoteRefusal } from "./index.ts";
 import { encodeConfiguration } from "./index.ts";
-import { append } from "./testing/messages.ts";
-import { requestVote, vote } from "./testing/messages.ts";
+import { append, requestVote, vote } from "./testing/messages.ts";
 
 const observedNode = (id: number, overrides: Partial<RaftOptions> = {}): Driver =>
   new Driver(optionsFor(id, { observing: true, ...overrides }));

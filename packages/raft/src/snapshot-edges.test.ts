@@ -2,8 +2,15 @@
  * Edge cases of InstallSnapshot (section 7): late, duplicate and unexpected chunks and responses.
  */
 import { describe, expect, test } from "vitest";
-import { Driver, messages, observations, only, optionsFor, recovered } from "../test/driver.ts";
-import { voters } from "../test/driver.ts";
+import {
+  Driver,
+  messages,
+  observations,
+  only,
+  optionsFor,
+  recovered,
+  voters,
+} from "../test/driver.ts";
 import { ONE_CHUNK_AT_FIRST } from "../test/snapshots.ts";
 import type { Effect, Message, RaftOptions, SnapshotMetadata } from "./index.ts";
 import { appendResponse } from "./testing/messages.ts";

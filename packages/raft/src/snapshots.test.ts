@@ -11,8 +11,7 @@ import {
   recovered,
   voters,
 } from "../test/driver.ts";
-import { encodeConfiguration } from "./index.ts";
-import type { Entry, Message, RaftOptions } from "./index.ts";
+import { encodeConfiguration, type Entry, type Message, type RaftOptions } from "./index.ts";
 import { data, metadata, chunk, ONE_CHUNK_AT_FIRST } from "../test/snapshots.ts";
 import { append, appendResponse } from "./testing/messages.ts";
 

@@ -1,8 +1,16 @@
 /** Tests of `preVoteTieBreak`, with which one of two simultaneous pre-candidates withdraws. */
 import { expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";
-import { Driver, logOf, messages, observations, only } from "../test/driver.ts";
-import { optionsFor, recovered, voters } from "../test/driver.ts";
+import {
+  Driver,
+  logOf,
+  messages,
+  observations,
+  only,
+  optionsFor,
+  recovered,
+  voters,
+} from "../test/driver.ts";
 import { requestVote, vote } from "./testing/messages.ts";
 import type { RaftOptions, RequestVote, Role, Term } from "./types.ts";
 

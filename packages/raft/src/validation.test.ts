@@ -11,8 +11,7 @@ import {
   recovered,
   voters,
 } from "../test/driver.ts";
-import { createRaft } from "./index.ts";
-import type { Entry, RaftOptions, SnapshotMetadata } from "./index.ts";
+import { createRaft, type Entry, type RaftOptions, type SnapshotMetadata } from "./index.ts";
 import {
   configurationAt,
   forgetConfigurations,

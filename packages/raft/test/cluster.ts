@@ -3,8 +3,19 @@
  * crashes nodes between them. Random schedules are the simulator's job.
  */
 import { createRaft } from "../src/index.ts";
-import type { ConfigurationChange, Effect, Entry, HardState, Input } from "../src/index.ts";
-import type { LogIndex, Message, NodeId, Raft, RaftOptions, RequestId } from "../src/index.ts";
+import type {
+  ConfigurationChange,
+  Effect,
+  Entry,
+  HardState,
+  Input,
+  LogIndex,
+  Message,
+  NodeId,
+  Raft,
+  RaftOptions,
+  RequestId,
+} from "../src/index.ts";
 import { optionsFor, voters } from "./driver.ts";
 import { createRandom } from "./random.ts";
 

@@ -1,19 +1,19 @@
 /** A driver for a single core under test. The test controls the network, storage and clock. */
-import { createRaft } from "../src/index.ts";
-import type {
-  Configuration,
-  CoreObservation,
-  Effect,
-  Entry,
-  Input,
-  LogIndex,
-  Message,
-  NodeId,
-  Raft,
-  RaftOptions,
-  RecoveredState,
-  SnapshotMetadata,
-  Term,
+import {
+  createRaft,
+  type Configuration,
+  type CoreObservation,
+  type Effect,
+  type Entry,
+  type Input,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type Raft,
+  type RaftOptions,
+  type RecoveredState,
+  type SnapshotMetadata,
+  type Term,
 } from "../src/index.ts";
 import { appendResponse, vote } from "../src/testing/messages.ts";
 import { createRandom } from "./random.ts";

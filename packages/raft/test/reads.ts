@@ -1,6 +1,5 @@
 /** Test helpers for requesting reads and inspecting their results. */
-import { only } from "./driver.ts";
-import type { Driver } from "./driver.ts";
+import { only, type Driver } from "./driver.ts";
 import type { Message } from "../src/index.ts";
 
 export function read(node: Driver, id: number) {

@@ -1,6 +1,5 @@
 /** Translates the events that the nodes of one run print into observations. */
-import type { NodeView, ObservationBody } from "@raftarium/observer";
-import { EMPTY_NODE } from "@raftarium/observer";
+import { EMPTY_NODE, type NodeView, type ObservationBody } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { FirstCopies } from "./checks/same-command.ts";
 import type { ParsedEntry } from "./entries.ts";

@@ -13,8 +13,7 @@ import {
   putU64,
 } from "@raftarium/bytes";
 import { FRAME_HEADER_BYTES, getFrameHeader } from "./wal/frame.ts";
-import { FrameBuilder, decodeRecords } from "./wal/records.ts";
-import type { LogRecord } from "./wal/records.ts";
+import { FrameBuilder, decodeRecords, type LogRecord } from "./wal/records.ts";
 import { scanSegment } from "./wal/segment-scan.ts";
 import { decodeSnapshotHeader, encodeSnapshotHeader } from "./snapshot/snapshot-format.ts";
 import { TermRanges } from "./wal/term-ranges.ts";

@@ -17,8 +17,9 @@ import {
   compact,
   persist,
   snapshot,
+  type WriteHistory,
+  type StorageStep,
 } from "./testing/reference-model.ts";
-import type { WriteHistory, StorageStep } from "./testing/reference-model.ts";
 import { SeededRng, StorageFixture, entries, entry, hardStateOf } from "./testing/rig.ts";
 
 /**

@@ -12,8 +12,9 @@ import {
   compact,
   persist,
   snapshot,
+  type WriteHistory,
+  type StorageStep,
 } from "./testing/reference-model.ts";
-import type { WriteHistory, StorageStep } from "./testing/reference-model.ts";
 
 const REGRESSION_SEEDS: readonly number[] = [];
 const SEEDS = 150;

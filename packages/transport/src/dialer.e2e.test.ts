@@ -1,6 +1,5 @@
 /** Tests the dialer's handshake checks and send backpressure against a scripted server. */
-import { Server } from "@grpc/grpc-js";
-import type { ServerDuplexStream } from "@grpc/grpc-js";
+import { Server, type ServerDuplexStream } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
 import type { Hello } from "@raftarium/protocol";

@@ -1,12 +1,9 @@
 /** Tests LinkGate's faults, speed changes and freezing with fake timers. */
 import type { Envelope, Message } from "@raftarium/node";
-import { NO_LINK_FAULT } from "@raftarium/faults";
-import type { LinkFault } from "@raftarium/faults";
-import type { ObservationBody } from "@raftarium/observer";
+import { NO_LINK_FAULT, type LinkFault } from "@raftarium/faults";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import type { GateSettings } from "./link-gate.ts";
-import { SLOW_MOTION_DELAY_MS } from "@raftarium/observer";
-import { LinkGate } from "./link-gate.ts";
+import { SLOW_MOTION_DELAY_MS, type ObservationBody } from "@raftarium/observer";
+import { LinkGate, type GateSettings } from "./link-gate.ts";
 import { append, envelope, heartbeat, vote } from "@raftarium/node/testing";
 
 /** A nonzero start time, so that no test passes only because the clock starts at 0. */

@@ -20,8 +20,10 @@ import {
   messageKindOf,
   relayDelayOf,
   type LatencySettings,
+  type MessageId,
+  type MessageKind,
+  type ObservationBody,
 } from "@raftarium/observer";
-import type { MessageId, MessageKind, ObservationBody } from "@raftarium/observer";
 import { ClusterClock } from "./cluster-clock.ts";
 
 /**

@@ -6,10 +6,8 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createHello } from "./handshake.ts";
 import { PeerStream } from "./peer-stream.ts";
 import { envelope, snapshotChunk, vote, voteResponse } from "@raftarium/node/testing";
-import { startTcpProxy } from "./testing/tcp-proxy.ts";
-import type { TcpProxy } from "./testing/tcp-proxy.ts";
-import { PAIRINGS } from "./testing/peers.ts";
-import type { Peer } from "./testing/peers.ts";
+import { startTcpProxy, type TcpProxy } from "./testing/tcp-proxy.ts";
+import { PAIRINGS, type Peer } from "./testing/peers.ts";
 import { collectUncaught } from "./testing/uncaught.ts";
 
 describe.each(PAIRINGS)("$name", ({ first, startPeer }) => {

@@ -5,12 +5,14 @@
  * state that it cannot read.
  */
 import type { Message } from "@raftarium/raft";
-import { IMMUTABLE, MESSAGE_ABSTRACTION_RULES, NODE_ABSTRACTION_RULES } from "./abstractions.ts";
-import type {
-  AbstractionContext,
-  CoreFields,
-  AbstractionRule,
-  AbstractionRules,
+import {
+  IMMUTABLE,
+  MESSAGE_ABSTRACTION_RULES,
+  NODE_ABSTRACTION_RULES,
+  type AbstractionContext,
+  type CoreFields,
+  type AbstractionRule,
+  type AbstractionRules,
 } from "./abstractions.ts";
 import type { NodeStorage } from "./disk.ts";
 

@@ -1,10 +1,8 @@
 /** Enumerates the events that are enabled in a state, within the bounds. */
-import type { ClusterEvent } from "./steps.ts";
+import type { ClusterEvent, NodeStep } from "./steps.ts";
 import type { SearchBounds, CountedEvent } from "./bounds.ts";
-import { counterOf } from "./layout.ts";
-import type { StateLayout } from "./layout.ts";
+import { counterOf, type StateLayout } from "./layout.ts";
 import type { NodeStates } from "./node-states.ts";
-import type { NodeStep } from "./steps.ts";
 import type { HistoryTable } from "./history.ts";
 
 export class EventGenerator {

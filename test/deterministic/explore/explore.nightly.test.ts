@@ -5,8 +5,7 @@
 import { describe, expect, test } from "vitest";
 import type { Patch } from "../../../tools/mutants/mutant.ts";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
-import { ELECTIONS_ONLY } from "./bounds.ts";
-import type { SearchBounds } from "./bounds.ts";
+import { ELECTIONS_ONLY, type SearchBounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
 import { readOptions } from "./options.ts";
 import { loadInspectableCore } from "./inspectable-core.ts";
@@ -18,8 +17,6 @@ import {
   MEMBERS_PRESET,
   REMOVALS_PRESET,
   TRUNCATION_PRESET,
-} from "./presets.ts";
-import {
   CHECK_QUORUM_PRESET,
   FIVE_VOTERS_PRESET,
   PRE_VOTE_PRESET,
@@ -30,8 +27,8 @@ import {
   READS_SNAPSHOT_PRESET,
   SNAPSHOTS_PRESET,
   TIE_BREAK_PRESET,
+  type Preset,
 } from "./presets.ts";
-import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 

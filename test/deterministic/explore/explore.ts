@@ -3,10 +3,8 @@ import type { createRaft } from "@raftarium/raft";
 import type { AbstractionRules } from "./abstractions.ts";
 import type { SearchBounds } from "./bounds.ts";
 import { NodeStates } from "./node-states.ts";
-import { THREE_NEW_NODES } from "./initial-states.ts";
-import type { InitialState } from "./initial-states.ts";
-import { Search } from "./search.ts";
-import type { SearchOptions, SearchResult } from "./search.ts";
+import { THREE_NEW_NODES, type InitialState } from "./initial-states.ts";
+import { Search, type SearchOptions, type SearchResult } from "./search.ts";
 import { formatTrace } from "./trace.ts";
 
 export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {

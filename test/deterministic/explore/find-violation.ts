@@ -1,9 +1,7 @@
 /** Runs a series of small searches that together find most bugs in a core within seconds. */
 import type { createRaft } from "@raftarium/raft";
-import { ELECTIONS_ONLY } from "./bounds.ts";
-import type { SearchBounds } from "./bounds.ts";
-import { explore } from "./explore.ts";
-import type { ExploreResult } from "./explore.ts";
+import { ELECTIONS_ONLY, type SearchBounds } from "./bounds.ts";
+import { explore, type ExploreResult } from "./explore.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
 import {
   CHECK_QUORUM_PRESET,
@@ -19,8 +17,8 @@ import {
   SNAPSHOTS_PRESET,
   TIE_BREAK_PRESET,
   TRUNCATION_PRESET,
+  type Preset,
 } from "./presets.ts";
-import type { Preset } from "./presets.ts";
 
 const ANY = Number.POSITIVE_INFINITY;
 const STATES_MAX = 400_000;

@@ -2,8 +2,7 @@
  * The layout of a cluster state as an array of integers: node states, history, event counters and
  * in-flight messages.
  */
-import { COUNTER_MAX, COUNTED_EVENTS } from "./bounds.ts";
-import type { CountedEvent } from "./bounds.ts";
+import { COUNTER_MAX, COUNTED_EVENTS, type CountedEvent } from "./bounds.ts";
 
 /**
  * The offsets of the parts of a state. The node states start at offset 0, and the messages come

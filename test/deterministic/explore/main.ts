@@ -4,13 +4,10 @@
  */
 import { invariantName } from "@raftarium/narration";
 import { print, runCommand } from "../../support/command.ts";
-import { explore } from "./explore.ts";
-import type { ExploreResult } from "./explore.ts";
-import { readOptions, USAGE } from "./options.ts";
-import type { Options } from "./options.ts";
+import { explore, type ExploreResult } from "./explore.ts";
+import { readOptions, USAGE, type Options } from "./options.ts";
 import { loadInspectableCore } from "./inspectable-core.ts";
-import { describePreset, PRESETS } from "./presets.ts";
-import type { Preset } from "./presets.ts";
+import { describePreset, PRESETS, type Preset } from "./presets.ts";
 
 await runCommand({ usage: USAGE, readOptions, run: main });
 

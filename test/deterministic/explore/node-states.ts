@@ -6,21 +6,30 @@
  */
 import type { NodeState, NodeStep } from "./steps.ts";
 import type { Violation } from "@raftarium/checker";
-import type { ConfigurationChange, createRaft, Input, Message } from "@raftarium/raft";
-import type { Raft, RaftOptions } from "@raftarium/raft";
-import { UNREACHABLE_TICKS } from "./abstractions.ts";
-import type { AbstractionRules } from "./abstractions.ts";
+import type {
+  ConfigurationChange,
+  createRaft,
+  Input,
+  Message,
+  Raft,
+  RaftOptions,
+} from "@raftarium/raft";
+import { UNREACHABLE_TICKS, type AbstractionRules } from "./abstractions.ts";
 import { CheckedCore } from "./checked-core.ts";
-import { EMPTY_DISK, SNAPSHOT_CHUNK_BYTES, completeWrites, entryText } from "./disk.ts";
 import {
+  EMPTY_DISK,
+  SNAPSHOT_CHUNK_BYTES,
+  completeWrites,
+  entryText,
   latestSnapshot,
   logOnDisk,
   readChunk,
   saveSnapshot,
   storageOf,
   submitWrite,
+  type Disk,
+  type NodeStorage,
 } from "./disk.ts";
-import type { Disk, NodeStorage } from "./disk.ts";
 import { encodeMessage, encodeNode } from "./encode.ts";
 import {
   checkDurableBeforeSend,
@@ -28,8 +37,7 @@ import {
   checkSnapshot,
   checkTransition,
 } from "./local-invariants.ts";
-import { THREE_NEW_NODES } from "./initial-states.ts";
-import type { InitialState } from "./initial-states.ts";
+import { THREE_NEW_NODES, type InitialState } from "./initial-states.ts";
 import { Fingerprints, IDENTITY_PERMUTATION } from "./symmetry.ts";
 
 export interface Transition {

@@ -5,8 +5,7 @@ import type { Mutant } from "../../../tools/mutants/mutant.ts";
 import { COUNTER_MAX, COUNTED_EVENTS, ELECTIONS_ONLY } from "./bounds.ts";
 import type { SearchBounds, CountedEvent } from "./bounds.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
-import { PRESETS } from "./presets.ts";
-import type { Preset } from "./presets.ts";
+import { PRESETS, type Preset } from "./presets.ts";
 import { parseIntegerOption } from "../../support/command.ts";
 
 export const USAGE = `usage: pnpm explore [options]

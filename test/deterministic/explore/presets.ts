@@ -1,6 +1,5 @@
 /** The presets of `pnpm explore`, selected with `--world`. */
-import { describeBounds, ELECTIONS_ONLY } from "./bounds.ts";
-import type { SearchBounds } from "./bounds.ts";
+import { describeBounds, ELECTIONS_ONLY, type SearchBounds } from "./bounds.ts";
 import {
   FOLLOWER_NEEDS_SNAPSHOT,
   DEFAULT_LEADER,
@@ -15,8 +14,8 @@ import {
   REPLACING_TWO_VOTERS,
   TWO_AND_A_LEARNER,
   TWO_RIVALS,
+  type InitialState,
 } from "./initial-states.ts";
-import type { InitialState } from "./initial-states.ts";
 
 export interface Preset {
   readonly name: string;

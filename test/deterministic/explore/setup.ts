@@ -1,8 +1,7 @@
 /** Runs the scripted setup steps that bring a cluster into the initial state of a search. */
 import type { Violation } from "@raftarium/checker";
 import type { NodeStates } from "./node-states.ts";
-import type { NodeStep } from "./steps.ts";
-import type { ClusterEvent } from "./steps.ts";
+import type { NodeStep, ClusterEvent } from "./steps.ts";
 
 export interface SetupResult {
   readonly events: readonly ClusterEvent[];

@@ -2,8 +2,7 @@
 import type { ConfigurationChange, Message } from "@raftarium/raft";
 import { invariantName } from "@raftarium/narration";
 import type { NodeStates, SentMessage, Transition } from "./node-states.ts";
-import type { NodeState } from "./steps.ts";
-import type { ClusterEvent } from "./steps.ts";
+import type { NodeState, ClusterEvent } from "./steps.ts";
 import type { Counterexample } from "./search.ts";
 import { entryText } from "./disk.ts";
 import { runSetup } from "./setup.ts";

@@ -6,17 +6,16 @@
 import { bodyFromCore } from "@raftarium/node";
 import { createFold, summarize } from "@raftarium/observer";
 import { describeObservation, messageText, spansToText } from "@raftarium/narration";
-import { createRaft } from "@raftarium/raft";
-import type {
-  ConfigurationChange,
-  CoreObservation,
-  Effect,
-  Input,
-  Message,
-  Raft,
+import {
+  createRaft,
+  type ConfigurationChange,
+  type CoreObservation,
+  type Effect,
+  type Input,
+  type Message,
+  type Raft,
 } from "@raftarium/raft";
-import { coreOptions } from "./core-options.ts";
-import type { ClusterOptions } from "./core-options.ts";
+import { coreOptions, type ClusterOptions } from "./core-options.ts";
 import { Disk } from "./disk.ts";
 import { Replica } from "./replica.ts";
 import { entryText } from "./format.ts";

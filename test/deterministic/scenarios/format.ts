@@ -1,6 +1,5 @@
 /** Formats log entries for the `log` command, such as "2:1 fruit=pear". */
-import { decodeConfiguration } from "@raftarium/raft";
-import type { Configuration, Entry } from "@raftarium/raft";
+import { decodeConfiguration, type Configuration, type Entry } from "@raftarium/raft";
 
 type Decode = (data: Uint8Array) => string;
 

@@ -17,12 +17,12 @@ import {
   callUnary,
   createHealth,
   grpcJsUnaryHandler,
+  type HealthService,
 } from "@raftarium/grpc";
-import type { HealthService } from "@raftarium/grpc";
-import type { HealthCheckResponse } from "@raftarium/protocol/health";
 import {
   Health,
   HealthCheckResponse_ServingStatus as ServingStatus,
+  type HealthCheckResponse,
 } from "@raftarium/protocol/health";
 import { KV } from "@raftarium/protocol/etcd";
 import { PlaygroundService } from "@raftarium/protocol/playground";

@@ -3,12 +3,14 @@
  * comparison.
  */
 import { Metadata, status as Status, type Client, type ServiceError } from "@grpc/grpc-js";
-import { create, fromJson, toJson } from "@bufbuild/protobuf";
-import type {
-  DescMessage,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
+import {
+  create,
+  fromJson,
+  toJson,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
 } from "@bufbuild/protobuf";
 import { putsDeletedKey } from "@raftarium/kv";
 import type { KeyCommand, Compare, Operation, RangeRequest, TxnRequest } from "@raftarium/kv";
@@ -19,8 +21,9 @@ import {
   Lease,
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
+  type CompareSchema,
+  type RequestOpSchema,
 } from "@raftarium/protocol/etcd";
-import type { CompareSchema, RequestOpSchema } from "@raftarium/protocol/etcd";
 import { callUnary, httpPathsOf } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 

@@ -5,8 +5,7 @@
 import { mkdtemp, readFile, readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Operation } from "@raftarium/linearizability";
-import { parseHistory } from "@raftarium/linearizability";
+import { parseHistory, type Operation } from "@raftarium/linearizability";
 import { beforeEach, expect, test } from "vitest";
 import { expectLinearizable } from "./linearizability.ts";
 import { RpcError } from "./playground.ts";

@@ -2,8 +2,7 @@
  * A `KeyValueClient` that connects directly to a node's gRPC port, for requests that must bypass
  * the playground.
  */
-import { fromJson, toJson } from "@bufbuild/protobuf";
-import type { DescMethodUnary, JsonValue } from "@bufbuild/protobuf";
+import { fromJson, toJson, type DescMethodUnary, type JsonValue } from "@bufbuild/protobuf";
 import { Client, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";

@@ -3,8 +3,7 @@
  * load, with snapshots and with more log than fits in one message.
  */
 import { expect, test } from "vitest";
-import { unusedPeerAddresses, OperatedCluster } from "./operated-cluster.ts";
-import type { PeerAddresses } from "./operated-cluster.ts";
+import { unusedPeerAddresses, OperatedCluster, type PeerAddresses } from "./operated-cluster.ts";
 import { eventually, retryOn } from "./spawn.ts";
 
 test("nodes change their addresses in each documented way, and a stale copy that boots at an old address stays excluded", async () => {

@@ -11,8 +11,9 @@ import {
   checkIoErrors,
   checkPowerLosses,
   checkShortTransfers,
+  type DiskScenario,
+  type FileCall,
 } from "@raftarium/disk/testing";
-import type { DiskScenario, FileCall } from "@raftarium/disk/testing";
 import { addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { Cluster, Maintenance } from "@raftarium/protocol/etcd";

@@ -1,10 +1,9 @@
 /** A fake gRPC node with scripted responses, for tests of `raft-client`. */
 import type { DescService } from "@bufbuild/protobuf";
-import { Server, status as Status } from "@grpc/grpc-js";
+import { Server, status as Status, Metadata } from "@grpc/grpc-js";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { StatusError, addService, type ServiceImplementation } from "@raftarium/grpc";
-import { Metadata } from "@grpc/grpc-js";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
 import { runCli, type CliRunResult, type TestEnvironment } from "./run.ts";

@@ -9,13 +9,11 @@ import {
   matchFailure,
   reduceSequence,
   replaySequence,
-} from "@raftarium/simulator/sequence";
-import type {
-  Reduction,
-  Sequence,
-  SequenceFailure,
-  SequenceOutcome,
-  Transcript,
+  type Reduction,
+  type Sequence,
+  type SequenceFailure,
+  type SequenceOutcome,
+  type Transcript,
 } from "@raftarium/simulator/sequence";
 import type { SeedSettings } from "../run-seed.ts";
 import { loadReleases } from "../state-machine.ts";

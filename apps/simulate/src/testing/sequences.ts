@@ -1,11 +1,12 @@
 /** Finds and reduces failing sequences in tests. */
 import type { SimulatedStateMachine } from "@raftarium/simulator";
-import { reduceSequence, replaySequence } from "@raftarium/simulator/sequence";
-import type {
-  Reduction,
-  SequenceFailure,
-  SequenceOutcome,
-  Transcript,
+import {
+  reduceSequence,
+  replaySequence,
+  type Reduction,
+  type SequenceFailure,
+  type SequenceOutcome,
+  type Transcript,
 } from "@raftarium/simulator/sequence";
 
 export function firstFailure(

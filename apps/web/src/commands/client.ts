@@ -10,12 +10,12 @@ import {
   type WriteSession,
 } from "@raftarium/client";
 import { STALE_FENCING_TOKEN_REASON, type ClientRequest } from "@raftarium/faults";
-import { Compare_CompareTarget } from "@raftarium/protocol/etcd";
-import type {
-  DeleteRangeResponse,
-  PutResponse,
-  RangeResponse,
-  TxnResponse,
+import {
+  Compare_CompareTarget,
+  type DeleteRangeResponse,
+  type PutResponse,
+  type RangeResponse,
+  type TxnResponse,
 } from "@raftarium/protocol/etcd";
 import {
   NODE_ID_HEADER,

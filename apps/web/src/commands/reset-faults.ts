@@ -1,11 +1,12 @@
 /** Derives the actions that undo injected faults, for one category or for all of them. */
 import { hostFaultAction, NO_LINK_FAULT, isFaulty, type ClusterAction } from "@raftarium/faults";
-import type { ClusterNode, ClusterView } from "@raftarium/observer";
 import {
   activeHostFaults,
   configuredTimingOf,
   hasSameTimeouts,
   timingOf,
+  type ClusterNode,
+  type ClusterView,
 } from "@raftarium/observer";
 
 export type FaultCategory = "network" | "hosts" | "timing" | "load";

@@ -9,8 +9,10 @@ import {
   numbersIn,
   reachesQuorum,
   statusOf,
+  type Check,
+  type SentenceChecks,
+  type TrueClusterState,
 } from "./claims.ts";
-import type { Check, SentenceChecks, TrueClusterState } from "./claims.ts";
 import { MARK_CLAIMS, reportedIndexOf } from "./stage-claims.ts";
 
 export interface Entry {

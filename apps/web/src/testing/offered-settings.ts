@@ -1,6 +1,12 @@
 /** Lists the settings that the page offers, with the actions that apply them. */
-import { DEFAULT_TIMING, NO_LINK_FAULT, ROUND_TRIPS_MS } from "@raftarium/faults";
-import { hostFaultAction, siteLayoutsOf, sitesAction } from "@raftarium/faults";
+import {
+  DEFAULT_TIMING,
+  NO_LINK_FAULT,
+  ROUND_TRIPS_MS,
+  hostFaultAction,
+  siteLayoutsOf,
+  sitesAction,
+} from "@raftarium/faults";
 import type { ClusterAction, RaftTiming } from "@raftarium/faults";
 import { HOST_FAULTS, linkKey, type ClusterView } from "@raftarium/observer";
 import { setOnAllLinks, type LinkSetting } from "../panels/faults-and-settings/shapes.ts";

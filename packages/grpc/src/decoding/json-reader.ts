@@ -1,6 +1,5 @@
 /** Parses JSON request bodies as etcd does, without rounding 64-bit integers. */
-import { fromJson } from "@bufbuild/protobuf";
-import type { DescMessage, JsonValue } from "@bufbuild/protobuf";
+import { fromJson, type DescMessage, type JsonValue } from "@bufbuild/protobuf";
 import { StatusError } from "../status-error.ts";
 import { UndecodableRequest, type RequestDecoder } from "./decoder.ts";
 import { scanJson, skipSpace } from "./json-scanner.ts";

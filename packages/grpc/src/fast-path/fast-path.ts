@@ -9,8 +9,13 @@ import type { Server } from "@grpc/grpc-js";
 import { Chunks } from "@raftarium/protocol/chunks";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
 import { CloseListeners, RpcError, Status } from "@raftarium/protocol/rpc";
-import type { BidiStreamCall, Caller, ClientCertificate } from "@raftarium/protocol/rpc";
-import type { ServiceHandlers, UnaryMethod } from "@raftarium/protocol/rpc";
+import type {
+  BidiStreamCall,
+  Caller,
+  ClientCertificate,
+  ServiceHandlers,
+  UnaryMethod,
+} from "@raftarium/protocol/rpc";
 import type { Admission } from "../admission/admission.ts";
 import { connectionIdentityOf } from "../connection.ts";
 import { parseDeadline } from "../deadline.ts";

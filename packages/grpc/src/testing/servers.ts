@@ -7,8 +7,7 @@ import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import { onTestFinished, vi } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
-import { FastPath, RequestBudget, createAdmission } from "../index.ts";
-import type { ServiceHandlers } from "../index.ts";
+import { FastPath, RequestBudget, createAdmission, type ServiceHandlers } from "../index.ts";
 
 /** Starts listening on a free loopback port and returns the port. */
 export async function listenOnLoopback(server: NetServer): Promise<number> {

@@ -5,8 +5,7 @@ import { describe, expect, test } from "vitest";
 import { bytesOf } from "@raftarium/bytes";
 import { encodeCommand, encodePut } from "../codec/command.ts";
 import { ERRORS } from "../errors.ts";
-import { createKv } from "../state-machine.ts";
-import type { KvMachine } from "../state-machine.ts";
+import { createKv, type KvMachine } from "../state-machine.ts";
 import type { Operation } from "../types.ts";
 import { NO_END, put, del, range, txn, apply, all, revisionsOf } from "../testing/requests.ts";
 

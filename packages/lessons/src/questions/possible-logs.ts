@@ -3,8 +3,20 @@
  * they can. Some logs have neither.
  */
 import { formatNodes } from "@raftarium/narration";
-import { canWin, commonLengthOf, compareLogs, GAP, lastTermOf, latestTermOf } from "./logs.ts";
-import { nodesWhere, quorumOf, startsWith, type Log, type Logs, type PlanStep } from "./logs.ts";
+import {
+  canWin,
+  commonLengthOf,
+  compareLogs,
+  GAP,
+  lastTermOf,
+  latestTermOf,
+  nodesWhere,
+  quorumOf,
+  startsWith,
+  type Log,
+  type Logs,
+  type PlanStep,
+} from "./logs.ts";
 
 export interface Contradiction {
   /** The explanation, which starts in lowercase. */

@@ -3,8 +3,18 @@
  * leader has an entry: a leader can replace a follower's newest entries with older ones, and that
  * follower may then vote for a node that it would reject now.
  */
-import { canWin, commonLengthOf, compareLogs, latestTermOf, nodesWhere } from "./logs.ts";
-import { quorumOf, startsWith, type Log, type Logs, type PlanStep } from "./logs.ts";
+import {
+  canWin,
+  commonLengthOf,
+  compareLogs,
+  latestTermOf,
+  nodesWhere,
+  quorumOf,
+  startsWith,
+  type Log,
+  type Logs,
+  type PlanStep,
+} from "./logs.ts";
 
 /** The number of leaders that may precede the one that overwrites an entry. */
 const INTERIM_LEADERS_MAX = 2;

@@ -1,8 +1,19 @@
 /** Computes the answer to a question, with a reason and a demonstration for each part. */
 import { capitalized, formatNodes } from "@raftarium/narration";
 import type { StageMark } from "../view/stage-view.ts";
-import { canWin, commonLengthOf, fail, lastTermOf, latestTermOf, nodesWhere } from "./logs.ts";
-import { quorumOf, startsWith, votersFor, type Log, type Logs } from "./logs.ts";
+import {
+  canWin,
+  commonLengthOf,
+  fail,
+  lastTermOf,
+  latestTermOf,
+  nodesWhere,
+  quorumOf,
+  startsWith,
+  votersFor,
+  type Log,
+  type Logs,
+} from "./logs.ts";
 import {
   checkLogs,
   contradictionsBetween,

@@ -1,8 +1,18 @@
 /** Explains why a node campaigns, wins, gives up or follows. */
 import { pluralize } from "@raftarium/bytes";
 import { formatNodes } from "@raftarium/narration";
-import { EDITED, formatList, hasProcess, isCampaigning, votersText } from "@raftarium/observer";
-import { isMajority, isQuorum, tickUsOf, type BodyOf, type ClusterNode } from "@raftarium/observer";
+import {
+  EDITED,
+  formatList,
+  hasProcess,
+  isCampaigning,
+  votersText,
+  isMajority,
+  isQuorum,
+  tickUsOf,
+  type BodyOf,
+  type ClusterNode,
+} from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { formatQuorum, ruleVerdict, type Decision, type RuleVerdict } from "./decision.ts";
 import { check, majorityOf, mark, operand, receivedFrom, type Situation } from "./evidence.ts";

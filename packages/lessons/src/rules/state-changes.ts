@@ -1,8 +1,15 @@
 /** Explains the observations for which the node's previous state is enough to identify the rule. */
 import { agree } from "@raftarium/bytes";
 import { formatNodes } from "@raftarium/narration";
-import { EDITED, formatList, isLeaseRead, termAt, votersText } from "@raftarium/observer";
-import { isMajority, isQuorum } from "@raftarium/observer";
+import {
+  EDITED,
+  formatList,
+  isLeaseRead,
+  termAt,
+  votersText,
+  isMajority,
+  isQuorum,
+} from "@raftarium/observer";
 import type { BodyOf, ClusterNode, ObservationBody } from "@raftarium/observer";
 import type { Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
 import { formatEntries, formatQuorum, ruleVerdict } from "./decision.ts";

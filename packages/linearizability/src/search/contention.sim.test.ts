@@ -7,8 +7,9 @@ import {
   FIFTY_CLIENTS_ONE_KEY,
   GENERIC_CORRUPTIONS,
   generateContendedHistory,
+  type ContentionShape,
+  type GenericCorruption,
 } from "../testing/contention.ts";
-import type { ContentionShape, GenericCorruption } from "../testing/contention.ts";
 import { DEFAULT_SHAPE, pickRandom, generateHistory } from "../testing/histories.ts";
 import type { Rng, HistoryShape } from "../testing/histories.ts";
 import { reorderReads } from "../testing/corruptions.ts";

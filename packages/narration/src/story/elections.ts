@@ -11,8 +11,9 @@ import {
   nodeById,
   reachesMajority,
   diagnoseSplitVote,
+  type ClusterView,
+  type Observation,
 } from "@raftarium/observer";
-import type { ClusterView, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { formatTicks } from "../describe-roles.ts";
 import type { ObservationInContext } from "../feed-event.ts";

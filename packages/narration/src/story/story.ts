@@ -4,7 +4,6 @@
  * so that a past moment shows only what was known then. The lines of single requests are derived
  * from the view instead (request-line.ts).
  */
-import type { ClusterView, Observation, RequestView, TapeModel } from "@raftarium/observer";
 import {
   corroborate,
   joinTapes,
@@ -12,6 +11,10 @@ import {
   isFromWebUi,
   isParticipating,
   PREPARATORY_REQUESTS,
+  type ClusterView,
+  type Observation,
+  type RequestView,
+  type TapeModel,
 } from "@raftarium/observer";
 import { richText, strong } from "../spans.ts";
 import { CatchUpLines } from "./catch-ups.ts";

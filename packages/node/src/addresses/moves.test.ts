@@ -2,8 +2,7 @@
  * Tests whole clusters in which nodes change address, are copied or wiped, or have stale
  * configuration files.
  */
-import { recoverAlone } from "@raftarium/raft";
-import type { Addresses, Message } from "@raftarium/raft";
+import { recoverAlone, type Addresses, type Message } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { AddressCluster, type AddressClusterNode } from "../testing/address-cluster.ts";
 

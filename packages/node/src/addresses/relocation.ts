@@ -7,8 +7,14 @@
  * declared for the winner's term, in which it writes them to the log.
  */
 import { quorumValue, votersOf } from "@raftarium/raft";
-import type { Addresses, Configuration, NodeId, Raft, Term } from "@raftarium/raft";
-import type { RequestVoteResponse } from "@raftarium/raft";
+import type {
+  Addresses,
+  Configuration,
+  NodeId,
+  Raft,
+  Term,
+  RequestVoteResponse,
+} from "@raftarium/raft";
 import type { AddressBook } from "./address-book.ts";
 import { isSameAddress, keepsEndpoints } from "./endpoints.ts";
 import { mayClaimAddress } from "./moves.ts";

@@ -11,8 +11,7 @@ import {
 } from "./commands.ts";
 import { withSessions } from "./with-sessions.ts";
 import type { SessionNotice } from "./deduplication.ts";
-import { SESSION_LIMITS, SessionTable } from "./table.ts";
-import type { SessionLimits } from "./table.ts";
+import { SESSION_LIMITS, SessionTable, type SessionLimits } from "./table.ts";
 
 /** Creates a state machine that adds up command bytes and returns the running sum. */
 function adder(): StateMachine & { readonly sum: () => number } {

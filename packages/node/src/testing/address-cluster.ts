@@ -3,8 +3,14 @@
  * are routed by address.
  */
 import { isReply } from "@raftarium/observer";
-import type { Addresses, ConfigurationChange, Entry, HardState, NodeId } from "@raftarium/raft";
-import type { Message } from "@raftarium/raft";
+import type {
+  Addresses,
+  ConfigurationChange,
+  Entry,
+  HardState,
+  NodeId,
+  Message,
+} from "@raftarium/raft";
 import { createRaft } from "../addresses/address-filter.ts";
 import { endpointsOf } from "../addresses/endpoints.ts";
 import type { Effect, Input, Raft, RaftOptions } from "../addresses/types.ts";

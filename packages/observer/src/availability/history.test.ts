@@ -1,8 +1,15 @@
 /** Tests outages with the observations of real processes, which carry no cluster time. */
 import { expect, test } from "vitest";
 import { EMPTY_VIEW, createFold } from "../fold.ts";
-import { committed, health, killed, role, runningClusterObservations } from "../testing/index.ts";
-import { stampObservations, type ObservationSpec } from "../testing/index.ts";
+import {
+  committed,
+  health,
+  killed,
+  role,
+  runningClusterObservations,
+  stampObservations,
+  type ObservationSpec,
+} from "../testing/index.ts";
 import { downsampleAvailability, type AvailabilityEvent } from "./events.ts";
 import { AvailabilityHistory, measureOutage } from "./history.ts";
 import { AvailabilityRecorder } from "./recorder.ts";

@@ -5,13 +5,16 @@ import type { Arbitrary } from "fast-check";
 import { expect, test } from "vitest";
 import { bytesOf } from "@raftarium/bytes";
 import { withKnobs } from "@raftarium/knobs";
-import { createKv, encodeCommand, encodePut, runToCompletion } from "@raftarium/kv";
-import type {
-  KeyValue,
-  KvMachine,
-  OperationResponse,
-  RangeRequest,
-  RangeResponse,
+import {
+  createKv,
+  encodeCommand,
+  encodePut,
+  runToCompletion,
+  type KeyValue,
+  type KvMachine,
+  type OperationResponse,
+  type RangeRequest,
+  type RangeResponse,
 } from "@raftarium/kv";
 import {
   DeleteRangeResponseSchema,

@@ -4,8 +4,13 @@
  * all other messages.
  */
 import { knob } from "@raftarium/knobs";
-import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
-import type { Message } from "@raftarium/raft";
+import type {
+  AppendEntries,
+  AppendEntriesResponse,
+  Entry,
+  EntryKind,
+  Message,
+} from "@raftarium/raft";
 import type { Envelope } from "./envelope.ts";
 import { EntryKind as WireKind } from "../gen/raftarium/raft/v1/raft_pb.ts";
 import { WireReader, WireWriter, lengthTag, numberFields, varintTag } from "../base/wire.ts";

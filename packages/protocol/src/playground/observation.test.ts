@@ -1,6 +1,5 @@
 /** Tests the conversion of observations to and from their protobuf messages. */
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { create, equals, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, equals, fromBinary, toBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import type { Observation } from "@raftarium/observer";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -10,8 +10,10 @@ import {
   formatState,
   formatValue,
   repeated,
+  type Case,
+  type LogState,
+  type Terms,
 } from "./case.ts";
-import type { Case, LogState, Terms } from "./case.ts";
 
 const LEADER_TERM = 5;
 

@@ -11,13 +11,21 @@ import {
   bytesOf,
   encodeCommand,
   encodePut,
+  type AlarmType,
+  type KvLimits,
 } from "@raftarium/kv";
-import type { AlarmType, KvLimits } from "@raftarium/kv";
 import { encodeOpenSession, loggedCommand } from "@raftarium/node";
 import { Permission_Type } from "@raftarium/protocol/auth";
 import { Election } from "@raftarium/protocol/election";
-import { Auth, KV, Lease, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { AlarmRequest_AlarmAction as Action } from "@raftarium/protocol/etcd";
+import {
+  Auth,
+  KV,
+  Lease,
+  Maintenance,
+  Watch,
+  AlarmRequest_AlarmAction as Action,
+  type WatchResponse,
+} from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";

@@ -17,8 +17,11 @@ import {
   agentClientId,
   faultTargetIdsOf,
   processClientId,
+  type ClientFault,
+  type ClientSettings,
+  type ClientView,
+  type ObservationBody,
 } from "@raftarium/observer";
-import type { ClientFault, ClientSettings, ClientView, ObservationBody } from "@raftarium/observer";
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { clientOf, setClientId } from "@raftarium/services";
 import type { ConnectionGate } from "../rpc/gate-hooks.ts";

@@ -7,8 +7,9 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
   ResponseHeaderSchema,
+  type RangeRequest,
+  type RangeResponse,
 } from "@raftarium/protocol/etcd";
-import type { RangeRequest, RangeResponse } from "@raftarium/protocol/etcd";
 import type { ClientConnection } from "./connection.ts";
 import { fitsEventKeyLimits, truncatedKeyOf, keySpanOf } from "./key-spans.ts";
 import type { ClientReporter } from "./reporter.ts";

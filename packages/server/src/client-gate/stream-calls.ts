@@ -2,8 +2,7 @@
 import { fromBinary, type DescMethod } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { status as Status } from "@grpc/grpc-js";
-import { encodeResponse } from "@raftarium/grpc";
-import type { BidiStreamCall, Caller, RpcError } from "@raftarium/grpc";
+import { encodeResponse, type BidiStreamCall, type Caller, type RpcError } from "@raftarium/grpc";
 import type { WatchNotice } from "@raftarium/kv";
 import type { ClientEventOf } from "@raftarium/observer";
 import {
@@ -11,8 +10,10 @@ import {
   Lease,
   Watch,
   WatchCreateRequest_FilterType as Filter,
+  type RangeRequest,
+  type WatchCreateRequest,
+  type WatchRequest,
 } from "@raftarium/protocol/etcd";
-import type { RangeRequest, WatchCreateRequest, WatchRequest } from "@raftarium/protocol/etcd";
 import type { WatchTap } from "@raftarium/services";
 import { statusName } from "@raftarium/protocol/rpc";
 import type { ClientConnection } from "./connection.ts";

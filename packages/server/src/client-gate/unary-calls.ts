@@ -5,14 +5,15 @@ import type { DescMessage, DescMethod, MessageShape } from "@bufbuild/protobuf";
 import { Chunks, encodeRequest, encodeResponse, type Call } from "@raftarium/grpc";
 import type { ClientEvent, ClientEventOf, KeyChange, KeySpan } from "@raftarium/observer";
 import { Election } from "@raftarium/protocol/election";
-import { KV, Lease } from "@raftarium/protocol/etcd";
-import type {
-  DeleteRangeRequest,
-  LeaseRevokeRequest,
-  PutRequest,
-  RangeRequest,
-  TxnRequest,
-  TxnResponse,
+import {
+  KV,
+  Lease,
+  type DeleteRangeRequest,
+  type LeaseRevokeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type TxnRequest,
+  type TxnResponse,
 } from "@raftarium/protocol/etcd";
 import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { Lock } from "@raftarium/protocol/lock";

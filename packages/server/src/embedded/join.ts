@@ -1,10 +1,12 @@
 /** Adds a new node to a running cluster, given the addresses of any members. */
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import type {
-  DescMessage,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
+import {
+  create,
+  fromBinary,
+  toBinary,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
 } from "@bufbuild/protobuf";
 import { Status } from "@raftarium/protocol/rpc";
 import { RETRY_MS, isSameAddress, type NodeId } from "@raftarium/node";

@@ -1,6 +1,5 @@
 /** Tests deduplication by session over gRPC, with a scripted node. */
-import { Metadata, status as Status } from "@grpc/grpc-js";
-import type { ServiceError } from "@grpc/grpc-js";
+import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";

@@ -14,8 +14,8 @@ import {
   RpcTracker,
   AccessGuard,
   WritePath,
+  type ServiceHost,
 } from "@raftarium/services";
-import type { ServiceHost } from "@raftarium/services";
 import { NODE_LOOP } from "../base/clock.ts";
 
 /** A state machine that throws on an empty query. */

@@ -1,6 +1,5 @@
 /** Tests which voters count as unregistered, and how excluded peers are reported. */
-import type { RaftStatus } from "@raftarium/node";
-import { foundingConfiguration } from "@raftarium/node";
+import { foundingConfiguration, type RaftStatus } from "@raftarium/node";
 import { expect, test, vi } from "vitest";
 import {
   createRegistrationLog,

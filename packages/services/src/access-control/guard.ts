@@ -14,8 +14,13 @@ import { Election } from "@raftarium/protocol/election";
 import { Lease } from "@raftarium/protocol/etcd";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
 import { Status, handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
-import type { AnyHandler, Call, RpcError } from "@raftarium/protocol/rpc";
-import type { ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
+import type {
+  AnyHandler,
+  Call,
+  RpcError,
+  ServerStreamCall,
+  ServiceHandlers,
+} from "@raftarium/protocol/rpc";
 import { failed } from "../base/errors.ts";
 import { pollUntil } from "../base/event-loop.ts";
 import type { HostedKv, ServiceHost } from "../request-path/host.ts";

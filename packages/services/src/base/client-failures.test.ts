@@ -3,12 +3,17 @@ import { create } from "@bufbuild/protobuf";
 import { KV, WatchResponseSchema } from "@raftarium/protocol/etcd";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
-import { spawn, waitFor } from "@raftarium/client-core";
+import {
+  spawn,
+  waitFor,
+  createCaller,
+  grantLease,
+  outcomeOfAttempt,
+  STALE_TOKEN_ERRORS,
+  mayResumeAfter,
+  resumeRevision,
+} from "@raftarium/client-core";
 import { failed } from "./errors.ts";
-import { createCaller } from "@raftarium/client-core";
-import { grantLease } from "@raftarium/client-core";
-import { outcomeOfAttempt } from "@raftarium/client-core";
-import { STALE_TOKEN_ERRORS, mayResumeAfter, resumeRevision } from "@raftarium/client-core";
 
 test.each([
   ["PERMISSION_DENIED", "failed"],

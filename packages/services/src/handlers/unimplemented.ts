@@ -3,8 +3,7 @@
  * support.
  */
 import type { DescService } from "@bufbuild/protobuf";
-import { Status } from "@raftarium/protocol/rpc";
-import type { ServiceHandlers } from "@raftarium/protocol/rpc";
+import { Status, type ServiceHandlers } from "@raftarium/protocol/rpc";
 import { failed } from "../base/errors.ts";
 
 export function unimplementedService<S extends DescService>(

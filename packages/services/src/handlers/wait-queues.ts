@@ -4,16 +4,21 @@
  */
 import { knob } from "@raftarium/knobs";
 import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
-import { abandonEntry, waitUntilFirst, FifoSet, dequeue, queueRange, enqueue } from "@raftarium/kv";
-import type {
-  KvResponse,
-  QueueProcedure,
-  QueueWait,
-  QueueTxn,
-  QueueEntry,
-  RangeRequest,
-  Watch,
-  Watches,
+import {
+  abandonEntry,
+  waitUntilFirst,
+  FifoSet,
+  dequeue,
+  queueRange,
+  enqueue,
+  type KvResponse,
+  type QueueProcedure,
+  type QueueWait,
+  type QueueTxn,
+  type QueueEntry,
+  type RangeRequest,
+  type Watch,
+  type Watches,
 } from "@raftarium/kv";
 import { KV, Lease, type RangeResponse, type ResponseHeader } from "@raftarium/protocol/etcd";
 import { fromKvResponse, toRangeRequest, toTxnRequest } from "@raftarium/protocol/kv-client";

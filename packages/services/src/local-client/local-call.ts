@@ -1,6 +1,5 @@
 /** The `Call` adapter for requests that a host program makes of its own embedded node. */
-import { CloseListeners, type Caller } from "@raftarium/protocol/rpc";
-import type { HeaderMap } from "@raftarium/protocol/rpc";
+import { CloseListeners, type Caller, type HeaderMap } from "@raftarium/protocol/rpc";
 import type { Rpc, InProcessCall } from "../request-path/request.ts";
 
 /** One attempt to execute a request. */

@@ -4,15 +4,15 @@
  * retries and outcomes, as it does for a remote client.
  */
 import { knob } from "@raftarium/knobs";
-import { create, fromBinary } from "@bufbuild/protobuf";
-import type {
-  DescMessage,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
+import {
+  create,
+  fromBinary,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
 } from "@bufbuild/protobuf";
-import { SESSION_LIMITS, loggedCommand } from "@raftarium/node";
-import type { NodeApi, ProposalOutcome } from "@raftarium/node";
+import { SESSION_LIMITS, loggedCommand, type NodeApi, type ProposalOutcome } from "@raftarium/node";
 import type { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import { formatValue } from "@raftarium/state-machine";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
@@ -25,8 +25,7 @@ import {
   reasonOf,
   requestEndOf,
 } from "../base/errors.ts";
-import type { Cancel } from "@raftarium/client-core";
-import type { Signal } from "@raftarium/client-core";
+import type { Cancel, Signal, Executor } from "@raftarium/client-core";
 import { LEARNER_NOT_READY_MESSAGE } from "../handlers/member-change.ts";
 import type { ServiceHost } from "../request-path/host.ts";
 import {
@@ -42,10 +41,13 @@ import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
 import { LinkedList, type ListLink } from "./linked-list.ts";
 import { LocalCall, type RequestAttempt } from "./local-call.ts";
 import type { ProposalBatcher } from "./proposal-batcher.ts";
-import type { Executor } from "@raftarium/client-core";
-import { sessionHeadersOf } from "@raftarium/client-core";
-import { CallState, type FailureCause } from "@raftarium/client-core";
-import { SessionPool, type SessionSlot } from "@raftarium/client-core";
+import {
+  sessionHeadersOf,
+  CallState,
+  SessionPool,
+  type FailureCause,
+  type SessionSlot,
+} from "@raftarium/client-core";
 
 /**
  * - `proposal`: a command, which a session makes safe to repeat if it is forwarded

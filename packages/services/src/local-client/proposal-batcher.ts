@@ -4,8 +4,7 @@
  */
 import { allocatePooled } from "@raftarium/bytes";
 import { knob } from "@raftarium/knobs";
-import { loggedCommand } from "@raftarium/node";
-import type { LogIndex, SessionPosition } from "@raftarium/node";
+import { loggedCommand, type LogIndex, type SessionPosition } from "@raftarium/node";
 import type { ForwardedResponse } from "@raftarium/protocol";
 import { ReplicaService, type ProposeResponse } from "@raftarium/protocol/machine";
 import { Status, decodeMessage, encodeMessage, pathOf } from "@raftarium/protocol/rpc";

@@ -1,10 +1,11 @@
 /** The `Call` adapter for requests that one service makes of another on behalf of a client. */
-import { create, fromBinary } from "@bufbuild/protobuf";
-import type {
-  DescMessage,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
+import {
+  create,
+  fromBinary,
+  type DescMessage,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
 } from "@bufbuild/protobuf";
 import { CloseListeners, encodeMessage, toRpcError } from "@raftarium/protocol/rpc";
 import type { Call, Caller, UnaryHandler } from "@raftarium/protocol/rpc";

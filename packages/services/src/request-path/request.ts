@@ -10,17 +10,19 @@ import {
   encodeMessage,
   toRpcError,
   statusName,
+  type Call,
+  type Respond,
 } from "@raftarium/protocol/rpc";
-import type { Call, Respond } from "@raftarium/protocol/rpc";
 import { RESPONSE_BYTES_MAX, type Principal } from "@raftarium/kv";
 import { CooperativeScheduler } from "./cooperative-scheduler.ts";
 import { LongReadLimiter } from "./long-reads.ts";
-import { OpenRequest, RequestTracker } from "./open-request.ts";
-import type {
-  IndeterminateReason,
-  FailureReason,
-  RequestEnd,
-  RequestMetadata,
+import {
+  OpenRequest,
+  RequestTracker,
+  type IndeterminateReason,
+  type FailureReason,
+  type RequestEnd,
+  type RequestMetadata,
 } from "./open-request.ts";
 import type { NodeId, Steps } from "@raftarium/node";
 import type { ClientView, ObservationBody } from "@raftarium/observer";

@@ -7,19 +7,20 @@ import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/p
 import { Status, RpcError, type Chunks, type Call, type Respond } from "@raftarium/protocol/rpc";
 import { ERRORS, type Principal } from "@raftarium/kv";
 import { confirmLeadership } from "./confirm-leadership.ts";
-import { RequestDispatcher } from "./dispatcher.ts";
-import { isSessionNotice, loggedCommand, withSessionOwner } from "@raftarium/node";
-import type {
-  LogIndex,
-  NodeApi,
-  NodeId,
-  ProposalOutcome,
-  SessionPosition,
-  Steps,
-  Term,
+import { RequestDispatcher, type RoutedWrite } from "./dispatcher.ts";
+import {
+  isSessionNotice,
+  loggedCommand,
+  withSessionOwner,
+  type LogIndex,
+  type NodeApi,
+  type NodeId,
+  type ProposalOutcome,
+  type SessionPosition,
+  type Steps,
+  type Term,
 } from "@raftarium/node";
 import type { RequestDescription } from "./open-request.ts";
-import type { RoutedWrite } from "./dispatcher.ts";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { MembershipService, StateMachineService } from "@raftarium/protocol/machine";
 import { NOT_CAUGHT_UP, type LeaderCheck } from "../access-control/guard.ts";

@@ -11,8 +11,7 @@ import type { StorageOptions } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
 import type { Rng } from "../base/rng.ts";
 import type { ServerIdentity } from "../base/server-identity.ts";
-import type { Probe } from "../base/probes.ts";
-import { Probes } from "../base/probes.ts";
+import { Probes, type Probe } from "../base/probes.ts";
 import type { Timeline } from "../base/timeline.ts";
 import { ProposalLedger } from "./proposal-ledger.ts";
 

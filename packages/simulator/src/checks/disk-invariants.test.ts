@@ -1,8 +1,7 @@
 /** Tests the WAL durability invariants. */
 import { createInvariantChecker } from "@raftarium/checker";
-import { openStorage } from "@raftarium/storage";
+import { openStorage, type StorageError } from "@raftarium/storage";
 import { MemoryDisk } from "@raftarium/storage/testing";
-import type { StorageError } from "@raftarium/storage";
 import { expect, test } from "vitest";
 import { createDiskInvariants } from "./disk-invariants.ts";
 import { createViolationReporter } from "../base/violation-reporter.ts";

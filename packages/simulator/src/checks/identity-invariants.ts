@@ -2,8 +2,7 @@
  * Checks that an uncommitted membership change does not make a node forget the ids in its committed
  * configuration. Without them it would accept an empty data directory, or a node of another cluster.
  */
-import { isMember } from "@raftarium/raft";
-import type { NodeId, Raft } from "@raftarium/raft";
+import { isMember, type NodeId, type Raft } from "@raftarium/raft";
 import type { ViolationReporter } from "../base/violation-reporter.ts";
 
 /** Checks the ids with which node `id` sends a message to `to`. */

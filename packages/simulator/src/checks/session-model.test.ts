@@ -1,6 +1,5 @@
 /** Tests the reference model of sessions against the real session layer. */
-import { loggedCommand, encodeOpenSession, withSessions } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
+import { loggedCommand, encodeOpenSession, withSessions, type StateMachine } from "@raftarium/node";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { SessionModel, type SessionModelLimits } from "./session-model.ts";

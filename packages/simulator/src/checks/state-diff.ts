@@ -1,6 +1,5 @@
 /** Describes how two state machine snapshots differ. */
-import { createKv, labelOf } from "@raftarium/kv";
-import type { KvMachine } from "@raftarium/kv";
+import { createKv, labelOf, type KvMachine } from "@raftarium/kv";
 
 const HEADER_BYTES = 8;
 const NO_RESPONSE = 0xffff_ffff;

@@ -11,17 +11,15 @@ import {
   SORT_ORDERS,
   SORT_TARGETS,
   isReadOnly,
-} from "@raftarium/kv";
-import type {
-  Compare,
-  KeyCommand,
-  KeyValue,
-  KvMachine,
-  KvResult,
-  Operation,
-  PutRequest,
-  RangeRequest,
-  TxnRequest,
+  type Compare,
+  type KeyCommand,
+  type KeyValue,
+  type KvMachine,
+  type KvResult,
+  type Operation,
+  type PutRequest,
+  type RangeRequest,
+  type TxnRequest,
 } from "@raftarium/kv";
 import type { Rng } from "../base/rng.ts";
 import { encodeAscii } from "../base/text.ts";

@@ -1,20 +1,22 @@
 /** Runs the client library's calls over simulated connections, and checks the outcomes that it reports. */
 import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
 import type { KvResponse } from "@raftarium/kv";
-import type { CallKind } from "@raftarium/client-core";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
-import { createCaller, spawn, waitFor } from "@raftarium/client-core";
-import type {
-  AttemptError,
-  CallEndpoint,
-  CallerOptions,
-  Channel,
-  Outcome,
-  RetryOptions,
-  Signal,
-  Timers,
-  UnaryCaller,
+import {
+  createCaller,
+  spawn,
+  waitFor,
+  type CallKind,
+  type AttemptError,
+  type CallEndpoint,
+  type CallerOptions,
+  type Channel,
+  type Outcome,
+  type RetryOptions,
+  type Signal,
+  type Timers,
+  type UnaryCaller,
 } from "@raftarium/client-core";
 import type { CallRequest, Dial, OpenCall } from "../base/calls.ts";
 import { createController } from "../base/controller.ts";

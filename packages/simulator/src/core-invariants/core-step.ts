@@ -1,7 +1,15 @@
 /** Describes one step of a Raft core to the internal invariants and the cause checks. */
 import type { Violation } from "@raftarium/checker";
-import type { Configuration, ConfigurationAt, Input, Message, NodeId } from "@raftarium/raft";
-import type { RaftOptions, Role, SnapshotMetadata } from "@raftarium/raft";
+import type {
+  Configuration,
+  ConfigurationAt,
+  Input,
+  Message,
+  NodeId,
+  RaftOptions,
+  Role,
+  SnapshotMetadata,
+} from "@raftarium/raft";
 
 export interface PeerView {
   readonly state: string;

@@ -1,6 +1,5 @@
 /** The invariants that relate the fields of a core to one another. */
-import { isVoter } from "./core-step.ts";
-import type { CoreHost, CoreView, PeerView } from "./core-step.ts";
+import { isVoter, type CoreHost, type CoreView, type PeerView } from "./core-step.ts";
 
 type Invariants<Subject extends unknown[]> = readonly (readonly [
   statement: string,

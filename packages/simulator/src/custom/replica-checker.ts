@@ -9,8 +9,7 @@
  */
 import { concatenateBytes } from "@raftarium/bytes";
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
-import { runSteps } from "@raftarium/node";
-import type { Applied, ApplyContext, StateMachine } from "@raftarium/node";
+import { runSteps, type Applied, type ApplyContext, type StateMachine } from "@raftarium/node";
 import { encodeTimerCommand } from "@raftarium/state-machine";
 import type { VersionedMachine } from "@raftarium/state-machine/replica";
 import { capitalized } from "@raftarium/narration";

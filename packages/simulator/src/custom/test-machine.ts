@@ -12,14 +12,12 @@ import {
   formatValue,
   isStateMachineDefinition,
   listTimers,
-} from "@raftarium/state-machine";
-import type {
-  DefinedReplica,
-  ResultOf,
-  StateMachineDefinition,
-  Timer,
-  TimerFilter,
-  TimerStatus,
+  type DefinedReplica,
+  type ResultOf,
+  type StateMachineDefinition,
+  type Timer,
+  type TimerFilter,
+  type TimerStatus,
 } from "@raftarium/state-machine";
 import { EPOCH_MS, formatThrownValue } from "./machine.ts";
 

@@ -1,8 +1,7 @@
 /** Tests the disk operations at which a disk trap fires. */
 import type { MemoryDiskOperation } from "@raftarium/storage/testing";
 import { expect, test } from "vitest";
-import { DiskTrap } from "./disk-trap.ts";
-import type { TrapTarget } from "./disk-trap.ts";
+import { DiskTrap, type TrapTarget } from "./disk-trap.ts";
 
 /**
  * Runs the disk operations past an armed trap. Returns the name of the step at which the trap

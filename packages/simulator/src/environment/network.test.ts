@@ -4,8 +4,7 @@ import type { Envelope } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { createRng } from "../base/rng.ts";
 import { FaultCounts } from "../base/fault-counts.ts";
-import { Network } from "./network.ts";
-import type { NetworkRules } from "./network.ts";
+import { Network, type NetworkRules } from "./network.ts";
 import { Timeline } from "../base/timeline.ts";
 
 const CUT_LINK = { ...CUT, source: 1, target: 2 };

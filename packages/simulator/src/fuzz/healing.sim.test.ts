@@ -1,8 +1,7 @@
 /** Tests the conditions under which a healed majority must make progress. */
 import type { Configuration } from "@raftarium/raft";
 import { expect, test } from "vitest";
-import { canElectLeader } from "./healing.ts";
-import type { ElectionStatus } from "./healing.ts";
+import { canElectLeader, type ElectionStatus } from "./healing.ts";
 import { simulate } from "./simulation.ts";
 
 const OLD = of([1, 2, 3], [4]);

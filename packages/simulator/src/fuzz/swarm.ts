@@ -7,13 +7,13 @@ import { bytesOf, crc32c } from "@raftarium/bytes";
 import { listKnobs, type KnobValues } from "@raftarium/knobs";
 import { COMMON_PROBES, PROBES_BY_AREA } from "../base/probes.ts";
 import { createRng, type Rng } from "../base/rng.ts";
-import { FAULT_KINDS } from "../base/swarm-settings.ts";
-import type {
-  FaultKind,
-  FaultPlan,
-  FaultTrigger,
-  NetworkSettings,
-  Swarm,
+import {
+  FAULT_KINDS,
+  type FaultKind,
+  type FaultPlan,
+  type FaultTrigger,
+  type NetworkSettings,
+  type Swarm,
 } from "../base/swarm-settings.ts";
 import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans, type Focus } from "./focus.ts";
 import { FAULT_KIND_DESCRIPTORS } from "./fault-kinds.ts";

@@ -1,10 +1,7 @@
 /** Tests the actions and the determinism of an interactive simulated cluster. */
-import { CUT, DEFAULT_TIMING, NO_DISK_FAULT } from "@raftarium/faults";
-import type { ClusterAction } from "@raftarium/faults";
-import { leaderOf } from "@raftarium/observer";
-import type { MessageFlight } from "@raftarium/observer";
-import { createRaft } from "@raftarium/raft";
-import type { Effect, Raft, RaftOptions } from "@raftarium/raft";
+import { CUT, DEFAULT_TIMING, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
+import { leaderOf, type MessageFlight } from "@raftarium/observer";
+import { createRaft, type Effect, type Raft, type RaftOptions } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { GET_REQUEST, PUT_REQUEST, ObservedCluster } from "../testing/observed-cluster.ts";
 

@@ -5,8 +5,7 @@ import { createRng } from "../base/rng.ts";
 import { SessionDriver } from "../testing/session-driver.ts";
 import { SimulatedCluster } from "./index.ts";
 import { clusterOptionsOf } from "./branch.ts";
-import { COPY_RESTORED_US } from "./copy.ts";
-import type { ClusterCopy } from "./copy.ts";
+import { COPY_RESTORED_US, type ClusterCopy } from "./copy.ts";
 
 /** Creates a cluster and collects the explanations of its invariant violations. */
 function createCluster(copy?: ClusterCopy) {

@@ -2,8 +2,7 @@
  * Tests the diagnosis of stalled nodes and requests. Each situation is created with actions that
  * users can perform, and has one correct diagnosis.
  */
-import { CUT, DEFAULT_TIMING, NO_DISK_FAULT } from "@raftarium/faults";
-import type { ClusterAction } from "@raftarium/faults";
+import { CUT, DEFAULT_TIMING, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { severityOf, diagnoseNode, diagnoseRequest, type MessageKind } from "@raftarium/observer";
 import { headlineOf, formatDiagnosis } from "@raftarium/narration";
 import { describe, expect, test } from "vitest";

@@ -5,8 +5,11 @@ import {
   ROUND_TRIPS_MS,
   siteLayoutsOf,
   sitesAction,
+  type ActionOf,
+  type ClusterAction,
+  type LinkFault,
+  type SiteLayout,
 } from "@raftarium/faults";
-import type { ActionOf, ClusterAction, LinkFault, SiteLayout } from "@raftarium/faults";
 import { clusterSummaryOf, spansToText } from "@raftarium/narration";
 import { criticalSitesOf, predictedPutMs, sitesOf, type Site } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";

@@ -1,7 +1,6 @@
 /** Compares what a frozen session shows at each step with what happens in its cluster. */
 import { NO_DISK_FAULT, sitesAction, type ClusterAction } from "@raftarium/faults";
-import { messageKey, pendingEventsOf, type Observation } from "@raftarium/observer";
-import type { NodeView } from "@raftarium/observer";
+import { messageKey, pendingEventsOf, type Observation, type NodeView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { PUT_REQUEST } from "../testing/observed-cluster.ts";
 import { SessionDriver } from "../testing/session-driver.ts";

@@ -7,12 +7,10 @@ import {
   podRecord,
   shouldRemainMember,
   silentPods,
-} from "@raftarium/services/pod-membership";
-import type {
-  Pod,
-  PodMembership,
-  PodSettings,
-  StatefulSet,
+  type Pod,
+  type PodMembership,
+  type PodSettings,
+  type StatefulSet,
 } from "@raftarium/services/pod-membership";
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";

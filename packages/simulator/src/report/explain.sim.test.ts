@@ -1,8 +1,7 @@
 /** Tests the event trace that `explain` prints. */
 import { expect, test } from "vitest";
 import { explain } from "./explain.ts";
-import { simulate } from "../fuzz/simulation.ts";
-import type { SimulationOptions } from "../fuzz/simulation.ts";
+import { simulate, type SimulationOptions } from "../fuzz/simulation.ts";
 
 test("trace lines are in chronological order, and linesMax keeps the last ones", () => {
   const options: SimulationOptions = { seed: 4, nodeCount: 3, seconds: 3 };

@@ -3,8 +3,7 @@ import { CUT } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { describeFault } from "../fuzz/fault-actions.ts";
 import { shrink } from "./shrinking.ts";
-import { simulate } from "../fuzz/simulation.ts";
-import type { SimulationOptions } from "../fuzz/simulation.ts";
+import { simulate, type SimulationOptions } from "../fuzz/simulation.ts";
 
 test("replaying the injected faults as a schedule reproduces the trace hash", () => {
   let faults = 0;

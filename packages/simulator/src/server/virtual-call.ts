@@ -7,8 +7,9 @@ import {
   decodeMessage,
   encodeMessage,
   withReceivedBytes,
+  type BidiStreamCall,
+  type Caller,
 } from "@raftarium/protocol/rpc";
-import type { BidiStreamCall, Caller } from "@raftarium/protocol/rpc";
 import { setClientId, type EventLoop } from "@raftarium/services";
 import type { CallListener, CallRequest, OpenCall } from "../base/calls.ts";
 

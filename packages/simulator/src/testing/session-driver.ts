@@ -1,6 +1,5 @@
 /** Drives a simulation session in tests as the web UI does, and collects its output. */
-import { createFold } from "@raftarium/observer";
-import type { ClusterView } from "@raftarium/observer";
+import { createFold, type ClusterView } from "@raftarium/observer";
 import type {
   MessageFromSession,
   Moment,

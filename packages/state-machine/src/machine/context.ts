@@ -1,11 +1,11 @@
 /** Creates the context that a definition's `apply` and `migrate` get. */
-import { StorableContext } from "@raftarium/node";
-import type {
-  ApplyContext,
-  EntryContext,
-  MigrationContext,
-  SeededRandom,
-  TimerAccess,
+import {
+  StorableContext,
+  type ApplyContext,
+  type EntryContext,
+  type MigrationContext,
+  type SeededRandom,
+  type TimerAccess,
 } from "@raftarium/node";
 import { rulesFor } from "../rules.ts";
 

@@ -1,11 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { afterEach, expect, test, vi } from "vitest";
-import { EntryContext, type ApplyContext } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
-import { runSteps } from "@raftarium/node";
+import { EntryContext, runSteps, type ApplyContext, type StateMachine } from "@raftarium/node";
 import type { DefinedReplica } from "./defined-replica.ts";
-import { decodeValue, defineStateMachine, encodeValue } from "../index.ts";
-import { readStateMachineModule } from "../index.ts";
+import { decodeValue, defineStateMachine, encodeValue, readStateMachineModule } from "../index.ts";
 import { checkInitialState, listInitialFields } from "./initial-state.ts";
 
 const TIME_MS = 1_234_567_890_123;

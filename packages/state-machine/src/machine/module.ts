@@ -1,7 +1,5 @@
 /** Interprets the exports of a module that provides a custom state machine. */
-import type { SeededRandom } from "@raftarium/node";
-import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
+import { LATEST_CLUSTER_VERSION, type SeededRandom, type StateMachine } from "@raftarium/node";
 import {
   isStateMachineDefinition,
   isStateMachineName,

@@ -1,6 +1,5 @@
 /** The types of a state machine's specification, and of the replicas that are built from it. */
-import type { CommandContext, MigrationContext, SeededRandom } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
+import type { CommandContext, MigrationContext, SeededRandom, StateMachine } from "@raftarium/node";
 import type { StateMachineVersions } from "../replica/versions.ts";
 
 /** The argument of `defineStateMachine`. All functions must be synchronous. */

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { EntryContext } from "@raftarium/node";
-import { runSteps } from "@raftarium/node";
+import { EntryContext, runSteps } from "@raftarium/node";
 import type { DefinedReplica } from "./defined-replica.ts";
 import { decodeOutcome, defineStateMachine, encodeValue } from "../index.ts";
 import { checkInitialState } from "./initial-state.ts";

@@ -1,12 +1,16 @@
 /** Tests timers as a replica applies them at cluster version 4. timer-rules.test.ts covers the later rules. */
 import crypto from "node:crypto";
 import { expect, test, vi } from "vitest";
-import { EntryContext, type CommandContext, type MigrationContext } from "@raftarium/node";
-import { CLUSTER_VERSION } from "@raftarium/node";
-import { createRandom } from "@raftarium/node";
+import {
+  EntryContext,
+  CLUSTER_VERSION,
+  createRandom,
+  runSteps,
+  type CommandContext,
+  type MigrationContext,
+} from "@raftarium/node";
 import { timerEntry, timestampedEntry, versionSwitchEntry } from "../replica/entries.ts";
 import { Replica } from "../replica/replica.ts";
-import { runSteps } from "@raftarium/node";
 import { defineStateMachine } from "./define.ts";
 import type { DefinedReplica } from "./defined-replica.ts";
 import { decodeOutcome, decodeValue, encodeValue, type CommandOutcome } from "./encoding.ts";

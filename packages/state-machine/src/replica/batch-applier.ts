@@ -1,7 +1,6 @@
 /** Applies the batches in the log to a replica's committed state. It never runs the application's code. */
 import { concatenateBytes } from "@raftarium/bytes";
-import { readCommand } from "@raftarium/node";
-import type { Applied, SessionMachine } from "@raftarium/node";
+import { readCommand, type Applied, type SessionMachine } from "@raftarium/node";
 import type { LogIndex, Term } from "@raftarium/raft";
 import {
   parseEffects,

@@ -5,8 +5,10 @@ import {
   LATEST_CLUSTER_VERSION,
   encodeOpenSession,
   loggedCommand,
+  type CommandContext,
+  type ProposalOutcome,
+  type ProposalRefusal,
 } from "@raftarium/node";
-import type { CommandContext, ProposalOutcome, ProposalRefusal } from "@raftarium/node";
 import { describe, expect, test, vi } from "vitest";
 import { decodeOutcome, decodeValue, defineStateMachine, encodeValue } from "../index.ts";
 import { BatchProposer, type BatchHost } from "./batch-proposer.ts";

@@ -4,8 +4,7 @@
  * replicas ignore a batch that follows a missing one, and the leader then makes a new tip.
  */
 import { knob } from "@raftarium/knobs";
-import { loggedCommand } from "@raftarium/node";
-import type { ProposalOutcome, Steps } from "@raftarium/node";
+import { loggedCommand, type ProposalOutcome, type Steps } from "@raftarium/node";
 import type { LogIndex, ProposalRefusal, Term } from "@raftarium/raft";
 import { assert } from "@raftarium/raft/assert";
 import { dueTime, encodeTimerCommand } from "../machine/timers.ts";

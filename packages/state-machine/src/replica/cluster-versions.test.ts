@@ -1,7 +1,6 @@
 /** Tests that each entry is applied by the rules of the release that acknowledged it. */
 import { expect, test } from "vitest";
-import { EntryContext, type ApplyContext } from "@raftarium/node";
-import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { EntryContext, LATEST_CLUSTER_VERSION, type ApplyContext } from "@raftarium/node";
 import { decodeValue, defineStateMachine, encodeValue } from "../index.ts";
 import type { StateMachine } from "@raftarium/node";
 import { timestampedEntry, versionSwitchEntry } from "./entries.ts";

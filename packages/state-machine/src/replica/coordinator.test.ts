@@ -1,7 +1,6 @@
 /** Tests the operator's requests and the refusals of a coordinator, with a fake node and fake peers. */
 import { describe, expect, test, vi } from "vitest";
-import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
+import { LATEST_CLUSTER_VERSION, type StateMachine } from "@raftarium/node";
 import { ReplicaCoordinator } from "./coordinator.ts";
 import {
   EMPTY_CHECKPOINT,

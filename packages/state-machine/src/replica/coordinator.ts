@@ -13,8 +13,17 @@ import { isCovered } from "./index-ranges.ts";
 import { ReplicaLeader } from "./leader.ts";
 import { INTERVAL_MS } from "./polls.ts";
 import { PEER_TIMEOUT_MS, Refusal, TRY_AGAIN } from "./ports.ts";
-import type { CoordinatorPorts, Override, Poll, ReplicaNode, ReplicaPeer } from "./ports.ts";
-import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
+import type {
+  CoordinatorPorts,
+  Override,
+  Poll,
+  ReplicaNode,
+  ReplicaPeer,
+  Reply,
+  Report,
+  StateChunk,
+  StateRequest,
+} from "./ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
 import type { Replica } from "./replica.ts";
 import { MigrationTrial, estimateHeapNeed } from "./switches.ts";

@@ -1,6 +1,5 @@
 /** Describes a replica's log entries for observers, and says which ones a full disk accepts. */
-import { loggedCommand } from "@raftarium/node";
-import type { StateMachine } from "@raftarium/node";
+import { loggedCommand, type StateMachine } from "@raftarium/node";
 import { readBatchBody, type BatchPart } from "./batches.ts";
 import { readReplicaEntry } from "./entries.ts";
 

@@ -2,9 +2,7 @@
 import { describe, expect, test, vi } from "vitest";
 import type { RecoveredState } from "@raftarium/raft";
 import type { StateMachine } from "@raftarium/node";
-import { loggedCommand, encodeOpenSession } from "@raftarium/node";
-import { withSessions } from "@raftarium/node";
-import { runSteps } from "@raftarium/node";
+import { loggedCommand, encodeOpenSession, withSessions, runSteps } from "@raftarium/node";
 import { REJECTED_CHECKSUM, checksumOf } from "./checksums.ts";
 import {
   EMPTY_CHECKPOINT,

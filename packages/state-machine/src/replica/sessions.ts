@@ -1,14 +1,15 @@
 /** Puts the session layer in front of a replica's state machine. */
-import { SESSION_LIMITS, withSessions } from "@raftarium/node";
-import type {
-  Applied,
-  LogIndex,
-  Restore,
-  ResultCodec,
-  SessionLimits,
-  SessionMachine,
-  StateMachine,
-  Steps,
+import {
+  SESSION_LIMITS,
+  withSessions,
+  type Applied,
+  type LogIndex,
+  type Restore,
+  type ResultCodec,
+  type SessionLimits,
+  type SessionMachine,
+  type StateMachine,
+  type Steps,
 } from "@raftarium/node";
 import { NO_RESULT } from "./batch-applier.ts";
 

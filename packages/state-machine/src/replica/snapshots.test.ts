@@ -1,13 +1,17 @@
 /** Tests that a replica that is restored from a snapshot cannot be told from its original. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { EntryContext } from "@raftarium/node";
-import { CLUSTER_VERSION } from "@raftarium/node";
+import { EntryContext, CLUSTER_VERSION, encodeOpenSession, loggedCommand } from "@raftarium/node";
 import { defineStateMachine, encodeValue } from "../index.ts";
 import type { StateMachine } from "@raftarium/node";
-import { encodeOpenSession, loggedCommand } from "@raftarium/node";
-import { EMPTY_CHECKPOINT, checkpointEntry, sourceEntry, timeResetEntry } from "./entries.ts";
-import { timestampedEntry, versionSwitchEntry } from "./entries.ts";
+import {
+  EMPTY_CHECKPOINT,
+  checkpointEntry,
+  sourceEntry,
+  timeResetEntry,
+  timestampedEntry,
+  versionSwitchEntry,
+} from "./entries.ts";
 import { Replica } from "./replica.ts";
 
 /** Each result reveals the state, and the time and the seed that the replica has passed. */

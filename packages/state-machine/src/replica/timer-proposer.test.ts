@@ -1,7 +1,6 @@
 /** Tests when a leader appends timers at cluster version 4, with a fake node whose entries commit after a delay. */
 import { expect, test } from "vitest";
-import type { ProposalOutcome } from "@raftarium/node";
-import { CLUSTER_VERSION } from "@raftarium/node";
+import { CLUSTER_VERSION, type ProposalOutcome } from "@raftarium/node";
 import { decodeValue, defineStateMachine, encodeValue } from "../index.ts";
 import { readReplicaEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
 import { INTERVAL_MS } from "./polls.ts";

@@ -17,8 +17,8 @@ import {
   decodeHeaderPrefix,
   decodeSnapshotHeader,
   isBlockValid,
+  type StorageOwner,
 } from "./snapshot-format.ts";
-import type { StorageOwner } from "./snapshot-format.ts";
 import type { StorageIo } from "../storage-io.ts";
 import { wait, type Coroutine } from "../coroutine.ts";
 

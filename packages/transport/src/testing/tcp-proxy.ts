@@ -1,7 +1,6 @@
 /** A TCP proxy between two nodes that can stall connections without closing them. */
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
-import { connect, createServer } from "node:net";
-import type { Socket } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
 
 export interface TcpProxy {
