@@ -67,7 +67,7 @@ test.each([
   ],
 ])("a seed with a StatefulSet fails if %s", async (_, file, from, to) => {
   const run = { nodeCount: 3, seconds: 10, runsStatefulSet: true };
-  await expectDetection("services", { file: `kubernetes/${file}`, from, to }, run);
+  await expectDetection("services", { file: `pod-membership/${file}`, from, to }, run);
 });
 
 const SCRIPTS = { nodeCount: 3, seconds: 16, runsApiScripts: true, overrides: CALM };
