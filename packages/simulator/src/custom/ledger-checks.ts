@@ -60,9 +60,7 @@ export class LedgerChecks implements ClientChecks {
     const machine = replica.defined!;
     const [fork, applyEffects] = [machine.fork.bind(machine), machine.applyEffects.bind(machine)];
     const executions = this.#executions;
-    const checkBase = (): void => this.#checkBase(nodeId, replica);
     machine.fork = function* () {
-      checkBase();
       const { baseIndex } = replica.verifier;
       const tip = yield* fork();
       const apply: VersionedMachine["apply"] = (command, index, context) => {
@@ -141,6 +139,11 @@ export class LedgerChecks implements ClientChecks {
       }
       propose(bytes, ...callbacks);
     };
+    const { defined } = replica;
+    if (defined === null) return;
+    // This check needs the hashes and checkpoints above, which are recorded only for members.
+    const fork = defined.fork.bind(defined);
+    defined.fork = () => (this.#checkBase(nodeId, replica), fork());
   }
 
   readonly recordResult: ClientChecks["recordResult"] = (leader, command, applied) => {
