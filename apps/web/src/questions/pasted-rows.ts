@@ -29,7 +29,7 @@ export interface PastedRows {
   readonly ignored: readonly string[];
 }
 
-/** What the lecturer has chosen in place of the defaults. */
+/** These choices of the lecturer replace the defaults. */
 export interface TableChoices {
   /** The header line, or empty for none. A line that the text no longer has does not count. */
   readonly headerLine?: string;

@@ -1,4 +1,4 @@
-/** Shows the cluster's pending membership changes in one notice, whoever has requested them. */
+/** Shows the cluster's pending membership changes in one notice, including those of other tabs. */
 import { formatList, leaderOf, reachesMajority, type ClusterView } from "@raftarium/observer";
 import { useEffect } from "react";
 import { useTimeline } from "../state/hooks.ts";

@@ -283,7 +283,7 @@ describe("a write at real time, with a frame every 400 ms", () => {
     expect([...page.view.requests.values()].map(({ outcome }) => outcome)).toEqual([null]);
   });
 
-  test("a step is not judged until the history of real processes has loaded", async () => {
+  test("a step is not checked until the history of real processes has loaded", async () => {
     const page = new LessonPage(
       LESSONS.find(({ name }) => name === "a-write")!,
       () => 50,

@@ -24,7 +24,7 @@ type NodePredicate = (nodeId: NodeId) => boolean;
 interface Claim {
   readonly moment: Moment;
   readonly lacks: NodePredicate;
-  /** What is known about each node that lacked the thing. It is open until the node's events settle it. */
+  /** The proof for each node in `lacks` stays open until that node's events settle it. */
   readonly nodes: Map<NodeId, Proof | "open">;
 }
 

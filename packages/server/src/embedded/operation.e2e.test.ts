@@ -99,7 +99,7 @@ describe("bugs and metrics", () => {
     expect(JSON.stringify(warn.mock.calls)).toMatch(/RAFTARIUM_EXCEPTION.*tenantOf/);
   });
 
-  test("without a logger, time that stands still becomes a process warning", async () => {
+  test("without a logger, a stalled timeMs becomes a process warning", async () => {
     using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using node = await startNode({ ...singleNodeOptions(), stateMachine });
     const { now } = Date;
