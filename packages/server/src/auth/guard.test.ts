@@ -198,14 +198,21 @@ test("a follower refuses a token whose key is replaced while it catches up", asy
   expect(await Promise.all(errors)).toEqual([INVALID_TOKEN, INVALID_TOKEN]);
 });
 
+test("a new leader refuses a write whose token has a key that an inherited entry replaces", async () => {
+  await using node = await start([...SETUP, ENABLE], REPLACE_KEY);
+  const write = errorOf(node, KV.method.put, { key }, logIn("root"));
+  await received(node);
+  node.catchUp();
+  expect([await write, node.proposalCount]).toEqual([INVALID_TOKEN, 0]);
+});
+
 test("a write that waits for a leader loses a login whose key is replaced meanwhile", async () => {
   await using node = await start([...SETUP, ENABLE], [], { leaderId: null });
   const write = errorOf(node, KV.method.put, { key }, logIn("root"));
   await received(node);
   for (const command of REPLACE_KEY) node.applyNext(command);
-  await expect.poll(() => node.proposalCount).toBeGreaterThan(2);
   node.leaderId = 1;
-  expect(await write).toBe(NO_USER);
+  expect(await write).toBe(INVALID_TOKEN);
 });
 
 test("a replay asks a peer to retry the forwarded calls that its outdated rules refuse", async () => {

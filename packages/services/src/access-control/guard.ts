@@ -142,13 +142,11 @@ export class AccessGuard {
 
   /**
    * Returns the check for a command, or null if it needs none. A new leader must not propose a
-   * command for a certificate before it knows the user.
+   * command before it knows the user of a certificate, and whether a token's key was replaced.
    */
   createCommandCheck(call: Call): LeaderCheck | null {
     const { authenticator } = this;
-    if (this.#kv === null) return null;
-    if (!authenticator.hasOnlyCertificate(call) && !authenticator.isForUnknownUser(call))
-      return null;
+    if (this.#kv === null || !authenticator.hasCredentials(call)) return null;
     const { tracker } = this.#kv;
     return () =>
       tracker.hasInheritedChanges()

@@ -96,9 +96,9 @@ export class Authenticator {
     return this.#options.certifiedName?.(call) !== undefined && tokenIn(call) === undefined;
   }
 
-  /** Returns true if a follower has forwarded the call for a certificate in which it saw no user. */
-  isForUnknownUser({ caller }: CallWithCredentials): boolean {
-    return caller.header(TOKEN_HEADER) === UNKNOWN_USER_TOKEN;
+  /** Returns true if the call has a token or a certificate that may identify a user. */
+  hasCredentials(call: CallWithCredentials): boolean {
+    return tokenIn(call) !== undefined || this.#options.certifiedName?.(call) !== undefined;
   }
 
   /** Returns the error for an authenticated call whose JWT is too old to access keys, or null. */
