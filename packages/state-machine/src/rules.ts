@@ -29,6 +29,8 @@ export interface Rules {
   readonly storesEffects: boolean;
   /** A timer whose command throws is kept, and `schedule` checks that times and keys are plausible. */
   readonly keepsFailedTimers: boolean;
+  /** A Uint8Array of any length is rejected if it has a property that would be lost. */
+  readonly checksLongBytes: boolean;
 }
 
 const PLAIN: Rules = {
@@ -43,6 +45,7 @@ const PLAIN: Rules = {
   checksSecureRandom: false,
   storesEffects: false,
   keepsFailedTimers: false,
+  checksLongBytes: false,
 };
 const TIMESTAMPS: Rules = {
   ...PLAIN,
@@ -65,6 +68,7 @@ const EFFECTS: Rules = {
   checksSecureRandom: false,
   storesEffects: true,
   keepsFailedTimers: true,
+  checksLongBytes: true,
 };
 
 const RULES: Readonly<Record<number, Rules>> = {

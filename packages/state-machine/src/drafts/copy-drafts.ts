@@ -46,8 +46,8 @@ export class LeafDraft extends CopyDraft<Date | Uint8Array> {
     return copyWithoutChildren(this.view, objectKindOf(this.base));
   }
 
-  override isLossy(): boolean {
-    return findLoss(this.view, this.kind) !== null;
+  override isLossy(checksLongBytes: boolean): boolean {
+    return findLoss(this.view, this.kind, checksLongBytes) !== null;
   }
 }
 
@@ -79,8 +79,11 @@ export class ContainerCopy extends CopyDraft<object> {
     return contentsOf(this.view, this.kind);
   }
 
-  override isLossy(): boolean {
-    return objectKindOrNull(this.view) === null || findLoss(this.view, this.kind) !== null;
+  override isLossy(checksLongBytes: boolean): boolean {
+    return (
+      objectKindOrNull(this.view) === null ||
+      findLoss(this.view, this.kind, checksLongBytes) !== null
+    );
   }
 }
 

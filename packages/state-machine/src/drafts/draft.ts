@@ -39,7 +39,7 @@ export abstract class Draft<Base extends object = object> {
   /** Returns the changes in a form that can be compared with those of another run. */
   abstract listChanges(): unknown;
   /** Returns true if the commit would lose a change to this object itself. */
-  isLossy(): boolean {
+  isLossy(_checksLongBytes: boolean): boolean {
     return false;
   }
   /** Forgets the changes. */

@@ -147,12 +147,12 @@ export class TransactionRunner implements Transactions {
    * @param isStrict true for the rule of cluster version 1, which refuses a new object whose copy would lack something
    * @throws TypeError if a new value is not supported
    */
-  prepare(state: object, isStrict: boolean): Write[] {
+  prepare(state: object, isStrict: boolean, checksLongBytes: boolean): Write[] {
     const touched = this.#touched;
     let copies: Map<object, object> | null = null;
-    let isLossy = this.isExact && touched.some(hasLoss);
+    let isLossy = this.isExact && touched.some((draft) => draft.isLossy(checksLongBytes));
     const noteLoss = (object: object, kind: ObjectKind): void => {
-      isLossy ||= findLoss(object, kind) !== null;
+      isLossy ||= findLoss(object, kind, checksLongBytes) !== null;
     };
     const adopt: Adopt = (value) => {
       if (typeof value === "string" || typeof value === "number") return value;
@@ -175,11 +175,11 @@ export class TransactionRunner implements Transactions {
         writes.push(write);
       }
     } catch (error) {
-      if (this.isExact) this.#assertStorable(state);
+      if (this.isExact) this.#assertStorable(state, checksLongBytes);
       throw error;
     }
     // A loss is harmless in an object that the command has removed from the state.
-    if (isLossy) this.#assertStorable(state);
+    if (isLossy) this.#assertStorable(state, checksLongBytes);
     return writes;
   }
 
@@ -207,9 +207,9 @@ export class TransactionRunner implements Transactions {
   }
 
   /** Checks the state with its changes. It reads unchanged objects directly, to create few drafts. */
-  #assertStorable(state: object): void {
+  #assertStorable(state: object, checksLongBytes: boolean): void {
     const views = new Map(this.#touched.map(({ base, view }) => [base, view]));
-    assertStorable(state, (value) => {
+    assertStorable(state, checksLongBytes, (value) => {
       const base = this.baseOf(value) as object;
       return views.get(base) ?? base;
     });
@@ -274,8 +274,6 @@ export class TransactionRunner implements Transactions {
     return new ObjectDraft(this, base as PlainObject);
   }
 }
-
-const hasLoss = (draft: Draft): boolean => draft.isLossy();
 
 function expiredViewError(): TypeError {
   return new TypeError(

@@ -31,7 +31,7 @@ export function checkInitialState(spec: HasInitial): void {
 
 function copyInitialState(state: object): object {
   try {
-    return copyExactly(state);
+    return copyExactly(state, true);
   } catch (cause) {
     throw new TypeError(`initial(): ${(cause as Error).message}`, { cause });
   }

@@ -1,13 +1,21 @@
 /**
  * Checks a long array without listing its keys, which takes ten times as long as copying it. JavaScript
- * cannot list only the keys that are not indexes, but Node.js's `util.inspect` can.
+ * cannot list only the keys that are not indexes, but `node:util` can.
  */
 
 type Inspect = (value: unknown, options: object) => string;
 
-interface Host {
-  readonly process?: { getBuiltinModule?(name: "node:util"): { inspect: Inspect } | undefined };
+interface Util {
+  readonly inspect: Inspect;
+  readonly isDeepStrictEqual: (first: unknown, second: unknown) => boolean;
 }
+
+interface Host {
+  readonly process?: { getBuiltinModule?(name: "node:util"): Util | undefined };
+}
+
+const findUtil = (): Util | undefined =>
+  (globalThis as Host).process?.getBuiltinModule?.("node:util");
 
 /** `inspect` has a fixed cost, which a shorter array does not repay. */
 const LENGTH_MIN = 256;
@@ -37,6 +45,13 @@ export function isLongPlainArray(array: readonly unknown[]): boolean {
   return true;
 }
 
+/** Returns true only for a long byte array without further properties. False proves nothing. */
+export function isBareByteArray(bytes: Uint8Array): boolean {
+  return (
+    bytes.length >= LENGTH_MIN && findUtil()?.isDeepStrictEqual(bytes, bytes.subarray()) === true
+  );
+}
+
 /** Compares with a new array, so that the format of the text does not matter. */
 function looksBare(array: readonly unknown[], show: Inspect): boolean {
   const bare: unknown[] = [];
@@ -50,7 +65,7 @@ function looksBare(array: readonly unknown[], show: Inspect): boolean {
 }
 
 function findInspect(): Inspect | null {
-  const found = (globalThis as Host).process?.getBuiltinModule?.("node:util")?.inspect;
+  const found = findUtil()?.inspect;
   if (found === undefined) return null;
   const probes = ["key", Symbol("key")].map((key) => Object.defineProperty([0], key, { value: 0 }));
   return probes.some((probe) => looksBare(probe, found)) ? null : found;

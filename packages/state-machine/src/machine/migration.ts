@@ -17,6 +17,7 @@ import {
   objectKindOrNull,
   unsupportedValueError,
   withFakeDateAdvice,
+  type ObjectKind,
 } from "./values.ts";
 
 /**
@@ -79,7 +80,7 @@ export function migrateTo(
       if (objectKindOrNull(migrated) === null) throw unsupportedValueError(migrated);
       const check = rules.refusesConversions ? assertLosslessCopy : undefined;
       if (!copiesResult) next = migrated;
-      else if (rules.isExact) next = copyExactly(migrated);
+      else if (rules.isExact) next = copyExactly(migrated, rules.checksLongBytes);
       else next = deepCopy(migrated, undefined, check);
     }
     const missing = fieldsOf(spec.initial()).filter((field) => !Object.hasOwn(next, field));
@@ -98,11 +99,12 @@ export function* hashMigrated(
   timers: TimerChanges,
   context: LoggedContext,
 ): Steps<number> {
-  const { isExact } = rulesFor(context);
+  const { isExact, checksLongBytes } = rulesFor(context);
+  const check = (value: object, kind: ObjectKind): void => refuseLoss(value, kind, checksLongBytes);
   try {
-    return yield* new StateHasher(isExact ? refuseLoss : undefined).hash([state, timers]);
+    return yield* new StateHasher(isExact ? check : undefined).hash([state, timers]);
   } catch (error) {
-    if (isExact) assertStorable(state);
+    if (isExact) assertStorable(state, checksLongBytes);
     throw error;
   }
 }

@@ -77,11 +77,12 @@ export class Runner {
       if (context.wasRejected !== true) return outcome;
       throw new Error("an earlier release of the state machine rejected this command");
     };
-    if (!rulesFor(context).storesEffects) return this.#executeEarlier(work, context);
+    const rules = rulesFor(context);
+    if (!rules.storesEffects) return this.#executeEarlier(work, context);
     const transactions = this.#transactions;
     try {
       const { result, timerChanges } = this.#runWithCopies(work, true);
-      const writes = transactions.prepare(this.#current.state, false);
+      const writes = transactions.prepare(this.#current.state, false, rules.checksLongBytes);
       const effects = encodeEffects(writes, timerChanges, transactions);
       if (context.isDiskFull === true) checkFitsReserve(effects, result);
       this.#current.write(writes);
@@ -132,7 +133,7 @@ export class Runner {
 
   /** Runs a command before cluster version 5. If `structuredClone` refuses a proxy, it is run again. */
   #executeEarlier(work: (view: object) => ApplyOutcome, context: LoggedContext): Committed {
-    const { isExact, checksSecureRandom, refusesConversions } = rulesFor(context);
+    const { isExact, checksSecureRandom, checksLongBytes, refusesConversions } = rulesFor(context);
     const isStrict = refusesConversions && context.timeMs !== 0;
     const current = this.#current;
     const transactions = this.#transactions;
@@ -146,7 +147,7 @@ export class Runner {
         const { result, timerChanges } = checksSecureRandom
           ? runRepeatably(run, listChanges)
           : run();
-        const writes = transactions.prepare(current.state, isStrict);
+        const writes = transactions.prepare(current.state, isStrict, checksLongBytes);
         current.write(writes);
         return { result, timerChanges, hasWritten: writes.length > 0 };
       } finally {
@@ -166,10 +167,10 @@ export class Runner {
     let copy = current.state;
     const runOnCopy = (): ApplyOutcome => work((copy = deepCopy(current.state)));
     const outcome = checksSecureRandom
-      ? runRepeatably(runOnCopy, () => copyExactly(copy))
+      ? runRepeatably(runOnCopy, () => copyExactly(copy, checksLongBytes))
       : runOnCopy();
     const check = isStrict ? assertLosslessCopy : undefined;
-    current.state = isExact ? copyExactly(copy) : deepCopy(copy, undefined, check);
+    current.state = isExact ? copyExactly(copy, checksLongBytes) : deepCopy(copy, undefined, check);
     return { ...outcome, hasWritten: true };
   }
 }

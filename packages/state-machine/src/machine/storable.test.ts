@@ -68,6 +68,17 @@ test.each<[string, Command]>([
   expect(state).toEqual(initial());
 });
 
+test("a long Uint8Array with a property is rejected from cluster version 5", () => {
+  const bytes = new Uint8Array(1025);
+  expect(run(store(bytes), 5).outcome).toHaveProperty("value");
+  Object.assign(bytes, { type: 1 });
+  expect(run(store(bytes), 4).outcome).toHaveProperty("value");
+  expect(run(store(bytes), 5).outcome).toHaveProperty(
+    "rejection.message",
+    expect.stringContaining("state.value: expected plain data, got a Uint8Array with the property"),
+  );
+});
+
 const longArray = (): number[] => Array.from({ length: 1000 }, (_, at) => at);
 
 test.each<[string, (array: number[]) => unknown]>([

@@ -1,13 +1,13 @@
 /** Finds the values that the state could hold only in a changed form. They are rejected from cluster version 4. */
 import { isContextFunction } from "./context.ts";
 import { formatValue } from "./display.ts";
-import { isLongPlainArray } from "./long-arrays.ts";
+import { isBareByteArray, isLongPlainArray } from "./long-arrays.ts";
 import { deepCopy, isLeaf, isObject, objectKindOrNull, unsupportedValueError } from "./values.ts";
 import type { ObjectKind } from "./values.ts";
 
 /** Describes what a copy of the object itself would lack, with the remedy. Returns null if it lacks nothing. */
-export function findLoss(value: object, kind: ObjectKind): string | null {
-  if (kind === "bytes") return findLossOfBytes(value as Uint8Array);
+export function findLoss(value: object, kind: ObjectKind, checksLongBytes: boolean): string | null {
+  if (kind === "bytes") return findLossOfBytes(value as Uint8Array, checksLongBytes);
   if (kind === "array" && isLongPlainArray(value as unknown[])) return null;
   // Without symbols, both functions list the same keys, but `Reflect.ownKeys` is ten times slower.
   const hasSymbols = Object.getOwnPropertySymbols(value).length > 0;
@@ -37,13 +37,14 @@ export function findLoss(value: object, kind: ObjectKind): string | null {
   return null;
 }
 
-/** Listing the indexes of a longer byte array would take too long. Logged rejections depend on this limit. */
-const LISTED_BYTES_MAX = 1024;
+/** Cluster version 4 does not check a longer byte array. Its logged rejections depend on this limit. */
+const SHORT_BYTES_MAX = 1024;
 
-function findLossOfBytes(bytes: Uint8Array): string | null {
+function findLossOfBytes(bytes: Uint8Array, checksLongBytes: boolean): string | null {
   if (bytes.constructor.name === "Buffer")
     return "a Buffer, which would lose its methods; store new Uint8Array(buffer) or a string";
-  const key = bytes.length > LISTED_BYTES_MAX ? undefined : Object.keys(bytes)[bytes.length];
+  if ((bytes.length > SHORT_BYTES_MAX && !checksLongBytes) || isBareByteArray(bytes)) return null;
+  const key = Object.keys(bytes)[bytes.length];
   return key === undefined
     ? null
     : `a Uint8Array with the property ${key}, which would be lost; store it in a field of its own`;
@@ -63,7 +64,11 @@ interface Place {
  * @param resolve returns the object to inspect in place of the given one
  * @throws TypeError that names the outermost value that cannot be stored as it is
  */
-export function assertStorable(state: object, resolve = (value: object): object => value): void {
+export function assertStorable(
+  state: object,
+  checksLongBytes: boolean,
+  resolve = (value: object): object => value,
+): void {
   const places: Place[] = [{ value: state, parent: null, key: null, parentKind: null }];
   const visited = new Set<object>();
   for (const place of places) {
@@ -71,7 +76,7 @@ export function assertStorable(state: object, resolve = (value: object): object 
     if (value !== null && visited.has(value)) continue;
     const kind = value && objectKindOrNull(value);
     if (value === null || kind === null) refuse(place, unsupportedValueError(place.value).message);
-    const loss = findLoss(value, kind);
+    const loss = findLoss(value, kind, checksLongBytes);
     if (loss !== null) refuse(place, `expected plain data, got ${loss}`);
     visited.add(value);
     const visit = (child: unknown, key: unknown): void => {
@@ -92,18 +97,18 @@ export function assertStorable(state: object, resolve = (value: object): object 
 }
 
 /** Copies a whole state. @throws TypeError as `assertStorable` does */
-export function copyExactly(state: object): object {
+export function copyExactly(state: object, checksLongBytes: boolean): object {
   try {
-    return deepCopy(state, undefined, refuseLoss);
+    return deepCopy(state, undefined, (value, kind) => refuseLoss(value, kind, checksLongBytes));
   } catch (error) {
-    assertStorable(state);
+    assertStorable(state, checksLongBytes);
     throw error;
   }
 }
 
 /** @throws TypeError if a copy of the object itself would lack something */
-export function refuseLoss(value: object, kind: ObjectKind): void {
-  const loss = findLoss(value, kind);
+export function refuseLoss(value: object, kind: ObjectKind, checksLongBytes: boolean): void {
+  const loss = findLoss(value, kind, checksLongBytes);
   if (loss !== null) throw new TypeError(`expected plain data, got ${loss}`);
 }
 

@@ -50,7 +50,7 @@ export class TimerDraft implements TimerAccess {
       refuse("time to be a finite number of milliseconds, such as context.timeMs + 1000", atMs);
     }
     const { timeMs } = this.#context;
-    const { keepsFailedTimers } = rulesFor(this.#context);
+    const { keepsFailedTimers, checksLongBytes } = rulesFor(this.#context);
     if (keepsFailedTimers) this.#checkPlausible(key, atMs);
     // A timer that does not advance would otherwise stay ahead of all others forever.
     const isStalling = this.#fired !== undefined && atMs <= this.#fired.atMs;
@@ -58,7 +58,7 @@ export class TimerDraft implements TimerAccess {
       key,
       // The addition turns -0 into 0, as a snapshot would.
       atMs: isStalling ? timeMs : atMs + 0,
-      command: encodeCommand(command),
+      command: encodeCommand(command, checksLongBytes),
       setMs: keepsFailedTimers ? timeMs : 0,
       failure: null,
     });
@@ -147,11 +147,11 @@ function timersUnavailableError(clusterVersion: number): Error {
 }
 
 /** Counts a command's size while it is copied, because shared references can make it exponential. */
-function encodeCommand(command: unknown): string {
+function encodeCommand(command: unknown, checksLongBytes: boolean): string {
   let bytesMin = 0;
   const checkKind = (value: object): ObjectKind => {
     const kind = objectKindOf(value);
-    const loss = findLoss(value, kind);
+    const loss = findLoss(value, kind, checksLongBytes);
     if (loss !== null)
       throw new TypeError(`expected a timer's command to be plain data, got ${loss}`);
     bytesMin += 2;
