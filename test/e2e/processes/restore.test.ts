@@ -12,6 +12,7 @@ import {
 import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { freePorts } from "@raftarium/supervisor";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -327,6 +328,18 @@ describe("a restore of a state machine on disk", () => {
     expect(await keysIn("trial")).toEqual(["before"]);
     rmSync(join(folder, "trial"), { recursive: true });
     await restore("undone", copy);
+    expect(await keysIn("undone")).toEqual(["before", "after"]);
+  });
+
+  test("saves the data that was loaded into a database by hand, and asks nothing", async () => {
+    const { folder, restore, run, restoreArguments, keysIn } = await openUsedDatabase();
+    {
+      using database = new DatabaseSync(join(folder, "live.db"));
+      database.exec("UPDATE raft SET stored_index = 0");
+    }
+    const { output } = await run(restoreArguments("trial"));
+    expect(await keysIn("trial")).toEqual(["before"]);
+    await restore("undone", copyIn(output));
     expect(await keysIn("undone")).toEqual(["before", "after"]);
   });
 

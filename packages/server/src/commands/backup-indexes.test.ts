@@ -12,6 +12,7 @@ const hosted = {
   kind: "custom",
   machine: { snapshot: () => [Uint8Array.of(1)].values() },
   replica: {
+    isOnDisk: true,
     startIndex: 100,
     verifier: { storedIndex: 100 },
     state: { timeMs: 5, commandNumber: 0 },

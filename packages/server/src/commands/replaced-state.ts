@@ -28,27 +28,15 @@ export async function protectStoredState(
   { confirm, warn }: Operator,
 ): Promise<void> {
   const storedIndex = replica.startIndex;
-  if (storedIndex === 0) return;
+  if (!replica.isOnDisk) return;
+  if (storedIndex === 0 && isEmpty(machine)) return;
   // An unfinished restore of these directories wrote the state, and no command has changed it since.
-  if (configs.some(({ dataDir }) => storedIndex === readRestoredIndex(dataDir))) return;
+  if (storedIndex > 0 && configs.some(({ dataDir }) => storedIndex === readRestoredIndex(dataDir)))
+    return;
   const config = configs[0]!;
   const state = `the state that ${config.stateMachine} has stored on disk, up to index ${storedIndex}`;
-  const question = `This restore replaces ${state}.
-A node that uses the same files loses its writes since the backup, even if its dataDir differs.
-Replace that state?`;
-  if (confirm === null) {
-    throw new Error(
-      `cannot restore: expected a state machine without data, found ${state}; give it separate ` +
-        "files, or stop the node that uses them and move them aside. 'raftarium restore' " +
-        "replaces them with --accept-data-loss (docs/guides/state-on-disk.md)",
-    );
-  }
-  if (!(await confirm(question))) {
-    throw new Error(
-      "the restore was canceled, and nothing was changed; to try a backup, give its state " +
-        "machine separate files (docs/guides/state-on-disk.md)",
-    );
-  }
+  // A state at index 0 may be the initial one, so it gets a copy but no question.
+  if (storedIndex > 0) await requireConsent(state, confirm);
   const metadata: BackupMetadata = {
     cluster: config.cluster,
     stateMachine: "custom",
@@ -85,5 +73,36 @@ Replace that state?`;
         `${(cause as Error).message}; free some space, or move the state machine's files aside`,
       { cause },
     );
+  }
+}
+
+async function requireConsent(state: string, confirm: Operator["confirm"]): Promise<void> {
+  const question = `This restore replaces ${state}.
+A node that uses the same files loses its writes since the backup, even if its dataDir differs.
+Replace that state?`;
+  if (confirm === null) {
+    throw new Error(
+      `cannot restore: expected a state machine without data, found ${state}; give it separate ` +
+        "files, or stop the node that uses them and move them aside. 'raftarium restore' " +
+        "replaces them with --accept-data-loss (docs/guides/state-on-disk.md)",
+    );
+  }
+  if (!(await confirm(question))) {
+    throw new Error(
+      "the restore was canceled, and nothing was changed; to try a backup, give its state " +
+        "machine separate files (docs/guides/state-on-disk.md)",
+    );
+  }
+}
+
+function isEmpty(machine: HostedCustom["machine"]): boolean {
+  try {
+    const chunks = machine.snapshot();
+    const { done = false } = chunks.next();
+    chunks.return?.();
+    return done;
+  } catch {
+    // Saving the copy reports the error.
+    return false;
   }
 }
