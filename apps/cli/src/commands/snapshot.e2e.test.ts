@@ -157,6 +157,14 @@ test("snapshot save does not replace a named pipe", async () => {
   expect([saved.exitCode, statSync(pipe).isFIFO()]).toEqual([64, true]);
 });
 
+test("snapshot save does not replace a node's file", async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+  for (const name of ["lock.db", "founders"]) writeFileSync(join(dataDir, name), name);
+  const file = join(dataDir, "founders");
+  const saved = await runCli(["--endpoints", await startNode("healthy"), "snapshot", "save", file]);
+  expect([saved.exitCode, readFileSync(file, "utf8")]).toEqual([64, "founders"]);
+});
+
 test("snapshot save names a missing directory, and blames no endpoint", async () => {
   const args = ["--endpoints", await startNode("healthy"), "snapshot", "save", "none/backup.db"];
   const { stderr } = await runCli(args);

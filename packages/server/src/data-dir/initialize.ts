@@ -4,6 +4,7 @@ import { rm, rmdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { openDisk, type NodeDisk, type OpenedDisk } from "@raftarium/disk";
+import { isNodeFileName } from "@raftarium/disk/node-files";
 import { isBlank } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
 import { exists } from "../base/durable-file.ts";
@@ -17,7 +18,6 @@ import {
 } from "../base/unfinished.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { hasFounders } from "./founders.ts";
-import { isNodeFileName } from "./node-files.ts";
 import { inspectDirectory, openLockedDirectory } from "./open.ts";
 
 const POLL_INTERVAL_MS = 100;

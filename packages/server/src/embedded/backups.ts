@@ -1,8 +1,8 @@
 /** Implements `node.backup` and the option `restoreFrom`. */
-import { existsSync } from "node:fs";
-import { realpath, stat } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
-import { LOCK_FILE, isOutOfSpace } from "@raftarium/disk";
+import { stat } from "node:fs/promises";
+import { resolve } from "node:path";
+import { isOutOfSpace } from "@raftarium/disk";
+import { isNodeFile } from "@raftarium/disk/node-files";
 import {
   UnsyncedFileError,
   describeMissingDirectory,
@@ -16,7 +16,6 @@ import type { BackupChunk, HostedStateMachine } from "@raftarium/services";
 import { hasStartedBefore } from "../base/incarnation.ts";
 import type { Log } from "../base/logger.ts";
 import type { NodeConfig } from "../config/load.ts";
-import { isNodeFileName } from "../data-dir/node-files.ts";
 import type { LoadedStateMachine } from "../runtime/state-machine-loader.ts";
 import { createBackup } from "../services/host.ts";
 import type { RequestOptions } from "./api.ts";
@@ -88,16 +87,11 @@ async function checkPath(path: unknown): Promise<string> {
 
 async function isReplaceable(file: string): Promise<boolean> {
   if (isNodeFile(file) || (await isStream(file))) return false;
-  const target = await realpath(file).catch((error: NodeJS.ErrnoException) => {
+  const target = await stat(file).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return null;
     throw error;
   });
-  return target === null || (!isNodeFile(target) && (await stat(target)).isFile());
-}
-
-/** Recognizes any node's data directory by its lock file, whichever link or mount leads there. */
-function isNodeFile(file: string): boolean {
-  return isNodeFileName(basename(file)) && existsSync(join(dirname(file), LOCK_FILE));
+  return target === null || target.isFile();
 }
 
 /** A byte-level state machine's `snapshot` may throw. */

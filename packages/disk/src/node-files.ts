@@ -1,5 +1,8 @@
 /** Tells a node's files from those of its state machine and its operator. */
+import { existsSync, realpathSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { isStorageFile } from "@raftarium/storage";
+import { LOCK_FILE } from "./lock.ts";
 
 /** The files that a node writes beside those of its storage. */
 const NODE_FILES: readonly string[] = [
@@ -10,7 +13,7 @@ const NODE_FILES: readonly string[] = [
   "incarnation",
   "incarnation.copy",
   "initial-fields",
-  "lock.db",
+  LOCK_FILE,
   "recovering",
   "restored",
   "restoring",
@@ -19,4 +22,11 @@ const NODE_FILES: readonly string[] = [
 
 export function isNodeFileName(name: string): boolean {
   return isStorageFile(name) || NODE_FILES.includes(name.replace(/\.new$/, ""));
+}
+
+/** Recognizes any node's data directory by its lock file, whichever link or mount leads there. */
+export function isNodeFile(path: string): boolean {
+  return [path, existsSync(path) ? realpathSync(path) : path].some(
+    (file) => isNodeFileName(basename(file)) && existsSync(join(dirname(file), LOCK_FILE)),
+  );
 }
