@@ -80,6 +80,16 @@ test("a node may found the cluster only while the members are the founders", asy
   expect(foundingOf(1)).toEqual(["join: true"]);
 });
 
+test("no node may found the cluster after another client has added a member", async () => {
+  const { start, fileOf, first } = await storedCluster();
+  first.markGrown();
+  expect(fileOf(1)).toContain("\njoin: true\n");
+  const second = await start(0, true);
+  expect(fileOf(1)).toContain("\njoin: true\n");
+  await second.clear();
+  expect(fileOf(1)).toContain("\nbootstrap: true\n");
+});
+
 test("startup fails if the nodes' saved ports are in use, unless --port is given, which moves the nodes to new ports", async () => {
   const { start, ports, fileOf, first } = await storedCluster();
   first.add(3, "127.0.0.1:20001");

@@ -36,6 +36,8 @@ export interface StoredMembership {
   /** The voters that bootstrapped the cluster. */
   readonly founders: readonly NodeAddress[];
   readonly additions?: readonly PendingAddition[];
+  /** Present once another client has added a member, which `nodes` does not list. */
+  readonly hasGrown?: true;
 }
 
 const FILE = "members.json";
@@ -63,9 +65,14 @@ export function writeMembers(directory: string, members: StoredMembership): void
 
 function parse(text: string): StoredMembership | null {
   try {
-    const { nodes, founders = nodes, additions = [] } = JSON.parse(text) as Record<string, unknown>;
+    const {
+      nodes,
+      founders = nodes,
+      additions = [],
+      hasGrown,
+    } = JSON.parse(text) as Record<string, unknown>;
     const isValid = isAddresses(nodes) && isAddresses(founders) && isAdditions(additions);
-    return isValid ? { nodes, founders, additions } : null;
+    return isValid ? { nodes, founders, additions, ...(hasGrown === true && { hasGrown }) } : null;
   } catch {
     return null;
   }

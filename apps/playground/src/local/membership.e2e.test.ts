@@ -8,6 +8,7 @@ import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import type { NodeSpec } from "@raftarium/supervisor";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
+import { readMembers } from "./members-file.ts";
 import { MembershipManager, type MembershipOptions } from "./membership.ts";
 
 type Members = ReadonlyMap<number, { readonly address: string; readonly isLearner: boolean }>;
@@ -295,6 +296,7 @@ test("the playground follows the changes of other clients, and keeps a removed n
   raft.heal();
   await runUntil(() => cluster.processes().length === 2);
   expect(cluster.unmanagedIds()).toEqual([9]);
+  expect(readMembers(directory.path)).toHaveProperty("hasGrown", true);
   expect(existsSync(`${directory.dataDirOf(3)}.aside-1`)).toBe(true);
   expect(await outcomeOf(manager.remove(9))).toBe("done");
   await expectMembers(raft, playground, [1, 2]);
