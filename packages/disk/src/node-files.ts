@@ -1,5 +1,5 @@
 /** Tells a node's files from those of its state machine and its operator. */
-import { existsSync, realpathSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { isStorageFile } from "@raftarium/storage";
 import { LOCK_FILE } from "./lock.ts";
@@ -24,9 +24,11 @@ export function isNodeFileName(name: string): boolean {
   return isStorageFile(name) || NODE_FILES.includes(name.replace(/\.new$/, ""));
 }
 
+const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
+
 /** Recognizes any node's data directory by its lock file, whichever link or mount leads there. */
 export function isNodeFile(path: string): boolean {
-  return [path, existsSync(path) ? realpathSync(path) : path].some(
-    (file) => isNodeFileName(basename(file)) && existsSync(join(dirname(file), LOCK_FILE)),
+  return [path, exists(path) ? realpathSync(path) : path].some(
+    (file) => isNodeFileName(basename(file)) && exists(join(dirname(file), LOCK_FILE)),
   );
 }

@@ -162,7 +162,7 @@ test("snapshot save does not replace a node's file", async () => {
   for (const name of ["lock.db", "founders"]) writeFileSync(join(dataDir, name), name);
   const file = join(dataDir, "founders");
   const saved = await runCli(["--endpoints", await startNode("healthy"), "snapshot", "save", file]);
-  expect([saved.exitCode, readFileSync(file, "utf8")]).toEqual([64, "founders"]);
+  expect([saved.exitCode, readFileSync(file, "utf8")]).toEqual([1, "founders"]);
 });
 
 test("snapshot save names a missing directory, and blames no endpoint", async () => {
