@@ -109,7 +109,8 @@ export class TimerDraft implements TimerAccess {
           "use an id as the key, and put the data into the command",
       );
     }
-    if (atMs <= 0 || atMs >= TIME_MS_MIN) return;
+    // A test may have set the clock itself to a small number.
+    if (atMs <= 0 || atMs >= TIME_MS_MIN || this.#context.timeMs < TIME_MS_MIN) return;
     this.#baseTimes ??= new Set(this.#base?.map((timer) => timer.atMs));
     if (this.#baseTimes.has(atMs)) return;
     throw new RangeError(

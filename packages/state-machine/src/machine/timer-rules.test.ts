@@ -141,6 +141,11 @@ test.for<[string, Action]>([
   expect(new Rig().run(action)).toContain(message);
 });
 
+test("a small time is accepted under a clock that a test has set to a small number", () => {
+  const rig = Object.assign(new Rig(), { timeMs: 1000 });
+  expect(rig.run(({ schedule, timeMs }) => schedule("a", timeMs + 60_000, null))).toBeNull();
+});
+
 test("a timer that an earlier version accepted still loads, migrates, recurs and can be canceled", () => {
   const rig = new Rig();
   const key = "k".repeat(2000);
