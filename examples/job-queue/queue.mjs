@@ -45,7 +45,7 @@ const first = defineStateMachine({
   generateCommand: (random) => ({
     type: random.pick(["add", "take", "finish"]),
     id: `job-${random.integer(1, 9)}`,
-    nowMs: random.integer(0, 3 * LEASE_MS),
+    nowMs: Date.UTC(2030, 0) + random.integer(0, 3 * LEASE_MS),
   }),
   invariant: ({ waiting, running }) => running.keys().every((id) => !waiting.has(id)),
 });
