@@ -1,21 +1,13 @@
 /**
  * Checks a long array without listing its keys, which takes ten times as long as copying it. JavaScript
- * cannot list only the keys that are not indexes, but `node:util` can.
+ * cannot list only the keys that are not indexes, but Node.js's `util.inspect` can.
  */
 
 type Inspect = (value: unknown, options: object) => string;
 
-interface Util {
-  readonly inspect: Inspect;
-  readonly isDeepStrictEqual: (first: unknown, second: unknown) => boolean;
-}
-
 interface Host {
-  readonly process?: { getBuiltinModule?(name: "node:util"): Util | undefined };
+  readonly process?: { getBuiltinModule?(name: "node:util"): { inspect: Inspect } | undefined };
 }
-
-const findUtil = (): Util | undefined =>
-  (globalThis as Host).process?.getBuiltinModule?.("node:util");
 
 /** `inspect` has a fixed cost, which a shorter array does not repay. */
 const LENGTH_MIN = 256;
@@ -45,17 +37,22 @@ export function isLongPlainArray(array: readonly unknown[]): boolean {
   return true;
 }
 
-/** Returns true only for a long byte array without further properties. False proves nothing. */
-export function isBareByteArray(bytes: Uint8Array): boolean {
-  return (
-    bytes.length >= LENGTH_MIN && findUtil()?.isDeepStrictEqual(bytes, bytes.subarray()) === true
-  );
+/** Returns true if a byte array has a property besides its items. */
+export function hasOwnProperties(bytes: Uint8Array): boolean {
+  if (inspect === undefined) inspect = findInspect();
+  if (inspect === null || bytes.length < LENGTH_MIN)
+    return Reflect.ownKeys(bytes).length > bytes.length;
+  return !looksAlike(bytes, Uint8Array.prototype.subarray.call(bytes), inspect);
 }
 
-/** Compares with a new array, so that the format of the text does not matter. */
 function looksBare(array: readonly unknown[], show: Inspect): boolean {
   const bare: unknown[] = [];
   bare.length = array.length;
+  return looksAlike(array, bare, show);
+}
+
+/** Compares with a new array, so that the format of the text does not matter. */
+function looksAlike(array: object, bare: object, show: Inspect): boolean {
   try {
     return show(array, OPTIONS) === show(bare, OPTIONS);
   } catch {
@@ -65,7 +62,7 @@ function looksBare(array: readonly unknown[], show: Inspect): boolean {
 }
 
 function findInspect(): Inspect | null {
-  const found = findUtil()?.inspect;
+  const found = (globalThis as Host).process?.getBuiltinModule?.("node:util")?.inspect;
   if (found === undefined) return null;
   const probes = ["key", Symbol("key")].map((key) => Object.defineProperty([0], key, { value: 0 }));
   return probes.some((probe) => looksBare(probe, found)) ? null : found;

@@ -68,16 +68,23 @@ test.each<[string, Command]>([
   expect(state).toEqual(initial());
 });
 
-test("a long Uint8Array with a property is rejected from cluster version 5", () => {
-  const bytes = new Uint8Array(1025);
-  expect(run(store(bytes), 5).outcome).toHaveProperty("value");
-  Object.assign(bytes, { type: 1 });
-  expect(run(store(bytes), 4).outcome).toHaveProperty("value");
-  expect(run(store(bytes), 5).outcome).toHaveProperty(
-    "rejection.message",
-    expect.stringContaining("state.value: expected plain data, got a Uint8Array with the property"),
-  );
-});
+test.each<[number, PropertyKey, boolean]>([
+  [1025, "type", true],
+  [1025, "type", false],
+  [2, Symbol("tag"), true],
+])(
+  "a Uint8Array of %i bytes with the property %s is rejected from cluster version 5",
+  (length, key, enumerable) => {
+    const bytes = new Uint8Array(length + 1).subarray(1);
+    expect(run(store(bytes), 5).outcome).toHaveProperty("value");
+    Object.defineProperty(bytes, key, { value: 1, enumerable });
+    expect(run(store(bytes), 4).outcome).toHaveProperty("value");
+    expect(run(store(bytes), 5).outcome).toHaveProperty(
+      "rejection.message",
+      expect.stringContaining("state.value: expected plain data, got a Uint8Array with a property"),
+    );
+  },
+);
 
 const longArray = (): number[] => Array.from({ length: 1000 }, (_, at) => at);
 

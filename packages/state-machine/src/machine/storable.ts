@@ -1,7 +1,7 @@
 /** Finds the values that the state could hold only in a changed form. They are rejected from cluster version 4. */
 import { isContextFunction } from "./context.ts";
 import { formatValue } from "./display.ts";
-import { isBareByteArray, isLongPlainArray } from "./long-arrays.ts";
+import { hasOwnProperties, isLongPlainArray } from "./long-arrays.ts";
 import { deepCopy, isLeaf, isObject, objectKindOrNull, unsupportedValueError } from "./values.ts";
 import type { ObjectKind } from "./values.ts";
 
@@ -37,17 +37,17 @@ export function findLoss(value: object, kind: ObjectKind, checksLongBytes: boole
   return null;
 }
 
-/** Cluster version 4 does not check a longer byte array. Its logged rejections depend on this limit. */
-const SHORT_BYTES_MAX = 1024;
+/** Listing the indexes of a longer byte array would take too long. Logged rejections depend on this limit. */
+const LISTED_BYTES_MAX = 1024;
 
 function findLossOfBytes(bytes: Uint8Array, checksLongBytes: boolean): string | null {
   if (bytes.constructor.name === "Buffer")
     return "a Buffer, which would lose its methods; store new Uint8Array(buffer) or a string";
-  if ((bytes.length > SHORT_BYTES_MAX && !checksLongBytes) || isBareByteArray(bytes)) return null;
-  const key = Object.keys(bytes)[bytes.length];
-  return key === undefined
-    ? null
-    : `a Uint8Array with the property ${key}, which would be lost; store it in a field of its own`;
+  if (checksLongBytes && !hasOwnProperties(bytes)) return null;
+  const key = bytes.length > LISTED_BYTES_MAX ? undefined : Object.keys(bytes)[bytes.length];
+  if (key === undefined && !checksLongBytes) return null;
+  const property = key === undefined ? "a property" : `the property ${key}`;
+  return `a Uint8Array with ${property}, which would be lost; store it in a field of its own`;
 }
 
 /** A value and the way to it. Its path is formatted only for an error. */
