@@ -13,14 +13,8 @@ import type { GuardedRequest } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { Lease } from "@raftarium/protocol/etcd";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
-import { Status, handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
-import type {
-  AnyHandler,
-  Call,
-  RpcError,
-  ServerStreamCall,
-  ServiceHandlers,
-} from "@raftarium/protocol/rpc";
+import { RpcError, Status, handlerOf, toRpcError, withPrecheck } from "@raftarium/protocol/rpc";
+import type { AnyHandler, Call, ServerStreamCall, ServiceHandlers } from "@raftarium/protocol/rpc";
 import { failed } from "../base/errors.ts";
 import { pollUntil } from "../base/event-loop.ts";
 import type { HostedKv, ServiceHost } from "../request-path/host.ts";
@@ -148,10 +142,14 @@ export class AccessGuard {
     const { authenticator } = this;
     if (this.#kv === null || !authenticator.hasCredentials(call)) return null;
     const { tracker } = this.#kv;
-    return () =>
-      tracker.hasInheritedChanges()
-        ? NOT_CAUGHT_UP
-        : authenticator.authorize(call, { kind: "anybody" });
+    return () => {
+      if (tracker.hasInheritedChanges()) return NOT_CAUGHT_UP;
+      // A call outlives its token's expiry, so that a canceled waiter can still leave its queue.
+      const principal = authenticator.authenticate(call);
+      return principal instanceof RpcError
+        ? principal
+        : authenticator.authorizePrincipal(principal, { kind: "anybody" });
+    };
   }
 
   /**
