@@ -331,12 +331,13 @@ describe("a restore of a state machine on disk", () => {
     expect(await keysIn("undone")).toEqual(["before", "after"]);
   });
 
-  test("saves the data that was loaded into a database by hand, and asks nothing", async () => {
+  test("saves the data that was loaded into a database by hand, and asks only if it cannot", async () => {
     const { folder, restore, run, restoreArguments, keysIn } = await openUsedDatabase();
     {
       using database = new DatabaseSync(join(folder, "live.db"));
       database.exec("UPDATE raft SET stored_index = 0");
     }
+    expect(await run(restoreArguments("trial"), { DAMAGED: "1" })).toMatchObject({ code: 1 });
     const { output } = await run(restoreArguments("trial"));
     expect(await keysIn("trial")).toEqual(["before"]);
     await restore("undone", copyIn(output));

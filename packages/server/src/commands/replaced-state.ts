@@ -66,8 +66,10 @@ export async function protectStoredState(
     });
     warn(`${warning} To get that state back, restore its copy: ${file}`);
   } catch (cause) {
-    if (readProblem !== "")
+    if (readProblem !== "") {
+      if (storedIndex === 0) await requireConsent(state, confirm);
       return warn(`${warning} That state cannot be read, so no copy was saved: ${readProblem}`);
+    }
     throw new Error(
       `cannot restore: expected to save a copy of ${state}, got an error: ` +
         `${(cause as Error).message}; free some space, or move the state machine's files aside`,
