@@ -1,6 +1,6 @@
 /** Tells a node's files from those of its state machine and its operator. */
 import { realpathSync, statSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname } from "node:path";
 import { isStorageFile } from "@raftarium/storage";
 import { LOCK_FILE } from "./lock.ts";
 
@@ -20,6 +20,9 @@ const NODE_FILES: readonly string[] = [
   "state-machine",
 ];
 
+/** A pod stores its node's id in this file, which outlasts the others. */
+export const POD_FILE = "member.json";
+
 export function isNodeFileName(name: string): boolean {
   return isStorageFile(name) || NODE_FILES.includes(name.replace(/\.new$/, ""));
 }
@@ -28,7 +31,9 @@ const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false
 
 /** Recognizes any node's data directory by its lock file, whichever link or mount leads there. */
 export function isNodeFile(path: string): boolean {
-  return [path, exists(path) ? realpathSync(path) : path].some(
-    (file) => isNodeFileName(basename(file)) && exists(join(dirname(file), LOCK_FILE)),
-  );
+  return [path, exists(path) ? realpathSync.native(path) : path].some((file) => {
+    const name = basename(file);
+    // `join` would remove a `..` that follows a symbolic link.
+    return (isNodeFileName(name) || name === POD_FILE) && exists(`${dirname(file)}/${LOCK_FILE}`);
+  });
 }
