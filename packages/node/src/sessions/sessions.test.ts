@@ -2,6 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "../ports.ts";
+import { runSteps } from "../steps.ts";
 import {
   encodeCloseSession,
   loggedCommand,
@@ -21,6 +22,10 @@ function adder(): StateMachine & { readonly sum: () => number } {
     apply(command) {
       for (const byte of command) sum += byte;
       return { result: Uint8Array.of(sum), changes: [{ key: command, value: null }] };
+    },
+    *applyInSteps(command, index) {
+      yield;
+      return this.apply(command, index);
     },
     query: () => Uint8Array.of(sum),
     *snapshot() {
@@ -43,12 +48,17 @@ function adder(): StateMachine & { readonly sum: () => number } {
   };
 }
 
+const APPLY_METHODS = ["apply", "applyInSteps"] as const;
+type ApplyMethod = (typeof APPLY_METHODS)[number];
+
 class Harness {
   readonly inner = adder();
   readonly machine: StateMachine<Uint8Array | SessionNotice>;
+  readonly #method: ApplyMethod;
   #index = 0;
 
-  constructor(limits: Partial<SessionLimits> = {}) {
+  constructor(limits: Partial<SessionLimits> = {}, method: ApplyMethod = "apply") {
+    this.#method = method;
     const same = (result: Uint8Array): Uint8Array => result;
     const codec = { encode: same, decode: same };
     this.machine = withSessions(this.inner, codec, { ...SESSION_LIMITS, ...limits });
@@ -56,7 +66,9 @@ class Harness {
 
   apply(command: Uint8Array): Uint8Array | SessionNotice {
     this.#index += 1;
-    return this.machine.apply(command, this.#index).result;
+    const steps =
+      this.#method === "apply" ? null : this.machine.applyInSteps!(command, this.#index);
+    return (steps === null ? this.machine.apply(command, this.#index) : runSteps(steps)).result;
   }
 
   open(): number {
@@ -87,15 +99,18 @@ class Harness {
 }
 
 describe("session deduplication (thesis §6.3)", () => {
-  test("[22] a duplicate command is not applied again and gets the original response", () => {
-    const harness = new Harness();
-    const session = harness.open();
-    expect(harness.add(session, 1, 5)).toBe(5);
-    expect(harness.add(session, 2, 10)).toBe(15);
-    expect(harness.add(session, 1, 5)).toBe(5);
-    expect(harness.add(session, 2, 10)).toBe(15);
-    expect(harness.inner.sum()).toBe(15);
-  });
+  test.each(APPLY_METHODS)(
+    "[22] a duplicate command is not applied again and gets the original response (%s)",
+    (method) => {
+      const harness = new Harness({}, method);
+      const session = harness.open();
+      expect(harness.add(session, 1, 5)).toBe(5);
+      expect(harness.add(session, 2, 10)).toBe(15);
+      expect(harness.add(session, 1, 5)).toBe(5);
+      expect(harness.add(session, 2, 10)).toBe(15);
+      expect(harness.inner.sum()).toBe(15);
+    },
+  );
 
   test("a duplicate command reports no changes to observers", () => {
     const harness = new Harness();
@@ -105,23 +120,29 @@ describe("session deduplication (thesis §6.3)", () => {
     expect(harness.machine.apply(command, 3).changes).toEqual([]);
   });
 
-  test("commands of a session that arrive out of order are each applied once", () => {
-    const harness = new Harness();
-    const session = harness.open();
-    expect(harness.add(session, 3, 3)).toBe(3);
-    expect(harness.add(session, 1, 1)).toBe(4);
-    expect(harness.add(session, 3, 3)).toBe(3);
-    expect(harness.add(session, 2, 2)).toBe(6);
-    expect(harness.inner.sum()).toBe(6);
-  });
+  test.each(APPLY_METHODS)(
+    "commands of a session that arrive out of order are each applied once (%s)",
+    (method) => {
+      const harness = new Harness({}, method);
+      const session = harness.open();
+      expect(harness.add(session, 3, 3)).toBe(3);
+      expect(harness.add(session, 1, 1)).toBe(4);
+      expect(harness.add(session, 3, 3)).toBe(3);
+      expect(harness.add(session, 2, 2)).toBe(6);
+      expect(harness.inner.sum()).toBe(6);
+    },
+  );
 
-  test("sessions have distinct ids and independent sequence numbers", () => {
-    const harness = new Harness();
-    const [first, second] = [harness.open(), harness.open()];
-    expect(first).not.toBe(second);
-    expect(harness.add(first, 1, 1)).toBe(1);
-    expect(harness.add(second, 1, 1)).toBe(2);
-  });
+  test.each(APPLY_METHODS)(
+    "sessions have distinct ids and independent sequence numbers (%s)",
+    (method) => {
+      const harness = new Harness({}, method);
+      const [first, second] = [harness.open(), harness.open()];
+      expect(first).not.toBe(second);
+      expect(harness.add(first, 1, 1)).toBe(1);
+      expect(harness.add(second, 1, 1)).toBe(2);
+    },
+  );
 
   test("a command without a session is applied unchanged, even if it starts with a zero byte", () => {
     const harness = new Harness();
@@ -202,14 +223,17 @@ describe("session eviction", () => {
     expect(harness.inner.sum()).toBe(1);
   });
 
-  test("a command in a closed session is rejected as expired", () => {
-    const harness = new Harness();
-    const session = harness.open();
-    expect(harness.apply(encodeCloseSession(session))).toEqual({ session: "closed" });
-    expect(harness.apply(encodeCloseSession(session))).toEqual({ session: "closed" });
-    expect(harness.add(session, 1, 1)).toBe("expired");
-    expect(harness.inner.sum()).toBe(0);
-  });
+  test.each(APPLY_METHODS)(
+    "a command in a closed session is rejected as expired (%s)",
+    (method) => {
+      const harness = new Harness({}, method);
+      const session = harness.open();
+      expect(harness.apply(encodeCloseSession(session))).toEqual({ session: "closed" });
+      expect(harness.apply(encodeCloseSession(session))).toEqual({ session: "closed" });
+      expect(harness.add(session, 1, 1)).toBe("expired");
+      expect(harness.inner.sum()).toBe(0);
+    },
+  );
 
   test("opening a session beyond the limit evicts the least recently used one", () => {
     const harness = new Harness({ sessionsMax: 2 });

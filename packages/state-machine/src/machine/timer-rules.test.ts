@@ -164,10 +164,10 @@ test("a timer that an earlier version accepted still loads, migrates, recurs and
   expect([rig.run(({ cancel }) => cancel(key)), rig.machine.timers().size]).toEqual([null, 0]);
 });
 
-test("timers with any key, command and error survive their effects, a snapshot and a fork", () => {
+test("timers with any key, command and error survive their effects, a snapshot and a fork", async () => {
   const text = fc.string({ unit: fc.constantFrom(" ", ",", '"', "\\", "\n", "a", "\ud800", "€") });
   const time = fc.oneof(fc.double({ min: 1e11, max: 1e22, noNaN: true }), fc.constantFrom(0, -1.5));
-  void fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(text, time, text), { minLength: 1 }), text, (timers, error) => {
       const rig = new Rig();
       rig.run(({ schedule }) => timers.forEach((timer) => schedule(...timer)));
