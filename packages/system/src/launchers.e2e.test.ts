@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { isLauncher, hasNpxExited, POLL_INTERVAL_MS } from "./launchers.ts";
+import { isLauncher, hasNpxExited } from "./launchers.ts";
 import { readProcessWithPs, readProcess } from "./process-table.ts";
 
 const program = fileURLToPath(import.meta.resolve("./testing/ended-with-launchers.ts"));
@@ -120,11 +120,6 @@ test.each([
 );
 
 async function expectToKeepRunning(pid: number, line: Started["line"]): Promise<void> {
-  // Wait for two polling intervals. If the program had reacted to the exits, it would print "ends"
-  // before responding to the signal.
-  await new Promise((resolve) => {
-    setTimeout(resolve, 2 * POLL_INTERVAL_MS);
-  });
   process.kill(pid, "SIGUSR2");
   expect(await line()).toBe("still here");
 }

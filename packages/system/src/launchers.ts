@@ -21,7 +21,7 @@ const BACKGROUND_OPERATOR = /(?<![&<>|])&(?!&)/;
  * The interval at which launchers are polled. Reading /proc is nearly free, whereas ps spawns a
  * process.
  */
-export const POLL_INTERVAL_MS = process.platform === "linux" ? 250 : 1_000;
+const POLL_INTERVAL_MS = process.platform === "linux" ? 250 : 1_000;
 
 /**
  * Calls `onExit` once, as soon as a launcher such as npx, npm or pnpm among this process's
