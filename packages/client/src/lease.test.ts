@@ -2,7 +2,7 @@
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { Compare_CompareResult, Compare_CompareTarget } from "@raftarium/protocol/etcd";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import type { Endpoint } from "./calls.ts";
+import type { Endpoint, ManagedEndpoint } from "./calls.ts";
 import { createRaftClient, type RaftClient } from "./client.ts";
 import { campaign, holdLease, lock } from "./lease.ts";
 
@@ -229,3 +229,32 @@ test.each([
   await vi.advanceTimersByTimeAsync(6000);
   expect(answered.filter((call) => /lock|Revoke/.test(call))).toEqual(expected);
 });
+
+test("a wait for a lock ends after 10 seconds by default", async () => {
+  const { client } = clusterOf(only("leaseGrant", "renew", "leaseRevoke"));
+  const locking = lock(client, NAME);
+  // The revocation of the lease takes another 100 ms.
+  expect(await after(10_099, locking)).toBe("pending");
+  expect(await after(1, locking)).toMatchObject({ outcome: "failed", code: "deadline exceeded" });
+});
+
+test.each([
+  [false, 999, "stays"],
+  [false, 1001, "leaves"],
+  [true, 9999, "stays"],
+  [true, 10_001, "leaves"],
+])(
+  "if its connection is busy: %s, a waiter whose probe takes %i ms %s",
+  async (isBusy, probeMs, expected) => {
+    const suspect = (method: string): number =>
+      method === "renew" ? probeMs : only("leaseGrant")(method);
+    const { endpoints, answered } = clusterOf(suspect, () => 100);
+    const channel = { isBusy, pinHeaders: {}, replace() {}, onAbandoned: () => () => {} };
+    const first: ManagedEndpoint = { ...endpoints[0]!, readyChannel: async () => channel };
+    const client = createRaftClient({ endpoints: [first, endpoints[1]!] });
+    void lock(client, NAME, { timeoutMs: Infinity });
+    void client.range({ key: NAME });
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(answered.includes("lock 2") ? "leaves" : "stays").toBe(expected);
+  },
+);

@@ -361,3 +361,12 @@ test("with a restart delay, only a process that ends without a request is restar
   );
   expect(supervisor.views().map(({ health }) => health)).toEqual(["crashed", "stopped", "running"]);
 });
+
+test("a node that is listening outlasts startMsMax", async () => {
+  add(1);
+  useFakeTimeouts();
+  await supervisor.start(1);
+  vi.advanceTimersByTime(3_600_000);
+  await supervisor.stop(1);
+  expect(supervisor.view(1)).toMatchObject({ health: "stopped", cause: "exit 0" });
+});

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, type ClientHttp2Stream } from "node:http2";
 import { envelope, snapshotChunk, voteResponse } from "@raftarium/node/testing";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EXCHANGE_PATH, FRAME_BYTES_MAX } from "./exchange.ts";
 import { UNMIXED_PAIRINGS, type Peer } from "./testing/peers.ts";
 import { encodeHello, frameOf, hello, send, withPrefix } from "./testing/raw-client.ts";
@@ -61,6 +61,28 @@ describe.each(UNMIXED_PAIRINGS)("$first", ({ first, startPeer }) => {
     expect(one.refusals.map(({ reason }) => reason)).toEqual(
       reasons.map((reason) => expect.stringMatching(reason)),
     );
+  });
+
+  test("a replaced stream delivers messages for 15 seconds, and only that stream then ends", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const one = await startPeer(1);
+    const [replaced, current] = [dial(one).resume(), dial(one).resume()];
+    for (const stream of [replaced, current]) {
+      stream.write(HELLO);
+      await once(stream, "response");
+    }
+    const message = withPrefix(frameOf(envelope(voteResponse(), { source: 7, target: 1 })));
+    const deliver = async (stream: ClientHttp2Stream): Promise<number> => {
+      await new Promise((resolve) => stream.write(message, resolve));
+      await roundTrip(stream);
+      return one.received.length;
+    };
+    vi.advanceTimersByTime(14_999);
+    expect(await deliver(replaced)).toBe(1);
+    vi.advanceTimersByTime(1);
+    await once(replaced, "trailers");
+    expect(await deliver(current)).toBe(2);
   });
 
   test("replies to a peer that does not read are dropped instead of buffered without limit", async () => {

@@ -1,9 +1,10 @@
 /** Tests the dialer's handshake checks and send backpressure against a scripted server. */
+import { setImmediate } from "node:timers/promises";
 import { Server, type ServerDuplexStream } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
 import type { Hello } from "@raftarium/protocol";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { SERVER_OPTIONS } from "./index.ts";
 import { readFrame } from "./direct/framing.ts";
 import { append, envelope, heartbeat, snapshotChunk, voteResponse } from "@raftarium/node/testing";
@@ -56,6 +57,22 @@ describe.each(UNMIXED_PAIRINGS)("dialer handshake: $first", ({ startPeer }) => {
     ]);
     expect(one.received).toEqual([]);
     expect(one.states.at(-1)).toBe("2 backoff");
+  });
+
+  test.each([
+    [4999, "2 ready"],
+    [5000, "2 backoff"],
+  ])("a hello that takes %i ms leads to the state %s", async (delayMs, state) => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const address = await startFake((call) => {
+      vi.advanceTimersByTime(delayMs);
+      call.write(helloOf2());
+    });
+    const one = await startPeer(1, { peers: new Map([[2, address]]) });
+    // `expect.poll` would advance the clock.
+    while (one.states.length < 2) await setImmediate();
+    expect(one.states).toEqual(["2 connecting", state]);
   });
 });
 

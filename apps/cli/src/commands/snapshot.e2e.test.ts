@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Server, status as Status } from "@grpc/grpc-js";
 import {
@@ -26,7 +27,8 @@ const BACKUP = Buffer.concat([STATE, createHash("sha256").update(STATE).digest()
 
 function startNode(
   state: "healthy" | "leaderless" | "removed",
-  beforeEnd = async (): Promise<void> => {},
+  beforeEnd = async (_write: (blob: Buffer) => void): Promise<void> => {},
+  firstBytes = BACKUP.length,
 ): Promise<string> {
   const server = new Server();
   addService(server, Cluster, {
@@ -43,8 +45,8 @@ function startNode(
     snapshot(call) {
       if (state === "removed" && call.metadata.get("raftarium-allow-excluded")[0] !== "true")
         throw statusError(Status.UNAVAILABLE, "removed", "failed");
-      call.write({ blob: BACKUP });
-      void beforeEnd().then(() => call.end());
+      call.write({ blob: BACKUP.subarray(0, firstBytes) });
+      void beforeEnd((blob) => call.write({ blob })).then(() => call.end());
     },
   });
   onTestFinished(() => server.forceShutdown());
@@ -191,3 +193,31 @@ test("snapshot save leaves no file after SIGTERM", async () => {
   await expect(saving).rejects.toMatchObject({ code: 1 });
   expect(readdirSync(cwd)).toEqual([]);
 });
+
+test.each([
+  [[999, 999], 0, ["backup.db"]],
+  [[1000], 1, []],
+])(
+  "snapshot save --timeout 1s, with pauses of %j ms, exits with %i",
+  async (pausesMs, exitCode, files) => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const directory = mkdtempSync(join(tmpdir(), "raftarium-snapshot-"));
+    const chunkBytes = 1000;
+    const hasSaved = (bytes: number): boolean =>
+      readdirSync(directory).some((name) => statSync(join(directory, name)).size === bytes);
+    const sendSlowly = async (write: (blob: Buffer) => void): Promise<void> => {
+      let sentBytes = chunkBytes;
+      for (const pauseMs of pausesMs) {
+        while (!hasSaved(sentBytes)) await setImmediate();
+        vi.advanceTimersByTime(pauseMs);
+        write(BACKUP.subarray(sentBytes, (sentBytes += chunkBytes)));
+      }
+    };
+    const endpoint = await startNode("healthy", sendSlowly, chunkBytes);
+    const args = ["snapshot", "save", join(directory, "backup.db"), "--timeout", "1s"];
+    const saved = await runCli(["--endpoints", endpoint, ...args]);
+    expect([saved.exitCode, readdirSync(directory)]).toEqual([exitCode, files]);
+    expect(saved.stderr.includes("no response within 1000 ms")).toBe(exitCode === 1);
+  },
+);

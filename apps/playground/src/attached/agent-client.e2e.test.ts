@@ -4,7 +4,7 @@ import type { ConnectError } from "@connectrpc/connect";
 import { outcomeOf } from "@raftarium/client";
 import { connectPlayground } from "@raftarium/client/connect";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createAgentClient } from "./agent-client.ts";
 
 const PROTO = { "content-type": "application/proto" };
@@ -57,4 +57,18 @@ test("the token is sent without TLS only to a loopback address", async ({ skip }
   for (const address of ["127.0.0.1:7101", "0.0.0.0:7101"])
     await createAgentClient(`http:${port}`, address, { agentToken: "secret" }).perform("pause", 1);
   expect(received).toEqual(["Bearer secret", undefined]);
+});
+
+test.each([
+  [59_999, "ok"],
+  [60_000, "unknown"],
+])("an action of an agent that takes %i ms is %s", async (durationMs, outcome) => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const port = await serve((_request, response) => {
+    vi.advanceTimersByTime(durationMs);
+    response.writeHead(200, PROTO).end();
+  });
+  const action = createAgentClient(`http:${port}`, "127.0.0.1:7101", {}).perform("start", 1);
+  expect(await action.then(() => "ok", outcomeOf)).toBe(outcome);
 });

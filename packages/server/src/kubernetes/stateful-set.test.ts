@@ -2,14 +2,17 @@
  * Tests reading a StatefulSet from a fake API server, and deciding which of its pods remain
  * members.
  */
+import { once } from "node:events";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
+import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createAuthority } from "@raftarium/certificates/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { shouldRemainMember } from "@raftarium/services/pod-membership";
+import { fakeInactivity } from "../testing/inactivity.ts";
 import { readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
 const account = mkdtempSync(join(tmpdir(), "raftarium-account-"));
@@ -25,6 +28,7 @@ beforeAll(async () => {
   server = createServer(files, ({ url = "", headers }, response) => {
     requests.push(`${url} ${headers.authorization}`);
     const name = url.slice(url.lastIndexOf("/") + 1);
+    if (name === "silent") return;
     response.statusCode = { gone: 404, hidden: 403 }[name] ?? 200;
     response.end(name === "torn" ? "{" : JSON.stringify({ spec: { replicas: 3 } }));
   });
@@ -60,4 +64,14 @@ test("a failed StatefulSet read names the missing Role or the API server's addre
   await expect(readStatefulSet(unreachable, "raftarium")).rejects.toThrow(
     "at 127.0.0.1:1: connect",
   );
+});
+
+test("a StatefulSet read waits for the API server for 3 seconds", async () => {
+  const idleFor = fakeInactivity(Socket.prototype);
+  server.once("request", () => idleFor(2999));
+  expect(await readStatefulSet(api, "slow")).toEqual({ spec: { replicas: 3 } });
+  const read = readStatefulSet(api, "silent");
+  await once(server, "request");
+  idleFor(3000);
+  await expect(read).rejects.toThrow("no response within 3000 ms");
 });

@@ -56,17 +56,21 @@ test("a repair leaves the state alone if its backup cannot be saved", () => {
   expect(repair(error)).toEqual({ steps: [], results: [error] });
 });
 
-test("a node releases the snapshot of a transfer that its receiver has abandoned", () => {
+test("a node releases the snapshot of a transfer 10 seconds after its last request", () => {
   const release = vi.fn();
   const snapshot = () => ({
     next: () => ({ done: false, value: Uint8Array.of(1) }),
     return: release,
   });
-  const ports = { stateChunkBytes: 1, clusterMs: () => 0, monotonicMs: () => 0 };
+  let nowMs = 0;
+  const ports = { stateChunkBytes: 1, clusterMs: () => nowMs, monotonicMs: () => 0 };
   const sender = new StateSender({ ...HEALTHY, replicated: { snapshot } } as never, ports as never);
-  sender.read({ nodeId: 2, transferId: 1, appliedIndex: 5, sequence: 0 }, 5);
-  sender.expire(1000);
+  for (const sequence of [0, 1, 2]) {
+    sender.read({ nodeId: 2, transferId: 1, appliedIndex: 5, sequence }, 5);
+    nowMs += 10_000;
+    sender.expire(nowMs);
+  }
   expect(release).not.toHaveBeenCalled();
-  sender.expire(60_000);
+  sender.expire(nowMs + 1);
   expect(release).toHaveBeenCalledOnce();
 });
