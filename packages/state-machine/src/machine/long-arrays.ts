@@ -42,7 +42,7 @@ export function hasOwnProperties(bytes: Uint8Array): boolean {
   if (inspect === undefined) inspect = findInspect();
   if (inspect === null || bytes.length < LENGTH_MIN)
     return Reflect.ownKeys(bytes).length > bytes.length;
-  return !looksAlike(bytes, Uint8Array.prototype.subarray.call(bytes), inspect);
+  return !looksAlike(bytes, new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length), inspect);
 }
 
 function looksBare(array: readonly unknown[], show: Inspect): boolean {
