@@ -3,8 +3,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { withoutInterception, type DiskScenario, type FileCall } from "@raftarium/disk/testing";
 import type { Envelope } from "@raftarium/node";
+import { TickSource } from "@raftarium/services";
 import { defineStateMachine } from "@raftarium/state-machine";
-import { expect } from "vitest";
+import { expect, vi } from "vitest";
 import { HostedNode } from "../embedded/node.ts";
 import { EXPECT_POLL_OPTIONS, SLOW_HOST_TIMING } from "./embedded.ts";
 
@@ -39,6 +40,19 @@ async function append(node: HostedNode, bytes: number): Promise<number> {
   const item = lastItem;
   await node.propose({ item, padding: "x".repeat(bytes) });
   return item;
+}
+
+/** A snapshot waits for the leader's next checkpoint, which is up to 250 ms of cluster time away. */
+const SNAPSHOT_SPEED = 25;
+
+/** Takes a snapshot while the node's clock runs fast. Resolves with the snapshot's index. */
+async function takeSnapshot(node: HostedNode, clock: TickSource): Promise<number> {
+  const setSpeed = (speed: number): void => {
+    // A new speed would restart the clock of a failed node.
+    if (node.status().state === "running") clock.set(speed, false);
+  };
+  setSpeed(SNAPSHOT_SPEED);
+  return node.snapshot().finally(() => setSpeed(1));
 }
 
 /** Rejects with the node's own error if the node fails, also while it stops. */
@@ -90,15 +104,17 @@ function readIdentityFiles(dataDir: string): Record<string, string> {
 export function createSingleNodeScenario(): DiskScenario<SingleNodeAck> {
   return {
     async run(root, acknowledge) {
+      using clockStarts = vi.spyOn(TickSource.prototype, "set");
       for (const sizes of [[SMALL_BYTES, SMALL_BYTES, SMALL_BYTES], [LARGE_BYTES]]) {
         await withNode({ ...SETTINGS, dataDir: dataDirIn(root) }, async (node) => {
           const { incarnation } = HostedNode.internalsOf(node).server;
+          const clock = clockStarts.mock.contexts.at(-1) as TickSource;
           acknowledge({
             incarnation,
             files: withoutInterception(() => readIdentityFiles(dataDirIn(root))),
           });
           for (const bytes of sizes) acknowledge({ item: await append(node, bytes) });
-          acknowledge({ snapshotIndex: await node.snapshot() });
+          acknowledge({ snapshotIndex: await takeSnapshot(node, clock) });
           acknowledge({ item: await append(node, 0) });
         });
       }
