@@ -18,7 +18,7 @@ import {
   type Task,
 } from "@raftarium/lessons";
 import { spansToText } from "@raftarium/narration";
-import { ReplayedRun, createRng } from "@raftarium/simulator/testing";
+import { createRng } from "@raftarium/simulator/testing";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { findFalseClaims } from "./lesson-claims.ts";
 import { LessonPage } from "./lesson-page.ts";
@@ -139,10 +139,10 @@ function findFalseTicks(progress: LessonProgress, start: LessonProgress): readon
 }
 
 async function findFalseHeadline(page: LessonPage): Promise<readonly string[]> {
-  const moment = page.simulation.moment(page.view.timeUs);
+  const moment = page.momentAt(page.view.timeUs);
   const headline = stepViewOf(page.progress).headlineOf?.(page.view);
   await page.frame();
-  return headline === undefined ? [] : findFalseClaims(headline, new ReplayedRun(await moment));
+  return headline === undefined ? [] : findFalseClaims(headline, page.replay(moment));
 }
 
 async function perform(page: LessonPage, move: LessonMove): Promise<void> {
@@ -192,36 +192,35 @@ async function doItems(
 }
 
 /** Returns the false statements of the result that the page has just shown, and of its marks. */
-async function checkResult(page: LessonPage, progress: LessonProgress): Promise<readonly string[]> {
+function checkResult(page: LessonPage, progress: LessonProgress): readonly string[] {
   const { title, freezes, sketch } = currentStepOf(progress);
   if (sketch !== undefined) return [];
   const { pieces, view } = progress.results[progress.at]!;
   // A step that freezes is checked where the simulation stands, because the next one starts there.
-  const moment = await page.simulation.moment(freezes === true ? null : view.timeUs);
+  const moment = page.momentAt(freezes === true ? null : view.timeUs);
   const marks = stepViewOf(progress)
     .marksOf(view)
     .flatMap((mark) =>
       mark.kind === "node" ? `Node ${mark.nodeId}: ${mark.text}, ${mark.detail}` : [],
     );
   const text = [spansToText(pieces), ...marks].join("\n");
-  return findFalseClaims(text, new ReplayedRun(moment)).map((claim) => `${title}: ${claim}`);
+  return findFalseClaims(text, page.replay(moment)).map((claim) => `${title}: ${claim}`);
 }
 
 /** Takes a whole lesson, and returns its false statements and ticks. */
 async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<readonly string[]> {
   const page = new LessonPage(lesson, () => rng.integer(50, 400));
   const { controller } = page;
-  const verdicts: Promise<readonly string[]>[] = [];
+  const untrue: string[] = [];
   let resultCount = 0;
   controller.state.subscribe(() => {
     const { progress } = controller.state.get();
     if (progress === null) return;
     const isNew = progress.results.length > resultCount;
     resultCount = progress.results.length;
-    if (isNew) verdicts.push(checkResult(page, progress));
+    if (isNew) untrue.push(...checkResult(page, progress));
   });
   await page.idle();
-  const untrue: string[] = [];
   ownMoves.clear();
   for (const [at, { title, sketch }] of stepsOf(lesson).entries()) {
     const start = page.progress;
@@ -239,7 +238,7 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
     controller.next();
     await page.idle();
   }
-  return [...untrue, ...(await Promise.all(verdicts)).flat()];
+  return untrue;
 }
 
 describe.each(LESSONS)("lesson $name", (lesson) => {

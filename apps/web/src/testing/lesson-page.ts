@@ -10,7 +10,8 @@ import {
   type LessonProgress,
 } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import { Session, createClientSide } from "@raftarium/simulator/cluster";
+import { Session, createClientSide, type SavedSession } from "@raftarium/simulator/cluster";
+import { ReplayedRun, findMoment, type UnhashedMoment } from "@raftarium/simulator/testing";
 import { vi } from "vitest";
 import { LessonController } from "../lessons/controller.ts";
 import type { MessageFromWorker, MessageToWorker } from "../sources/simulation-worker.ts";
@@ -48,6 +49,14 @@ class LessonWorker extends EventTarget {
     } else session.receive(message as Parameters<Session["receive"]>[0]);
     while (session.advance());
   }
+
+  /** Returns the session's state at once. The page ignores the response, because its own ids are positive. */
+  save(): SavedSession {
+    this.session.receive({ kind: "keep", id: 0 });
+    while (this.session.advance());
+    const response = this.outbox.findLast((each) => each.kind === "answer" && each.id === 0);
+    return (response as { readonly answer: SavedSession }).answer;
+  }
 }
 
 export class LessonPage {
@@ -57,6 +66,7 @@ export class LessonPage {
   readonly #worker: LessonWorker;
   readonly #frameMs: () => number;
   #onFrame = (): unknown => false;
+  #replayed: ReplayedRun | undefined;
 
   /**
    * Needs fake timers.
@@ -96,6 +106,17 @@ export class LessonPage {
 
   get view(): ClusterView {
     return this.timeline.recording().view();
+  }
+
+  /** Returns the moment at a display time, or the simulation's present one if that time is null. */
+  momentAt(shownUs: number | null): UnhashedMoment {
+    return findMoment(this.#worker.save(), shownUs);
+  }
+
+  /** Replays a moment. The result is valid until the next call. */
+  replay(moment: UnhashedMoment): ReplayedRun {
+    this.#replayed = this.#replayed?.moveTo(moment) ?? new ReplayedRun(moment);
+    return this.#replayed;
   }
 
   /** Lets the simulation run until the next frame, and only then delivers its messages. */

@@ -4,5 +4,5 @@ export type { RaftStatus } from "@raftarium/raft";
 export { GroundTruth } from "./truth.ts";
 export { ObservedCluster, PUT_REQUEST } from "./observed-cluster.ts";
 export { SessionDriver } from "./session-driver.ts";
-export { ReplayedRun } from "./replayed-run.ts";
+export { ReplayedRun, findMoment, type UnhashedMoment } from "./replayed-run.ts";
 export { CALM, FAST_GRANTS } from "./calm-settings.ts";

@@ -1,9 +1,9 @@
 /** Replays a moment of an interactive run, and answers questions from its Raft cores and its clients. */
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import type { Entry, RaftStatus } from "@raftarium/raft";
-import { clusterOptionsOf } from "../interactive/branch.ts";
+import { BranchState, clusterOptionsOf } from "../interactive/branch.ts";
 import type { RequestResult } from "../interactive/client.ts";
-import type { Moment } from "../interactive/messages.ts";
+import type { Moment, SavedSession } from "../interactive/messages.ts";
 import { SimulatedCluster } from "../interactive/simulated-cluster.ts";
 import { GroundTruth } from "./truth.ts";
 
@@ -18,16 +18,49 @@ interface ReplayedAction {
   result?: RequestResult;
 }
 
+/** A moment without its trace hash, which would cost a replay of its own. */
+export type UnhashedMoment = Omit<Moment, "traceHash">;
+
+/** Returns the moment of a saved session at a display time, or its last one if that time is null. */
+export function findMoment(
+  { futures, hereId }: SavedSession,
+  shownUs: number | null,
+): UnhashedMoment {
+  const branch = new BranchState(futures.find(({ id }) => id === hereId)!);
+  const atUs = shownUs === null ? branch.endUs : branch.timeScale.virtual(shownUs);
+  return { run: branch.upTo(atUs, shownUs ?? Infinity), atUs };
+}
+
 export class ReplayedRun {
   readonly truth = new GroundTruth();
   readonly cluster: SimulatedCluster;
   readonly actions: ReplayedAction[] = [];
+  #endUs = 0;
 
-  constructor({ run, atUs: endUs }: Moment) {
-    const options = clusterOptionsOf(run, null);
+  constructor(moment: UnhashedMoment) {
+    const options = clusterOptionsOf(moment.run, null);
     const sabotage = { ...options.sabotage, createRaft: this.truth.createRaft };
     this.cluster = new SimulatedCluster({ ...options, sabotage });
-    for (const { atUs, action } of run.actions) {
+    this.#advanceTo(moment);
+  }
+
+  /**
+   * Returns the replay of another moment of the same session. This replay continues if it leads to
+   * that moment, so it must not be used afterward.
+   */
+  moveTo(moment: UnhashedMoment): ReplayedRun {
+    const { actions } = moment.run;
+    const isPrefix = this.actions.every(
+      ({ action, atUs }, at) => action === actions[at]?.action && atUs === actions[at].atUs,
+    );
+    const nextUs = actions[this.actions.length]?.atUs ?? moment.atUs;
+    if (!isPrefix || nextUs < this.#endUs) return new ReplayedRun(moment);
+    this.#advanceTo(moment);
+    return this;
+  }
+
+  #advanceTo({ run, atUs: endUs }: UnhashedMoment): void {
+    for (const { atUs, action } of run.actions.slice(this.actions.length)) {
       this.cluster.run(atUs);
       const replayed: ReplayedAction = { action, atUs, statuses: new Map(this.truth.statuses) };
       this.actions.push(replayed);
@@ -35,6 +68,7 @@ export class ReplayedRun {
       else this.cluster.ask(action.request, (result) => (replayed.result = result));
     }
     this.cluster.run(endUs);
+    this.#endUs = endUs;
   }
 
   /** Returns a node's latest status. A crashed node keeps its last one. */
