@@ -2,11 +2,8 @@
 import { expect } from "vitest";
 import { runToEnd, scriptOf } from "./subprocess.ts";
 
-/**
- * The type checker and the linter are Go programs. They run faster with fewer garbage collections, and
- * miss project references if PWD has a symbolic link.
- */
-const env = { GOGC: "400", GOMEMLIMIT: "2GiB", PWD: process.cwd() };
+/** The type checker and the linter miss project references if PWD has a symbolic link. */
+const env = { PWD: process.cwd() };
 
 export async function expectCheckToPass(
   program: Parameters<typeof scriptOf>[0],
