@@ -40,7 +40,8 @@ export function testReleasedMachines(record: ReleaseRecord): void {
     folder = unpackFolder(record.path("machines.archive.gz"));
   });
 
-  test.each(record.json("machines.json") as RecordedMachine[])(
+  // Each snapshot waits for a periodic checkpoint, so the nodes run concurrently.
+  test.concurrent.each(record.json("machines.json") as RecordedMachine[])(
     "$name has the release's state, accepts the release's commands, and survives restarts",
     async (recorded) => {
       let state: readonly string[];

@@ -160,11 +160,13 @@ describe("raft-client", () => {
     });
     await cluster.kill(first as number);
     await cluster.kill(second as number);
-    const put = await raftClient("--timeout", "3s", "put", "lonely", "1");
+    const [put, get] = await Promise.all([
+      raftClient("--timeout", "3s", "put", "lonely", "1"),
+      raftClient("--timeout", "3s", "get", "before"),
+    ]);
     // If the surviving node was the leader, the write is in its log and the outcome is unknown
     // (exit code 2).
     expect([1, 2]).toContain(put.exitCode);
-    const get = await raftClient("--timeout", "3s", "get", "before");
     expect(get.exitCode).toBe(1);
     const stale = await raftClient("get", "--serializable", "before");
     expect(stale).toEqual({ exitCode: 0, output: "1\n" });

@@ -43,8 +43,8 @@ function parents(): ReadonlyMap<number, number> {
 
 test.concurrent("the drill finds the example's bug, and the link to the finding opens after the run", async (context) => {
   const example = readFileSync(join(root, "examples/drill/service.mjs"), "utf8");
-  // Longer timeouts keep the lease alive on a busy host.
-  const patient = example.replace("TTL: 5", "TTL: 30").replace("timeout(1500)", "timeout(20_000)");
+  // Longer timeouts keep the lease alive on a busy host. The drill waits one TTL for a new lease.
+  const patient = example.replace("TTL: 5", "TTL: 15").replace("timeout(1500)", "timeout(20_000)");
   writeFileSync(join(directory, "service.mjs"), patient);
   const files = "--json out/bug.json --junit out/bug.xml --recording out/bug.jsonl.gz";
   const running = drill(context, `--only lease-revoked --wait 3 ${files} -- node service.mjs`);

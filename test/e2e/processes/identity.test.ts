@@ -10,8 +10,16 @@ import { callUnary } from "@raftarium/grpc";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram } from "./cluster.ts";
+import { fireTimer } from "./elections.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { stopChildProcess, eventually, startChildProcess, retryOn, NOT_SERVING } from "./spawn.ts";
+import {
+  stopChildProcess,
+  eventually,
+  startChildProcess,
+  retryOn,
+  CONNECTION_FAILED,
+  NOT_SERVING,
+} from "./spawn.ts";
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -60,9 +68,11 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   cluster.start(2);
   cluster.start(3);
   const second = cluster.member(2);
-  await eventually("node 2 to log why it is excluded", () =>
-    second.process?.output().includes("is excluded: the cluster knows node 2"),
-  );
+  await retryOn(CONNECTION_FAILED, "node 2 to log why it is excluded", async () => {
+    // Node 2 learns of its loss from node 3's vote request.
+    await fireTimer(cluster.member(3).client);
+    return second.process?.output().includes("is excluded: the cluster knows node 2");
+  });
   await expect(put(cluster.member(3).client, "lost")).rejects.toThrow();
   await expect(put(second.client, "lost")).rejects.toThrow("is excluded");
 
