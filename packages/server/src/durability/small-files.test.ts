@@ -119,7 +119,7 @@ function createBackup(stem: string, save: (root: string) => Promise<string>): Di
 
 const HOSTED = {
   machine: { snapshot: () => [STATE].values() },
-  replica: { startIndex: 7 },
+  replica: { isOnDisk: true, startIndex: 7 },
 };
 
 const SCENARIOS: [string, DiskScenario<never>][] = [
