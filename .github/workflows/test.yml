@@ -56,7 +56,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6.0.0
         with:
-          node-version: 24
+          node-version: 26
       # With CI=true, a test that needs Linux would fail instead of being skipped.
       - run: npx --yes pnpm@12 test
         env:

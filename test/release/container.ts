@@ -12,7 +12,7 @@ import { packTarball, root } from "../e2e/package/external-project.ts";
 import { startChildProcess, type RunningProcess } from "../e2e/processes/spawn.ts";
 
 const DEBIAN = "docker.io/library/debian:trixie-slim";
-const NODE = "docker.io/library/node:24-trixie-slim";
+const NODE = "docker.io/library/node:26-trixie-slim";
 const MIRROR = "http://deb.debian.org/debian";
 
 /**

@@ -34,7 +34,7 @@ export async function loadPatched<Exports>(packageName: string, bug: Bug): Promi
       outfile,
       bundle: true,
       format: "esm",
-      target: "node24",
+      target: "node26",
       logLevel: "silent",
       plugins,
     });

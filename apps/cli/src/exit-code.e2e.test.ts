@@ -1,5 +1,5 @@
 /** Checks each command's exit code for a rejection and for an unknown outcome, by the node's own words. */
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { expect, onTestFinished, test } from "vitest";
@@ -8,7 +8,7 @@ import { runCli } from "./testing/run.ts";
 /** Runs a command against a node that ends each call with this outcome, and names the method. */
 async function runWithOutcome(line: string, outcome: string) {
   const methods: string[] = [];
-  const node = createServer().on("stream", (stream, headers) => {
+  const node = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
     const method = headers[":path"]!.split("/").at(-1)!;
     methods.push(method);
     const status = {

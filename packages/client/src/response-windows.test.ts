@@ -17,12 +17,15 @@ function flood(stream: ServerHttp2Stream, socket: Socket): void {
 }
 
 async function connectWithWatches(count: number, serveWatch: typeof flood) {
-  const node = createServer({ maxSessionMemory: 1000 }).on("stream", (stream, headers) => {
-    stream.on("error", () => undefined).respond();
-    if (headers[":path"] !== "/window") return serveWatch(stream, accepted);
-    const { remoteSettings, state } = stream.session!;
-    stream.end(String(Math.min(remoteSettings.initialWindowSize!, state.remoteWindowSize!)));
-  });
+  const node = createServer({ maxSessionMemory: 1000 }).on(
+    "stream",
+    (stream: ServerHttp2Stream, headers) => {
+      stream.on("error", () => undefined).respond();
+      if (headers[":path"] !== "/window") return serveWatch(stream, accepted);
+      const { remoteSettings, state } = stream.session!;
+      stream.end(String(Math.min(remoteSettings.initialWindowSize!, state.remoteWindowSize!)));
+    },
+  );
   // On an older Node.js, a server that floods its socket would not read the narrower window.
   const server = createTcpServer((socket) => node.emit("connection", fullDuplex(socket)));
   let accepted: Socket;

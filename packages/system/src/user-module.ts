@@ -46,7 +46,7 @@ export async function importUserModule(
     return (await import(url)) as Record<string, unknown>;
   } catch (error) {
     const hint =
-      hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 24 or newer" : "";
+      hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 26 or newer" : "";
     throw new Error(
       `expected a module at ${file}, got an error: ${describe(error, lastUrl)}${hint}`,
       {

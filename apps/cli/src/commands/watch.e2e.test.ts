@@ -1,5 +1,5 @@
 /** Tests that the commands that watch say why they print nothing, and outlast an outage. */
-import { createServer } from "node:http2";
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
@@ -11,7 +11,7 @@ import { runCli } from "../testing/run.ts";
 
 test.each(["watch", "elect"])("%s prints each cause of a retry once", async (command) => {
   const causes = ["no leader", "stopped", "no leader"];
-  const server = createServer().on("stream", (stream, headers) => {
+  const server = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
     const cause = headers[":path"]!.endsWith("/Watch") ? causes.shift() : undefined;
     const status = cause === undefined ? Status.PERMISSION_DENIED : Status.UNAVAILABLE;
     stream.on("error", () => {}).resume();

@@ -110,7 +110,7 @@ async function build(root: string, program: string, plugins: Plugin[]): Promise<
     write: false,
     bundle: true,
     platform: "node",
-    target: "node24",
+    target: "node26",
     format: "esm",
     ...COMPACT_BUILD_OPTIONS,
     logLevel: "silent",

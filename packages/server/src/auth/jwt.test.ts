@@ -82,8 +82,8 @@ test("a JWT is verified with the public key, and expires when its user's passwor
 
 const INVALID = "etcdserver: invalid auth token";
 const toPem = ({ privateKey, publicKey }: Record<"privateKey" | "publicKey", KeyObject>) => ({
-  privateKey: String(privateKey.export({ type: "pkcs8", format: "pem" })),
-  publicKey: String(publicKey.export({ type: "spki", format: "pem" })),
+  privateKey: privateKey.export({ type: "pkcs8", format: "pem" }),
+  publicKey: publicKey.export({ type: "spki", format: "pem" }),
 });
 const rsaKeys = () => toPem(generateKeyPairSync("rsa", { modulusLength: 2048 }));
 const ecKeys = () => toPem(generateKeyPairSync("ec", { namedCurve: "P-256" }));
@@ -102,7 +102,7 @@ test("a key that is empty, public or unfit is refused with its setting and its f
     cipher: "aes-128-cbc",
     passphrase: "x",
   } as const;
-  const encrypted = String(createPrivateKey(ec.privateKey).export(encryption));
+  const encrypted = createPrivateKey(ec.privateKey).export(encryption);
   const table: [JwtConfig["signMethod"], Record<string, string>, RegExp][] = [
     ["HS256", { privKeyFile: "" }, /^jwt.privKeyFile: .*privKeyFile: the file is empty/],
     ["HS256", { privKeyFile: "\n" }, /the file is empty/],

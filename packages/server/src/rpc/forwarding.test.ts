@@ -13,7 +13,7 @@ import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 test("a follower retries a forwarded write if the leader refuses the HTTP/2 stream", async () => {
   await using follower = await serveScriptedNode(1);
   const refused = vi.fn();
-  const refusingLeader = createServer().on("stream", (stream) => {
+  const refusingLeader = createServer().on("stream", (stream: ServerHttp2Stream) => {
     refused();
     stream.on("error", () => undefined).close(constants.NGHTTP2_REFUSED_STREAM);
     follower.leaderId = 1;
@@ -30,7 +30,7 @@ test("a follower retries a forwarded write if the leader refuses the HTTP/2 stre
 test("a follower retries a rejected write on a new connection", async () => {
   await using follower = await serveScriptedNode(1);
   const sessions: unknown[] = [];
-  const removed = createServer().on("stream", (stream) => {
+  const removed = createServer().on("stream", (stream: ServerHttp2Stream) => {
     if (sessions.push(stream.session) === 2) follower.leaderId = 1;
     const headers = { "content-type": "application/grpc", "grpc-status": "14" };
     stream.respond({ ...headers, [OUTCOME_HEADER]: "failed" }, { endStream: true });
@@ -70,7 +70,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
   ],
 ])("a forwarded write is not sent again after %s", async (_, fail) => {
   await using follower = await serveScriptedNode(1);
-  const leader = createServer().on("stream", (stream) => {
+  const leader = createServer().on("stream", (stream: ServerHttp2Stream) => {
     // Make the follower the leader, so that a wrongful retry would succeed locally.
     follower.leaderId = 1;
     fail(stream.on("error", () => undefined));
