@@ -25,7 +25,7 @@ const PACKAGES = ["raft", "node", "state-machine", "storage", "kv", "services", 
 /** The files that only describe a node to observers, which ordinary seeds do not have. */
 const OBSERVERS = [
   "packages/node/src/observations/",
-  "packages/state-machine/src/machine/display.ts",
+  "packages/state-machine/src/values/display.ts",
   "packages/kv/src/inspect/",
 ];
 const ROOT = realpathSync(join(import.meta.dirname, "../.."));

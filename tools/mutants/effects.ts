@@ -10,23 +10,23 @@ const mutant = (bug: string, patch: Patch): Mutant => ({
 
 export const EFFECTS_MUTANTS: readonly Mutant[] = [
   mutant("a batch is applied although its tip belongs to an earlier term", {
-    file: "replica/batch-applier.ts",
+    file: "replica/batches/batch-applier.ts",
     from: "term !== entryTerm || ",
     to: "",
   }),
   mutant("a batch is applied after a gap in the command numbers", {
-    file: "replica/batch-applier.ts",
+    file: "replica/batches/batch-applier.ts",
     from: " || firstNumber !== state.commandNumber + 1",
     to: "",
   }),
   mutant("a batch is applied although one of its parts is missing", {
-    file: "replica/batch-applier.ts",
+    file: "replica/batches/batch-applier.ts",
     from: "if (offset !== sizeOfParts(before)) return false;",
     to: "",
   }),
   {
     ...mutant("a batch is completed with the parts of another one", {
-      file: "replica/batch-applier.ts",
+      file: "replica/batches/batch-applier.ts",
       from: "earlier?.term === term && earlier.serial === serial",
       to: "earlier !== null",
     }),
@@ -39,22 +39,22 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
     to: "Object.assign(this.state, state, { partialBatch: null });",
   }),
   mutant("a leader makes a tip before a majority has confirmed the hash at the switch", {
-    file: "replica/verifier.ts",
+    file: "replica/comparison/verifier.ts",
     from: " && this.verifiedIndex >= this.baseIndex",
     to: "",
   }),
   mutant("a leader keeps its tip after a refused batch", {
-    file: "replica/batch-proposer.ts",
+    file: "replica/batches/batch-proposer.ts",
     from: "if (!isApplied && tip === this.#tip) this.discardTip();",
     to: "",
   }),
   mutant("a leader acknowledges the commands of a batch that the replicas have ignored", {
-    file: "replica/batch-proposer.ts",
+    file: "replica/batches/batch-proposer.ts",
     from: " && outcome.result === BATCH_APPLIED",
     to: "",
   }),
   mutant("a cluster switches to effects although a voter lacks the heap", {
-    file: "replica/switches.ts",
+    file: "replica/switches/switches.ts",
     from: "if (heapNeededBytes <= heapLimitBytes) return [];",
     to: "if (heapLimitBytes > 0) return [];",
   }),

@@ -4,7 +4,7 @@ import { KV } from "@raftarium/protocol/etcd";
 import { Chunks, type RpcError } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
 import { outcomeOf } from "../base/errors.ts";
-import { LocalCall } from "../local-client/local-call.ts";
+import { LocalCall } from "../embedded/local-call.ts";
 import { Rpc, RpcTracker } from "./request.ts";
 
 const HOST = {

@@ -2,8 +2,8 @@
  * Records the way by which a transaction has first reached each object. The drafts cannot hold this
  * themselves, because each would keep its former parent alive after that has left the state.
  */
-import { formatStep } from "../machine/storable.ts";
-import { objectKindOf } from "../machine/values.ts";
+import { formatStep } from "../values/storable.ts";
+import { objectKindOf } from "../values/values.ts";
 
 /** The state itself has this place. */
 export const ROOT = 0;

@@ -1,5 +1,5 @@
 /** The changes to one object of the state. A commit and a logged effect are both made of these. */
-import { setField, type PlainObject } from "../machine/values.ts";
+import { setField, type PlainObject } from "../values/values.ts";
 
 /** Deletes keys of an object, a Map or a Set, and then sets others. */
 export interface KeysWrite {

@@ -3,10 +3,10 @@ import { describe, expect, test } from "vitest";
 import { EntryContext, createRandom, runSteps, type CommandContext } from "@raftarium/node";
 import { defineStateMachine } from "../machine/define.ts";
 import type { DefinedReplica } from "../machine/defined-replica.ts";
-import { decodeOutcome, encodeValue } from "../machine/encoding.ts";
+import { decodeOutcome, encodeValue } from "../values/encoding.ts";
 import { SnapshotWriter } from "../machine/snapshots.ts";
-import { deepCopy, isObject } from "../machine/values.ts";
-import type { VersionedMachine } from "../replica/versions.ts";
+import { deepCopy, isObject } from "../values/values.ts";
+import type { VersionedMachine } from "../machine/versions.ts";
 import { EFFECTS_BYTES_MAX } from "./encode.ts";
 
 const TIME_MS = 2e12;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { runSteps } from "@raftarium/node";
 import { AnswerWriter, decodeAnswer } from "./answers.ts";
 import { defineStateMachine } from "./define.ts";
-import { decodeValue, encodeValue, fromUtf8 } from "./encoding.ts";
+import { decodeValue, encodeValue, fromUtf8 } from "../values/encoding.ts";
 
 const SHORT_STEPS = { "answers.stepValues": 2 };
 const write = (value: unknown): Uint8Array => runSteps(new AnswerWriter().write(value));

@@ -1,8 +1,8 @@
 /** Examines a definition's `initial()`, which every node evaluates for itself, outside the log. */
-import { findDifference } from "./difference.ts";
+import { findDifference } from "../values/difference.ts";
 import { LoggedGlobals } from "./logged-globals.ts";
-import { copyExactly } from "./storable.ts";
-import { isObject, objectKindOrNull, type PlainObject } from "./values.ts";
+import { copyExactly } from "../values/storable.ts";
+import { isObject, objectKindOrNull, type PlainObject } from "../values/values.ts";
 
 interface HasInitial {
   initial(): object;

@@ -1,7 +1,7 @@
 /** Tests that the snapshot of a large state needs no large Map, which V8 would rehash at once. */
 import { withKnobs } from "@raftarium/knobs";
 import { expect, test, vi } from "vitest";
-import { fromUtf8 } from "./encoding.ts";
+import { fromUtf8 } from "../values/encoding.ts";
 import { SnapshotWriter } from "./snapshots.ts";
 
 test("the writer spreads its object ids over bounded Maps, and still finds shared objects", () => {

@@ -11,7 +11,7 @@ import {
   type StateMachine,
   type Steps,
 } from "@raftarium/node";
-import { NO_RESULT } from "./batch-applier.ts";
+import { NO_RESULT } from "./batches/batch-applier.ts";
 
 /** The outcome of the entries that no client waits for, and of commands that are skipped. */
 export const NOTHING: Applied<Uint8Array> = { result: NO_RESULT, changes: [] };

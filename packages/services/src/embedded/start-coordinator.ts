@@ -1,0 +1,68 @@
+/** Runs a `ReplicaCoordinator` with the host's clocks, peers and files. */
+import { knob } from "@raftarium/knobs";
+import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
+import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
+import { createClusterClock } from "./cluster-clock.ts";
+import { observeDivergence } from "./reports.ts";
+import { replicaClient, type Enter } from "./replica-service.ts";
+import { observeTimers } from "./timer-reports.ts";
+
+const STATE_CHUNK_BYTES = knob("replica.stateChunkBytes", 256 * 1024, [200, 1000]);
+
+export function startCoordinator(
+  hosted: HostedCustom,
+  host: ServiceHost,
+): { readonly coordinator: ReplicaCoordinator; close(): void } {
+  const { node, replica } = hosted;
+  let isClosed = false;
+  let keptIndex: number | null = null;
+  const enter: Enter = (task) => {
+    if (!isClosed) (host.guard?.(task) ?? task)();
+  };
+  const clock = host.isPlayground === true ? createClusterClock(hosted, host) : host.loop;
+  const coordinator = new ReplicaCoordinator(node, replica, {
+    stateChunkBytes: STATE_CHUNK_BYTES.value,
+    peer: (nodeId) => replicaClient(host, nodeId, enter),
+    clusterMs: host.clusterMs,
+    monotonicMs: () => clock.nowMs(),
+    workMs: () => host.loop.nowMs(),
+    wallMs: () => clock.wallMs(),
+    randomSeed: () =>
+      host.crypto.randomBytes(6).reduce((high, byte) => high * 256 + byte, 0) % 2 ** 47,
+    defer: (task) => host.loop.soon(() => enter(task)),
+    after: (delayMs, task) => clock.after(delayMs, () => enter(task)),
+    keepState,
+    log: (level, message, fields) => host.log?.[level](fields ?? {}, message),
+  });
+
+  function* backupChunks(): Generator<Uint8Array> {
+    if (isClosed) throw new Error("the node has stopped");
+    for (const { bytes } of host.backup()) {
+      yield bytes;
+      // The state machine may be closed by now.
+      if (isClosed) throw new Error("the node has stopped");
+    }
+  }
+
+  function keepState(index: number, done: (error: Error | null) => void): void {
+    // The retries of one repair must not fill the disk.
+    if (keptIndex === index) return host.loop.soon(() => enter(() => done(null)));
+    host.keepBackup(index, backupChunks(), (error) => {
+      if (error === null) keptIndex = index;
+      enter(() => done(error));
+    });
+  }
+
+  const stopTicks = host.onTimeAdvance(() => coordinator.tick());
+  replica.listeners.add(observeTimers(hosted, host));
+  const stopObserving = observeDivergence(replica, node, host);
+  return {
+    coordinator,
+    close() {
+      isClosed = true;
+      stopTicks();
+      stopObserving();
+      coordinator.close();
+    },
+  };
+}

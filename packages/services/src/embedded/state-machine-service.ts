@@ -1,0 +1,114 @@
+/**
+ * Implements raftarium.machine.v1.StateMachineService: opaque commands and queries for a custom
+ * state machine.
+ */
+import { Status, toRpcError, type ServiceHandlers, type RpcError } from "@raftarium/protocol/rpc";
+import type { Steps } from "@raftarium/node";
+import { decodeValue, formatValue } from "@raftarium/state-machine";
+import { StateMachineService } from "@raftarium/protocol/machine";
+import { decodedText } from "@raftarium/bytes";
+import { knob } from "@raftarium/knobs";
+import { failed } from "../base/errors.ts";
+import { differenceText } from "./reports.ts";
+import type { HostedCustom } from "../request-path/host.ts";
+import type { ReadPath } from "../request-path/reads.ts";
+import type { WriteOperation, WritePath } from "../request-path/writes.ts";
+
+type Propose = typeof StateMachineService.method.propose;
+
+/** Larger queries are not decoded, which bounds the cost of describing one. */
+const DESCRIBED_BYTES_MAX = 4096;
+
+/** Returns the text of a query for observers, such as `query {id: 7}`. */
+export function describeQuery(question: Uint8Array, isDefined: boolean): string {
+  if (question.length === 0) return "query";
+  const bySize = `query of ${question.length} bytes`;
+  if (question.length > DESCRIBED_BYTES_MAX) return bySize;
+  try {
+    return `query ${formatValue(isDefined ? decodeValue(question) : decodedText(question))}`;
+  } catch {
+    return bySize;
+  }
+}
+
+/** Returns the error of the proposals that wait for a tie to end, or null if they need not wait. */
+export function tieErrorOf({ node, replica }: HostedCustom): RpcError | null {
+  return replica.tieBlocksProposals
+    ? failed(Status.DATA_LOSS, differenceText(node, replica)!)
+    : null;
+}
+
+/**
+ * After a larger result, proposals are forwarded in their own calls. On the peer stream, such a result
+ * cannot be canceled, and delays the responses to the follower's other requests.
+ */
+const STREAM_RESULT_BYTES_MAX = knob("forwarding.streamResultBytesMax", 1024 * 1024, [8, 64]);
+
+export function stateMachineService(
+  { machine, isDefined, commandBytesMax, replica, node }: HostedCustom,
+  reads: ReadPath,
+  writes: WritePath,
+): ServiceHandlers<typeof StateMachineService> {
+  // Every node sees every result, including those of commands that other nodes proposed.
+  let hasLargeResults = false;
+  replica.listeners.add({
+    onCommand(_number, _command, result: Uint8Array | undefined) {
+      hasLargeResults ||= (result?.length ?? 0) > STREAM_RESULT_BYTES_MAX.value;
+    },
+  });
+  const mayShareStream = (): boolean => !hasLargeResults;
+  const proposal = (command: Uint8Array): WriteOperation<Propose["output"], Uint8Array> => ({
+    method: StateMachineService.method.propose,
+    kind: "command",
+    encode: () => command,
+    describe: () => ({ description: machine.describe(command) }),
+    mayHaveLargeResponse: true,
+    mayShareStream,
+    toResponse: ({ result, index, term }) => ({
+      result,
+      index: BigInt(index),
+      term: BigInt(term),
+      isConfirmed: replica.storesEffects,
+    }),
+  });
+  return {
+    propose(call, done) {
+      const { command } = call.request;
+      if (command.length > commandBytesMax) {
+        const text = `cannot propose: expected at most ${commandBytesMax} bytes, got ${command.length}`;
+        done(failed(Status.INVALID_ARGUMENT, text));
+        return;
+      }
+      writes.write(proposal(command), call, done);
+    },
+    query(call, done) {
+      const { question, serializable } = call.request;
+      const describe = (): string => describeQuery(question, isDefined);
+      const execute = function* (): Steps<{ answer: Uint8Array } | RpcError> {
+        if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
+        if (serializable ? replica.verifier.isQuarantined : replica.verifier.lacksMajority)
+          return failed(Status.DATA_LOSS, differenceText(node, replica)!);
+        try {
+          const steps = machine.queryInSteps?.(question) ?? null;
+          return { answer: steps === null ? machine.query(question) : yield* steps };
+        } catch (error) {
+          // A state machine that throws on a client's query must not crash the node.
+          replica.exceptions.record("query", error);
+          const text = `the state machine rejected the query: ${toRpcError(error).details}`;
+          return failed(Status.INVALID_ARGUMENT, text);
+        }
+      };
+      reads.read(
+        {
+          method: StateMachineService.method.query,
+          permission: null,
+          serializable,
+          describe,
+          execute,
+        },
+        call,
+        done,
+      );
+    },
+  };
+}
