@@ -4,13 +4,15 @@
  * replica that restored a snapshot behaves like one that applied every command.
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
-import { StorableContext } from "@raftarium/node";
 import { isContextFunction } from "../context.ts";
 
 /** The kinds of object. A dictionary is an object without a prototype. */
 export type ObjectKind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
 
 export type PlainObject = Record<string, unknown>;
+
+/** Marks the prototype of one of our own classes whose instances are stored as plain objects. */
+export const STORED_AS_OBJECT = Symbol("stored as an object");
 
 const SUPPORTED =
   "a string, number, boolean, bigint, null, undefined, plain object, array, Map, Set, Date or Uint8Array";
@@ -29,7 +31,7 @@ export function objectKindOrNull(value: object): ObjectKind | null {
 
 function kindByPrototype(value: object, prototype: object | null): ObjectKind | null {
   if (prototype === null) return "dictionary";
-  if (prototype === StorableContext.prototype) return "object";
+  if (Object.hasOwn(prototype, STORED_AS_OBJECT)) return "object";
   // Compare names instead of using instanceof, because test runners create values in other realms.
   const parent = Object.getPrototypeOf(prototype) as object | null;
   const name = constructorNameOf(prototype);
@@ -51,7 +53,7 @@ const BUILT_IN_KINDS = new Map<string, ObjectKind>([
 
 const tagOf = (value: object): string => Object.prototype.toString.call(value);
 
-const classNameOf = (value: object): string =>
+export const classNameOf = (value: object): string =>
   constructorNameOf(Object.getPrototypeOf(value) as object);
 
 function constructorNameOf(prototype: { constructor?: { name?: unknown } }): string {
@@ -188,38 +190,6 @@ export function setField(fields: PlainObject, key: string, value: unknown): void
   else {
     const descriptor = { value, writable: true, enumerable: true, configurable: true };
     Object.defineProperty(fields, key, descriptor);
-  }
-}
-
-function refuse(found: string): never {
-  throw new TypeError(`expected plain data, got ${found}, which the state cannot hold`);
-}
-
-/**
- * Checks that an object can be copied without loss.
- *
- * @throws TypeError if the object has something that a copy would lack, such as an accessor, a
- *   symbol key or array holes.
- */
-export function assertLosslessCopy(value: object, kind: ObjectKind): void {
-  if (kind === "array" && classNameOf(value) !== "Array") throw unsupportedValueError(value);
-  // Listing the indexes of a byte array would take much longer than copying it.
-  if (kind === "bytes") return;
-  const keys = Reflect.ownKeys(value);
-  if (kind === "array") {
-    // An array lists its indexes first, then its length, and then any other keys.
-    if (keys.at(-1) !== "length") refuse(`an array with the property ${String(keys.at(-1))}`);
-    if (keys.length <= (value as unknown[]).length) refuse("an array with holes");
-    return;
-  }
-  for (const key of keys) {
-    if (kind !== "object" && kind !== "dictionary") {
-      refuse(`a ${classNameOf(value)} with the property ${String(key)}`);
-    }
-    if (typeof key === "symbol") refuse(`the key ${String(key)}`);
-    const descriptor = Object.getOwnPropertyDescriptor(value, key)!;
-    if (!("value" in descriptor)) refuse(`the accessor ${key}`);
-    if (descriptor.enumerable !== true) refuse(`the non-enumerable property ${key}`);
   }
 }
 
