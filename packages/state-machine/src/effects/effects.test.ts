@@ -240,6 +240,23 @@ test("a write through an object from an earlier command is rejected, also under 
   expect(pair.state).toEqual({ inner: { count: 2, deep: { count: 0 }, at: new Date(0) } });
 });
 
+test.each([
+  { clusterVersion: 5, isByteLevel: false, isKept: false },
+  { clusterVersion: 5, isByteLevel: true, isKept: true },
+  { clusterVersion: 4, isByteLevel: false, isKept: true },
+])("a draft outlasts its transaction only if every replica runs commands: %j", (each) => {
+  const views = new Set<object>();
+  const visit = ({ inner }: { inner: object }): void => void views.add(inner);
+  const spec = { name: "views", initial: () => ({ inner: {} }), apply: visit, query: visit };
+  const machine = defineStateMachine(spec).create();
+  const context = new EntryContext(1, 1, TIME_MS, 0, false, each.clusterVersion);
+  context.isByteLevel = each.isByteLevel;
+  machine.apply(encodeValue(null), 1, context);
+  machine.apply(encodeValue(null), 2, context);
+  machine.query(encodeValue(null));
+  expect(views.size).toBe(each.isKept ? 1 : 3);
+});
+
 test("effects that do not fit a replica's state leave it unchanged", () => {
   const pair = new Pair(() => ({ count: 0, byId: new Map([[1, { list: [1, 2] }]]) }));
   pair.run((state) => void (state.count += state.byId.get(1)!.list.pop()!));
