@@ -6,7 +6,7 @@ import * as fc from "fast-check";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { EntryContext } from "@raftarium/node";
 import { decodeOutcome, decodeValue, defineStateMachine, encodeValue } from "../index.ts";
-import type { CommandOutcome, DefinedStateMachine } from "../index.ts";
+import type { CommandOutcome, DefinedStateMachine, StateMachineDefinition } from "../index.ts";
 
 /** A replica whose commands are functions, so that each test can state its own. */
 function replicaOf<State extends object>(initial: () => State) {
@@ -447,4 +447,52 @@ test("the generators and migrate may return literal types without an annotation"
     generateCommandFromState: ({ id }) => (id > 0 ? { type: "close", ids: [id] } : undefined),
   });
   expectTypeOf(doors.generateCommand!).returns.toEqualTypeOf<Command>();
+});
+
+test("a later version keeps its types if it names the members that stay the same", () => {
+  const first = defineStateMachine({
+    name: "counter",
+    initial: () => ({ total: 0 }),
+    apply: (state, command: { add: number }) => (state.total += command.add),
+    query: (state, factor: number) => state.total * factor,
+    describe: (command) => `add ${command.add}`,
+    freesSpace: (command) => command.add < 0,
+    generateCommand: (random) => ({ add: random.integer(1, 9) }),
+    generateCommandFromState: ({ total }) => ({ add: -total }),
+    invariant: (state) => state.total >= 0,
+  });
+  const second = defineStateMachine({
+    name: first.name,
+    version: 2,
+    previous: first,
+    describe: first.describe,
+    query: first.query,
+    invariant: first.invariant,
+    initial: () => ({ total: 0, changedAtMs: 0 }),
+    migrate: ({ total }, { timeMs }) => ({ total, changedAtMs: timeMs }),
+    apply(state, command: { add: number }, context) {
+      state.changedAtMs = context.timeMs;
+      return first.apply(state, command, context);
+    },
+    freesSpace: first.freesSpace,
+    generateCommand: first.generateCommand,
+    generateCommandFromState: first.generateCommandFromState,
+  });
+  expectTypeOf(second).toEqualTypeOf<
+    StateMachineDefinition<
+      { total: number; changedAtMs: number },
+      { add: number },
+      number,
+      number,
+      number
+    >
+  >();
+  expect(second.create().describe(encodeValue({ add: 2 }))).toBe("add 2");
+  defineStateMachine({
+    name: "other",
+    initial: () => ({}),
+    apply: (_state, command: string) => command,
+    // @ts-expect-error -- The function belongs to other commands.
+    describe: first.describe,
+  });
 });
