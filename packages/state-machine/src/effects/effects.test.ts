@@ -1,4 +1,5 @@
 /** Tests that a command's effects build the leader's state on a replica that never runs it. */
+/* oxlint-disable unicorn/no-array-sort, unicorn/no-array-reverse -- The state is changed in place. */
 import { describe, expect, test } from "vitest";
 import { EntryContext, createRandom, runSteps, type CommandContext } from "@raftarium/node";
 import { defineStateMachine } from "../machine/define.ts";
@@ -34,6 +35,15 @@ class Pair<State extends object> {
     return this.replica.copyState() as State;
   }
 
+  /** Replaces the replica's state with its snapshot, and the tip with a new fork, as a restart does. */
+  restart(): void {
+    const chunks = [...this.replica.snapshot()];
+    const restore = this.replica.restore();
+    for (const chunk of chunks) restore.write(chunk);
+    restore.end();
+    this.tip = runSteps(this.replica.fork());
+  }
+
   /** Returns the result, or the message of the rejection. */
   run(action: (state: State, context: CommandContext) => unknown): unknown {
     this.#action = action;
@@ -50,11 +60,33 @@ class Pair<State extends object> {
 const isContainer = (value: unknown): value is object =>
   isObject(value) && !(value instanceof Date || value instanceof Uint8Array);
 
-/** Makes the same random changes to any state that has the same contents. */
-function changeRandomly(state: object, seed: number): void {
+/** A random command. It does the same to any state with the same contents, and returns what it has read. */
+type Program<State> = (state: State, choices: Choices) => unknown;
+
+interface Choices {
+  readonly below: (count: number) => number;
+  readonly pick: <Item>(items: readonly Item[]) => Item;
+}
+
+function createChoices(seed: number): Choices {
   const random = createRandom(seed);
   const below = (count: number): number => random.integer(0, count - 1);
-  const pick = <Item>(items: readonly Item[]): Item => items[below(items.length)]!;
+  return { below, pick: (items) => items[below(items.length)]! };
+}
+
+/** Describes a value without its descendants, which may have cycles. */
+function summarize(value: unknown): unknown {
+  if (!isContainer(value)) return deepCopy(value);
+  const isIterable = value instanceof Map || value instanceof Set;
+  const contents: unknown[] = (isIterable ? [...value.entries()] : Object.entries(value)).flat();
+  return contents.map((each) => (isContainer(each) ? "container" : deepCopy(each)));
+}
+
+const rankOf = (item: unknown): number =>
+  typeof item === "number" ? item || 0 : (typeof item).length;
+
+/** Builds any shape, with shared objects and cycles, and moves its subtrees around. */
+const changeAnything: Program<object> = (state, { below, pick }) => {
   const walk = (): object => {
     let found = state;
     for (let depth = below(5); depth > 0 && isContainer(found); depth -= 1) {
@@ -66,13 +98,24 @@ function changeRandomly(state: object, seed: number): void {
     }
     return found;
   };
+  const itemsOf = (found: object): unknown[] => {
+    if (found instanceof Map || found instanceof Set) return [...found.values()];
+    return Array.isArray(found) ? found : isContainer(found) ? Object.values(found) : [];
+  };
   const value = (depth = 0): unknown => {
     const child = (): unknown => value(depth + 1);
     const existing = [() => below(9), () => `s${below(9)}\ud800`, walk, walk];
     const special = () => pick([undefined, null, -0, Number.NaN, 5n, true]);
     const derived = (): unknown => {
-      const found = walk();
-      return Array.isArray(found) ? found.filter(() => below(5) > 0) : { $date: "data" };
+      const [first, second, cut] = [itemsOf(walk()), itemsOf(walk()), below(4)];
+      return pick([
+        () => first.filter(() => below(5) > 0),
+        () => [...first.slice(0, cut), ...second.slice(cut)],
+        () => first.map((item, at) => (at < second.length && below(2) === 0 ? second[at] : item)),
+        () => new Set([...first, ...second]),
+        () => new Map(first.entries()),
+        () => ({ $date: "data" }),
+      ])();
     };
     const created = [
       () => ({ b: child(), a: child() }),
@@ -82,6 +125,7 @@ function changeRandomly(state: object, seed: number): void {
       () => new Set([child(), child()]),
       () => new Date(below(99)),
       () => Uint8Array.of(below(3), 2, 3),
+      derived,
       derived,
     ];
     return pick([...existing, special, ...(depth > 1 ? [] : created)])();
@@ -106,8 +150,12 @@ function changeRandomly(state: object, seed: number): void {
         () => target.pop(),
         () => target.unshift(value()),
         () => target.splice(below(target.length + 1), below(3), value()),
-        // oxlint-disable-next-line unicorn/no-array-reverse -- The state is changed in place.
         () => target.reverse(),
+        () => target.sort((left, right) => rankOf(left) - rankOf(right)),
+        () => target.copyWithin(below(4), below(4)),
+        () => target.fill(value(), below(20)),
+        () => target.push(...itemsOf(walk()).splice(below(3), below(20))),
+        () => target.push(...target.splice(below(3))),
         () => (target[below(target.length + 1)] = value()),
         () => target.splice(0, Infinity, ...target.slice(1)),
       ])();
@@ -118,33 +166,104 @@ function changeRandomly(state: object, seed: number): void {
       if (below(5) > 0) Object.defineProperty(target, key, field);
     }
   }
-}
+  return [summarize(walk()), summarize(walk()), walk() === walk()];
+};
 
-test.for([
-  ["drafts", (): void => {}],
-  ["a copy of the whole state", (state: object): void => void savedClone(state)],
-] as const)("random commands on %s give the state that plain objects get", ([, prepare]) => {
-  const initial = () => ({ map: new Map(), list: [], set: new Set() });
-  for (let seed = 0; seed < 60; seed += 1) {
-    const pair = new Pair<object>(initial);
+const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
+
+const createShop = () => ({
+  left: range(120).map((id) => ({ id })),
+  right: range(120).map((id) => ({ id: 120 + id })),
+  featured: new Map<number, { id: number }>(),
+  board: range(120).map((score) => ({ score })),
+  levels: range(400).map((at) => at >> 2),
+  names: range(120).map((at) => `name ${1000 + at}`),
+  bits: new Uint8Array(4000),
+});
+
+/** Makes two small changes to large collections. */
+const changeShop: Program<ReturnType<typeof createShop>> = (state, { below, pick }) => {
+  const keepSorted = <Item>(items: Item[], added: Item, rank: (item: Item) => number): number => {
+    pick([
+      () => items.push(added),
+      () => items.unshift(added),
+      () => items.splice(below(items.length), 1, added),
+      () => items.splice(below(items.length), below(3)),
+      () => (items.shift(), items.push(added)),
+      () => items.push(...items.splice(0), added),
+    ])();
+    return items.sort((left, right) => rank(left) - rank(right)).indexOf(added);
+  };
+  return range(2).map(() => {
+    const [from, to] = below(2) === 0 ? (["left", "right"] as const) : (["right", "left"] as const);
+    const [source, target, cut] = [state[from], state[to], below(60)];
+    return pick<() => unknown>([
+      () => target.push(...source.splice(cut, 2)),
+      () => (state[from] = source.filter((_, at) => at !== cut)).length,
+      () => void ([state[from], state[to]] = [target, source]),
+      () => {
+        state[from] = [...source.slice(0, cut), ...target.slice(cut)];
+        state[to] = [...target.slice(0, cut), ...source.slice(cut)];
+      },
+      () => state.featured.set(below(3), pick(source)).size,
+      () => state.featured.forEach((record) => (record.id += 1000)),
+      () => keepSorted(state.board, { score: below(120) }, ({ score }) => score),
+      () => keepSorted(state.levels, below(100), Number),
+      () => keepSorted(state.names, `name ${1000 + below(120)}`, (name) => Number(name.slice(5))),
+      () => range(3).map(() => (state.bits[below(pick([60, 4000]))]! ^= 1 + below(255))),
+    ])();
+  });
+};
+
+/** Runs commands on a pair and on plain objects. Returns the size of the largest effects. */
+function compareWithPlain<State extends object>(
+  initial: () => State,
+  program: Program<State>,
+  seedCount: number,
+  prepare: (state: State) => void,
+): number {
+  let bytesMax = 0;
+  for (let seed = 0; seed < seedCount; seed += 1) {
+    const pair = new Pair(initial);
     const plain = initial();
     for (let step = 0; step < 30; step += 1) {
+      const run = (state: State): unknown => program(state, createChoices(100 * seed + step));
       const isRejected = step % 7 === 3;
       const result = pair.run((state) => {
         prepare(state);
-        changeRandomly(state, 100 * seed + step);
+        const value = run(state);
         if (isRejected) throw new Error("rejected");
+        return value;
       });
-      expect(result).toBe(isRejected ? "rejected" : undefined);
-      if (!isRejected) changeRandomly(plain, 100 * seed + step);
-      if (step === 15) pair.tip = runSteps(pair.replica.fork());
+      const place = `seed ${seed}, step ${step}`;
+      expect(result, place).toEqual(isRejected ? "rejected" : run(plain));
+      if (step % 10 === 9) pair.restart();
+      const expected = textOf(new SnapshotWriter(plain, 1, () => {}));
+      expect(textOf(pair.replica.snapshot()), place).toBe(expected);
+      bytesMax = Math.max(bytesMax, pair.effects.length);
     }
-    expect(textOf(pair.replica.snapshot())).toBe(textOf(new SnapshotWriter(plain, 1, () => {})));
   }
+  return bytesMax;
+}
+
+describe.for([
+  ["drafts", (): void => {}, 500],
+  // A copy reports only the positions that differ, which divides a moved run of equal numbers.
+  ["a copy of the whole state", (state: object): void => void savedClone(state), 2000],
+] as const)("random commands on %s act as on plain objects", ([, prepare, bytesMax]) => {
+  test("for a state of any shape", () => {
+    const list = (length: number): unknown[] => range(length).map((at) => (at % 3 ? { at } : at));
+    const initial = (): object => ({ a: new Map(), b: list(20), c: list(4), d: new Set() });
+    expect(compareWithPlain(initial, changeAnything, 40, prepare)).toBeGreaterThan(0);
+  });
+
+  test("for small changes of large collections, which have small effects", () => {
+    expect(compareWithPlain(createShop, changeShop, 10, prepare)).toBeLessThan(bytesMax);
+  });
 });
 
 describe("the size of the effects follows the change", () => {
-  const numbers = Array.from({ length: 1000 }, (_, at) => at);
+  const numbers = range(1000);
   const initial = () => ({
     records: numbers.map((id) => ({ id })),
     ids: numbers.map(String),
@@ -161,7 +280,12 @@ describe("the size of the effects follows the change", () => {
     ["a spread with a new item", (state) => (state.ids = ["new", ...state.ids.slice(100)])],
     ["a splice", ({ records }) => records.splice(7, 1)],
     ["an unshift", ({ ids }) => ids.unshift("new")],
+    [
+      "a push and a sort",
+      ({ records }) => (records.push({ id: 7 }), records.sort((left, right) => left.id - right.id)),
+    ],
     ["one byte", ({ bytes }) => (bytes[5000] = 1)],
+    ["two distant bytes", ({ bytes }) => [5, 9000].map((at) => (bytes[at] = 1))],
     ["one record", ({ byId }) => (byId.get(7)!.total += 1)],
     ["one record of a copy", (state) => (savedClone(state), (state.byId.get(7)!.total += 1))],
   ])("for %s", ([, change]) => {

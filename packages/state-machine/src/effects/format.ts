@@ -7,7 +7,7 @@
  *   complemented (`~parent`), it is the object's position among the keys of a Map or a Set.
  * - `objects` lists the new objects. A container is `[kind, …contents]`, as in a snapshot, and a date or
  *   a byte array is a tagged value.
- * - `writes` has one record for each changed object (see drafts/writes.ts):
+ * - `writes` has one record for each changed object or range of bytes (see drafts/writes.ts):
  *   `[0, target, deleted count, …deleted, …written]`, `[1, target, start, end, base end, moves, …written]`
  *   or `[2, target, offset, value]`. The deleted count -1 stands for all keys of a Map or a Set.
  * - `timers` has alternating keys and stored timers, with null for a timer that was removed.
