@@ -72,6 +72,7 @@ const LABELS: Readonly<Record<string, string>> = {
   raftariumBytes: "Raftarium, byte-level",
   raftarium: "Raftarium",
   raftariumFollower: "Raftarium, follower",
+  raftariumAll: "Raftarium, all nodes",
   raftariumSignal: "Raftarium, with signals",
   raftariumRecords: "Raftarium, large state",
   connect: "Raftarium, Connect",
@@ -81,11 +82,11 @@ const LABELS: Readonly<Record<string, string>> = {
 };
 const labelOf = (name: string): string => LABELS[name] ?? name;
 
-/** A cluster, and the role of the node that proposes. */
+/** A cluster, and the nodes that propose. */
 interface Subject {
   readonly name: string;
   readonly cluster: Cluster;
-  readonly role: "leader" | "follower";
+  readonly role: "leader" | "follower" | "all";
 }
 type Pair = readonly [ours: string, theirs: string];
 
@@ -97,6 +98,7 @@ const COMPARISONS: readonly Pair[] = [
   ["raftarium", "raftariumBytes"],
   ["raftarium", "connect"],
   ["raftariumFollower", "raftarium"],
+  ["raftariumAll", "raftarium"],
   ["raftariumSignal", "raftarium"],
   ["raftariumRecords", "raftarium"],
 ];
@@ -119,6 +121,7 @@ export async function measureEmbedded(directory: string, options: EmbeddedOption
   await start("raftariumBytes", [...ours, "bytes"]);
   await start("raftarium", [...ours, "defined"]);
   await start("raftariumFollower", [...ours, "defined"], "follower");
+  await start("raftariumAll", [...ours, "defined"], "all");
   await start("raftariumSignal", [...ours, "signal"]);
   await start("raftariumRecords", [...ours, "records"]);
   if (options.connect) await start("connect", [...ours, "connect"]);
@@ -135,7 +138,12 @@ export async function measureEmbedded(directory: string, options: EmbeddedOption
     ];
     await start(`${name}, leader`, command);
     await start(`${name}, follower`, command, "follower");
-    pairs.push(["raftarium", `${name}, leader`], ["raftariumFollower", `${name}, follower`]);
+    await start(`${name}, all`, command, "all");
+    pairs.push(
+      ["raftarium", `${name}, leader`],
+      ["raftariumFollower", `${name}, follower`],
+      ["raftariumAll", `${name}, all`],
+    );
   }
   const rows = [];
   for (const inFlight of options.clients) {
@@ -261,13 +269,31 @@ export async function runRound(
   seconds: number,
 ): Promise<Round> {
   const leader = await cluster.leader();
-  const proposer = role === "leader" ? leader : cluster.workers.find((each) => each !== leader)!;
+  const followers = cluster.workers.filter((each) => each !== leader);
+  const proposers = { leader: [leader], follower: [followers[0]!], all: [...followers, leader] }[
+    role
+  ].slice(0, inFlight);
   const cpuUs = (): number => cluster.workers.reduce((sum, { pid }) => sum + cpuTimeUs(pid), 0);
   const beforeUs = cpuUs();
-  const report = await proposer.ask({ inFlight, seconds, commandBytes: COMMAND_BYTES });
-  const { count, errors, p50Ms = Number.NaN, p99Ms = Number.NaN } = report;
+  const reports = await Promise.all(
+    proposers.map(({ ask }, at) => {
+      const share = Math.ceil((inFlight - at) / proposers.length);
+      return ask({ inFlight: share, seconds, commandBytes: COMMAND_BYTES });
+    }),
+  );
+  const sum = (figure: "count" | "errors"): number =>
+    reports.reduce((total, report) => total + report[figure], 0);
+  // With several proposers, the latencies are those of the slowest one.
+  const max = (figure: "seconds" | "p50Ms" | "p99Ms"): number =>
+    Math.max(...reports.map((report) => report[figure] ?? Number.NaN));
+  const [count, errors] = [sum("count"), sum("errors")];
   if (errors > 0) throw new Error(`expected every proposal to succeed, but ${errors} failed`);
-  return { perSecond: count / report.seconds, p50Ms, p99Ms, cpuUs: (cpuUs() - beforeUs) / count };
+  return {
+    perSecond: count / max("seconds"),
+    p50Ms: max("p50Ms"),
+    p99Ms: max("p99Ms"),
+    cpuUs: (cpuUs() - beforeUs) / count,
+  };
 }
 
 function valuesOf(rounds: readonly Round[], figure: keyof Round): number[] {
