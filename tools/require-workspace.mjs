@@ -13,7 +13,7 @@ if (!existsSync(new URL("../packages/system/node_modules/commander", import.meta
       `This command installs it and runs the script:\n\n    npx --yes pnpm@12 ${script}\n`,
   );
 } else if (!process.features.typescript) {
-  refuse(`Raftarium expects Node.js 26 or newer, found ${process.version}. Install a newer one.`);
+  refuse(`Raftarium expects Node.js 26.9 or newer, found ${process.version}. Install a newer one.`);
 } else if (script === "test" && !existsSync(new URL("../node_modules/vitest", import.meta.url))) {
   refuse(
     "The tests need the development dependencies, which `install --prod` omits. " +

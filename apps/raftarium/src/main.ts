@@ -20,11 +20,8 @@ module.enableCompileCache?.(process.env["NODE_COMPILE_CACHE"]);
 const { version, engines } = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
 ) as { readonly version: string; readonly engines: { readonly node: string } };
-/**
- * The oldest Node.js version that can run the package; older ones fail with a confusing error. It
- * is lower than `engines`, for which npm only warns, because Raftarium 0.2.0 supported it.
- */
-const TOLERATED_NODE_VERSION = "22.13";
+/** npm only warns about an older Node.js. */
+const requiredNodeVersion = engines.node.replace(">=", "");
 
 // Under npx, `raftarium` is not on the user's PATH.
 const commandName = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
@@ -41,6 +38,6 @@ const runProgram = createSubcommandRunners({
 
 const invocation = selectCommand(process.argv.slice(2), version, commandName);
 if (invocation !== null) {
-  if (isVersionAtLeast(TOLERATED_NODE_VERSION)) await runProgram(invocation);
-  else rerunOnNewerNode(engines.node.replace(">=", ""));
+  if (isVersionAtLeast(requiredNodeVersion)) await runProgram(invocation);
+  else rerunOnNewerNode(requiredNodeVersion);
 }

@@ -1,7 +1,6 @@
 /** Counts the bytes that a server may send to a client without waiting for it. */
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import { createServer as createTcpServer, type Socket } from "node:net";
-import { fullDuplex } from "@raftarium/grpc/full-duplex";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { NodeConnection } from "./node-connection.ts";
@@ -9,7 +8,7 @@ import { NodeConnection } from "./node-connection.ts";
 const MIB = 1024 * 1024;
 const CHUNK = Buffer.alloc(64 * 1024);
 
-/** Observes the socket's backpressure, because `fullDuplex` would queue any amount before it. */
+/** Observes the socket's backpressure, so that nothing queues before it. */
 function flood(stream: ServerHttp2Stream, socket: Socket): void {
   if (stream.destroyed || stream.closed) return;
   if (socket.writableNeedDrain) socket.once("drain", () => flood(stream, socket));
@@ -26,8 +25,7 @@ async function connectWithWatches(count: number, serveWatch: typeof flood) {
       stream.end(String(Math.min(remoteSettings.initialWindowSize!, state.remoteWindowSize!)));
     },
   );
-  // On an older Node.js, a server that floods its socket would not read the narrower window.
-  const server = createTcpServer((socket) => node.emit("connection", fullDuplex(socket)));
+  const server = createTcpServer((socket) => node.emit("connection", socket));
   let accepted: Socket;
   server.once("connection", (socket) => (accepted = socket.setMaxListeners(0)));
   const connection = new NodeConnection(`http://127.0.0.1:${await listenOnLoopback(server)}`);
@@ -58,7 +56,6 @@ test("unread watches share 16 MiB, block no call, and return their shares when t
     before = unreadBytes();
     for (let count = 0; count < 5; count += 1) await ping();
   }
-  // With `fullDuplex`, each stream's first chunk has already left its buffer.
   expect(sentBytes()).toBeGreaterThanOrEqual(16 * MIB);
   expect(sentBytes()).toBeLessThan(32 * MIB);
   expect(await windowOfCall()).toBeGreaterThan(0);

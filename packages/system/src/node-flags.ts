@@ -6,7 +6,7 @@ import { memoryLimitBytes } from "./resource-limits.ts";
 export const BASE_NODE_FLAGS: readonly string[] = [
   // A larger young generation saves little CPU time, and costs much memory.
   "--max-semi-space-size=16",
-  // Node.js 22 prints this warning for node:sqlite.
+  // Stripping the types of a module in node_modules prints this warning.
   "--disable-warning=ExperimentalWarning",
 ];
 

@@ -40,21 +40,15 @@ export async function importUserModule(
     return nextResolve(specifier + query, context);
   };
   const load: LoadHookSync = (loaded, ...rest) => loadTypeScript((lastUrl = loaded), ...rest);
-  // Node.js has synchronous hooks since 22.15.
-  const hooks = "registerHooks" in module ? module.registerHooks({ resolve, load }) : null;
+  const hooks = module.registerHooks({ resolve, load });
   try {
     return (await import(url)) as Record<string, unknown>;
   } catch (error) {
-    const hint =
-      hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 26 or newer" : "";
-    throw new Error(
-      `expected a module at ${file}, got an error: ${describe(error, lastUrl)}${hint}`,
-      {
-        cause: error,
-      },
-    );
+    throw new Error(`expected a module at ${file}, got an error: ${describe(error, lastUrl)}`, {
+      cause: error,
+    });
   } finally {
-    hooks?.deregister();
+    hooks.deregister();
   }
 }
 

@@ -4,12 +4,7 @@ import { outcomeOf } from "@raftarium/client";
 import { expect, test } from "vitest";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
-const NO_LOCKS = "the Web Locks API needs Node.js 24.5";
-
-test("at most three calls run concurrently, and a queued call starts when one finishes", async ({
-  skip,
-}) => {
-  skip(!("locks" in navigator), NO_LOCKS);
+test("at most three calls run concurrently, and a queued call starts when one finishes", async () => {
   const ends: (() => void)[] = [];
   const call = () => new Promise<void>((resolve) => void ends.push(resolve));
   const calls = Array.from({ length: 5 }, () => withConcurrencyLimit(call));
@@ -33,8 +28,7 @@ test("at most three calls run concurrently, and a queued call starts when one fi
   await Promise.all(calls);
 });
 
-test("a failed call no longer counts toward the concurrency limit", async ({ skip }) => {
-  skip(!("locks" in navigator), NO_LOCKS);
+test("a failed call no longer counts toward the concurrency limit", async () => {
   const failing = () => Promise.reject(new Error("no"));
   for (let count = 0; count < 4; count += 1) {
     await expect(withConcurrencyLimit(failing)).rejects.toThrow("no");

@@ -17,14 +17,12 @@ export type * from "./api.ts";
 export { RaftError, type RaftErrorCode } from "@raftarium/services";
 
 /** The version in `engines` of package.json, about which npm only warns. */
-const REQUIRED_NODE_VERSION = "24";
-/** The oldest Node.js on which a node still starts, because version 0.2.0 supported it. */
-const TOLERATED_NODE_VERSION = "22.13";
+const REQUIRED_NODE_VERSION = "26.9";
 
 /** Must run before the server's code is loaded, which fails obscurely on an older version. */
 function checkRuntime(): void {
   const found = process.versions.node;
-  if (TOLERATED_NODE_VERSION.localeCompare(found, "en", { numeric: true }) <= 0) return;
+  if (REQUIRED_NODE_VERSION.localeCompare(found, "en", { numeric: true }) <= 0) return;
   throw new Error(
     `cannot start a node: expected Node.js ${REQUIRED_NODE_VERSION} or newer, got ${found}`,
   );

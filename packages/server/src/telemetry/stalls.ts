@@ -33,12 +33,9 @@ class RecentMaximum {
   }
 }
 
-/**
- * Returns this thread's CPU time in microseconds. Before Node.js 23.9, it covers all threads of the
- * process.
- */
+/** Returns this thread's CPU time in microseconds. */
 function cpuTimeUs(): number {
-  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
+  const { user, system } = process.threadCpuUsage();
   return user + system;
 }
 
