@@ -53,11 +53,6 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
     from: " && outcome.result === BATCH_APPLIED",
     to: "",
   }),
-  mutant("a cluster switches to effects although a voter lacks the heap", {
-    file: "replica/switches/switches.ts",
-    from: "if (heapNeededBytes <= heapLimitBytes) return [];",
-    to: "if (heapLimitBytes > 0) return [];",
-  }),
   mutant("a timer whose command throws is dropped", {
     file: "machine/defined-replica.ts",
     from: "postponeTimer(timer, error, context.timeMs)",

@@ -12,7 +12,7 @@ test.each([
   ["blind", ["--blind"], 29],
   ["blind node", ["--bugs", join(import.meta.dirname, "blind-node.json")], 30],
   ["permission", ["--bugs", join(import.meta.dirname, "permissions.json")], 10],
-  ["timer", ["--bugs", join(import.meta.dirname, "timers.json")], 4],
+  ["timer", ["--bugs", join(import.meta.dirname, "timers.json")], 3],
 ])("the patches of the %s mutants still match the source", (_, args, count) => {
   const { chosen } = readOptions(args);
   expect(chosen).toHaveLength(count);

@@ -1,16 +1,10 @@
-/** Tests acknowledgments while the members run different code, before and after cluster version 5. */
+/** Tests acknowledgments while the members run different code. */
 import crypto from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
-import {
-  EXPECT_POLL_OPTIONS,
-  SLOW_HOST_TIMING,
-  expectRaftError,
-  holdAtClusterVersion4,
-  singleNodeOptions,
-} from "../testing/embedded.ts";
+import { SLOW_HOST_TIMING, expectRaftError, singleNodeOptions } from "../testing/embedded.ts";
 import { startCluster, startNode } from "./index.ts";
 
 const older = defineStateMachine({
@@ -28,40 +22,12 @@ const newer = defineStateMachine({
   apply: (state, type: string) => (state.total += type === "bonus" ? 100 : 1),
 });
 
-/** Starts a cluster in which only node 1, the leader, has the newer definition. */
-async function startRollout(nodes: number) {
-  const cluster = await startCluster({ nodes, stateMachine: older, timing: SLOW_HOST_TIMING });
+test("a command that only the leader's code knows keeps its changes after that leader is lost", async () => {
+  await using cluster = await startCluster({ stateMachine: older, timing: SLOW_HOST_TIMING });
   await cluster.restart(1, { stateMachine: newer });
   await cluster.node(1).propose("deposit");
   await (await cluster.leader()).transferLeadership(1);
   await cluster.node(1).waitForLeader();
-  return cluster;
-}
-
-test("at cluster version 4, a leader does not acknowledge a command that the majority rejects", async () => {
-  holdAtClusterVersion4();
-  using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  await using cluster = await startRollout(3);
-  expect(await cluster.node(1).propose("deposit")).toBe(2);
-  expect(await expectRaftError(cluster.node(1).propose("bonus"))).toMatchObject({
-    code: "diverged",
-    outcome: "unknown",
-  });
-  expect(await cluster.node(2).query()).toEqual({ total: 2 });
-});
-
-test("at cluster version 4, a leader does not acknowledge a command on which the voters are tied", async () => {
-  holdAtClusterVersion4();
-  using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  await using cluster = await startRollout(2);
-  const controller = new AbortController();
-  cluster.node(1).once("tied", () => controller.abort());
-  const proposal = cluster.node(1).propose("bonus", { signal: controller.signal });
-  expect(await expectRaftError(proposal)).toMatchObject({ outcome: "unknown" });
-});
-
-test("a command that only the leader's code knows keeps its changes after that leader is lost", async () => {
-  await using cluster = await startRollout(3);
   expect(await cluster.node(1).propose("bonus")).toBe(101);
   await cluster.crash(1);
   await cluster.restart(2);
@@ -75,27 +41,15 @@ test("a command that only the leader's code knows keeps its changes after that l
 const ids = defineStateMachine({
   name: "ids",
   initial: () => ({ byId: new Map<string, number>() }),
-  apply(state, isRandom: boolean, { index }) {
-    state.byId.set(isRandom ? crypto.randomUUID() : String(index), index);
+  apply(state, _: null, { index }) {
+    state.byId.set(crypto.randomUUID(), index);
     return index;
   },
 });
 
-test("the switch ends the check of node:crypto, and no restart needs the earlier entries", async () => {
-  using _warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  const release = holdAtClusterVersion4();
+test("a restart rebuilds random values without running apply", async () => {
   await using cluster = await startCluster({ stateMachine: ids, timing: SLOW_HOST_TIMING });
-  const before = await cluster.node(1).propose(false);
-  await expect(cluster.node(1).propose(true)).rejects.toThrow("cryptographic randomness");
-  const { commitIndex } = cluster.node(1).status();
-  release();
-  await expect
-    .poll(
-      () => cluster.nodes.every((node) => node.status().snapshotIndex > commitIndex),
-      EXPECT_POLL_OPTIONS,
-    )
-    .toBe(true);
-  expect(await cluster.node(1).propose(true)).toBeGreaterThan(Math.max(before, commitIndex));
+  await cluster.node(1).propose(null);
   const expected = await cluster.node(1).query();
   const apply: typeof ids.apply = () => expect.fail("apply has run");
   const broken = defineStateMachine({ ...ids, apply });
@@ -107,10 +61,10 @@ test("the switch ends the check of node:crypto, and no restart needs the earlier
 
 test("context.index is the index of the applied event, and rises across a restore", async () => {
   await using node = await startNode({ ...singleNodeOptions(), stateMachine: ids });
-  await node.propose(true);
+  await node.propose(null);
   const applied: number[] = [];
   node.on("applied", ({ index }) => void applied.push(index));
-  const indexes = await Promise.all(Array.from({ length: 100 }, () => node.propose(true)));
+  const indexes = await Promise.all(Array.from({ length: 100 }, () => node.propose(null)));
   expect(applied).toEqual(indexes);
   expect(new Set(indexes).size).toBe(100);
   const restoreFrom = join(singleNodeOptions().dataDir, "backup");
@@ -122,7 +76,7 @@ test("context.index is the index of the applied event, and rises across a restor
     stateMachine: ids,
     restoreFrom,
   });
-  expect(await restored.propose(true)).toBeGreaterThan(indexes.at(-1)!);
+  expect(await restored.propose(null)).toBeGreaterThan(indexes.at(-1)!);
 });
 
 test("a leader whose migration differs runs no command on its state", async () => {

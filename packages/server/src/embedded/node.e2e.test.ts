@@ -10,7 +10,6 @@ import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest
 import type { NodeConfig } from "../config/load.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
 import {
-  holdAtClusterVersion4,
   singleNodeOptions,
   expectRaftError,
   EXPECT_POLL_OPTIONS,
@@ -511,27 +510,20 @@ test("under a fake Date, the dates of a command and of apply are stored", async 
   expect((await node.query()).map(Number)).toEqual([5, expect.any(Number)]);
 });
 
-test.each([
-  ["RAFTARIUM_MISSING_FIELD", true, { initial: () => ({ total: 0, added: 0 }) }],
-  ["RAFTARIUM_DIVERGENCE", false, { apply: () => 0 }],
-])(
-  "after an edit without a new version, %s says how to start with fresh data",
-  async (code, hasSnapshot, edit) => {
-    holdAtClusterVersion4();
-    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    const options = singleNodeOptions();
-    await using first = await startNode({ ...options, stateMachine: counter });
-    await first.propose({ add: 1 });
-    if (hasSnapshot) await first.snapshot();
-    await first.stop();
-    // Like a restored backup, this directory has no record of its fields.
-    rmSync(join(options.dataDir, "initial-fields"));
-    await using _ = await startNode({
-      ...options,
-      stateMachine: defineStateMachine({ ...counter, ...edit }),
-    });
-    await expect
-      .poll(() => warn.mock.calls, EXPECT_POLL_OPTIONS)
-      .toEqual([[expect.stringContaining("delete its dataDir"), { code }]]);
-  },
-);
+test("after an edit of initial() without a new version, a warning says how to start with fresh data", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+  const options = singleNodeOptions();
+  await using first = await startNode({ ...options, stateMachine: counter });
+  await first.propose({ add: 1 });
+  await first.snapshot();
+  await first.stop();
+  // Like a restored backup, this directory has no record of its fields.
+  rmSync(join(options.dataDir, "initial-fields"));
+  const stateMachine = defineStateMachine({ ...counter, initial: () => ({ total: 0, added: 0 }) });
+  await using _ = await startNode({ ...options, stateMachine });
+  await expect
+    .poll(() => warn.mock.calls, EXPECT_POLL_OPTIONS)
+    .toEqual([
+      [expect.stringContaining("delete its dataDir"), { code: "RAFTARIUM_MISSING_FIELD" }],
+    ]);
+});

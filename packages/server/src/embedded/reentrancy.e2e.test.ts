@@ -1,15 +1,10 @@
 /** Tests the calls that a state machine makes to its own node. */
 import { CLUSTER_VERSION } from "@raftarium/node";
-import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
-import { defineStateMachine } from "@raftarium/state-machine";
+import { Replica } from "@raftarium/state-machine/replica";
+import { defineStateMachine, encodeValue } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
-import {
-  EXPECT_POLL_OPTIONS,
-  SLOW_HOST_TIMING,
-  holdAtClusterVersion4,
-  singleNodeOptions,
-} from "../testing/embedded.ts";
-import { startCluster, startNode, type EmbeddedNode } from "./index.ts";
+import { singleNodeOptions } from "../testing/embedded.ts";
+import { startNode, type EmbeddedNode } from "./index.ts";
 
 const LOCAL = { serializable: true };
 
@@ -46,37 +41,19 @@ test.each([
   expect(await restarted.query()).toEqual([70, 30]);
 });
 
-test("at cluster version 4, a snapshot from apply includes the command", async () => {
-  holdAtClusterVersion4();
-  let saved: Promise<number> | undefined;
-  const stateMachine = bank(() => (saved = node.snapshot()));
-  await using node: BankNode = await startNode({ ...singleNodeOptions(), stateMachine });
-  await node.propose(0);
-  await node.snapshot();
-  const applied = new Promise<{ index: number }>((resolve) => node.once("applied", resolve));
-  await node.propose(30);
-  expect(await saved).toBeGreaterThanOrEqual((await applied).index);
-});
-
-test("a query from apply has the effect that it had in 0.4.0, until every member is upgraded", async () => {
-  using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-  // oxlint-disable-next-line typescript/unbound-method -- the mock passes the receiver
-  const { poll } = ReplicaCoordinator.prototype;
-  using oldRelease = vi.spyOn(ReplicaCoordinator.prototype, "poll");
-  oldRelease.mockImplementation(function (this: ReplicaCoordinator, request, reply) {
-    const clusterVersion = CLUSTER_VERSION.stateHashes;
-    poll.call(this, request, (report) => reply(Object.assign(report, { clusterVersion })));
-  });
-  const stateMachine = bank((): unknown =>
-    cluster.nodes.map((node) => node.query(undefined, LOCAL)),
-  );
-  await using cluster = await startCluster({ nodes: 2, stateMachine, timing: SLOW_HOST_TIMING });
-  const leader = await cluster.leader();
-  await leader.propose(30);
-  expect(await leader.query()).toEqual([100, 30]);
-  oldRelease.mockRestore();
-  await expect.poll(() => leader.status().switchObstacle, EXPECT_POLL_OPTIONS).toBeNull();
-  await leader.propose(5);
-  expect(await leader.query()).toEqual([95, 35]);
-  expect(warn).not.toHaveBeenCalled();
-});
+test.each([
+  [CLUSTER_VERSION.stateHashes, [100, 30]],
+  [CLUSTER_VERSION.deferredQueries, [70, 30]],
+])(
+  "in a replay of cluster version %i, a query from apply leaves the state %j",
+  async (clusterVersion, state) => {
+    using inspect = vi.spyOn(Replica.prototype, "inspect");
+    const stateMachine = bank(() => node.query(undefined, LOCAL));
+    await using node: BankNode = await startNode({ ...singleNodeOptions(), stateMachine });
+    await node.query();
+    const replica = inspect.mock.contexts[0] as Replica;
+    replica.state.clusterVersion = clusterVersion;
+    replica.replicated.apply(encodeValue(30), 100);
+    expect(await node.query(undefined, LOCAL)).toEqual(state);
+  },
+);

@@ -6,7 +6,6 @@ import { describe, expect, test, vi } from "vitest";
 import {
   singleNodeOptions,
   expectRaftError,
-  holdAtClusterVersion4,
   EXPECT_POLL_OPTIONS,
   SLOW_HOST_TIMING,
 } from "../testing/embedded.ts";
@@ -27,6 +26,34 @@ const wallet = ({ deposit = 1, bonus = 0 } = {}) =>
     },
     query: (state) => state.balance,
   });
+
+const [DEPOSIT, BONUS, BALANCE] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+
+/** Returns a byte-level wallet. Every node runs its `apply`, so different amounts make replicas differ. */
+const byteWallet = ({ deposit = 1, bonus = 0 } = {}) => ({
+  name: "wallet",
+  create() {
+    let balance = 0;
+    return {
+      apply([type]: Uint8Array) {
+        balance += type === BONUS[0] ? bonus : deposit;
+        return { result: Uint8Array.of(balance), changes: [] };
+      },
+      query: () => Uint8Array.of(balance),
+      stateHash: () => balance,
+      snapshot: () => [Buffer.from(`balance ${balance}`)].values(),
+      restore() {
+        let text = "";
+        return {
+          write: (chunk: Uint8Array) => void (text += Buffer.from(chunk).toString()),
+          end: () => void (balance = Number(text.split(" ")[1])),
+        };
+      },
+      describe: () => "deposit",
+      rows: () => [],
+    };
+  },
+});
 
 const inCents = {
   name: "wallet",
@@ -157,7 +184,6 @@ describe("versions", () => {
 
 describe("a release that has not raised its version", () => {
   test("a rejected command still has no effect when changed code that would accept it replays the log", async () => {
-    holdAtClusterVersion4();
     const options = singleNodeOptions();
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
@@ -169,42 +195,21 @@ describe("a release that has not raised its version", () => {
     expect(await node.propose("bonus")).toBe(101);
   });
 
-  test("a leader reports an unknown outcome for a command that it rejects but the majority applies", async () => {
-    holdAtClusterVersion4();
-    const stable = {
-      ...SLOW_HOST_TIMING,
-      electionTimeoutMinMs: 60_000,
-      electionTimeoutMaxMs: 90_000,
-    };
-    await using cluster = await startCluster({ stateMachine: wallet(), timing: stable });
-    await cluster.node(1).propose("deposit");
-    for (const id of [2, 3]) {
-      await (await cluster.restart(id, { stateMachine: wallet({ bonus: 100 }) })).query();
-    }
-    expect(await expectRaftError(cluster.node(1).propose("bonus"))).toMatchObject({
-      outcome: "unknown",
-    });
-    // The leader has diverged, so it transfers leadership.
-    expect(await cluster.node(1).propose("deposit")).toBe(102);
-    expect((await cluster.leader()).id).not.toBe(1);
-  });
-
   test("a node has diverged if changed code replays the log differently, and the original code still finds its data", async () => {
-    holdAtClusterVersion4();
-    const options = { ...singleNodeOptions(), stateMachine: wallet() };
+    const options = { ...singleNodeOptions(), stateMachine: byteWallet() };
     await using first = await startNode(options);
-    await first.propose("deposit");
+    await first.propose(DEPOSIT);
     await first.snapshot();
-    await first.propose("deposit");
+    await first.propose(DEPOSIT);
     await first.stop();
-    const changed = { stateMachine: wallet({ deposit: 2 }), limits: { snapshotEntries: 1 } };
+    const changed = { stateMachine: byteWallet({ deposit: 2 }), limits: { snapshotEntries: 1 } };
     await using wrong = await startNode({ ...options, ...changed });
-    expect(await expectRaftError(wrong.query())).toMatchObject({ code: "diverged" });
-    expect(await expectRaftError(wrong.propose("deposit"))).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(wrong.query(BALANCE))).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(wrong.propose(DEPOSIT))).toMatchObject({ code: "diverged" });
     expect(await expectRaftError(wrong.snapshot())).toMatchObject({ code: "diverged" });
     await wrong.stop();
     await using right = await startNode(options);
-    expect(await right.query()).toBe(2);
+    expect(await right.query(BALANCE)).toEqual(Uint8Array.of(2));
     await right.stop();
 
     await using forced = await startNode({
@@ -212,11 +217,11 @@ describe("a release that has not raised its version", () => {
       ...changed,
       features: { stopOnDivergence: false },
     });
-    expect(await forced.query()).toBe(3);
+    expect(await forced.query(BALANCE)).toEqual(Uint8Array.of(3));
     await forced.snapshot();
     await forced.stop();
     await using accepted = await startNode({ ...options, ...changed });
-    expect(await accepted.query()).toBe(3);
+    expect(await accepted.query(BALANCE)).toEqual(Uint8Array.of(3));
   });
 
   test("a warning is logged if initial() has a field that the stored state lacks", async () => {
@@ -237,11 +242,10 @@ describe("a release that has not raised its version", () => {
 });
 
 test("a node that differs from the majority reports the first unverified command, and a restart repairs it", async () => {
-  holdAtClusterVersion4();
   const logger = silent();
   const limits = { snapshotEntries: 2 };
   await using cluster = await startCluster({
-    stateMachine: wallet({ bonus: 1 }),
+    stateMachine: byteWallet({ bonus: 1 }),
     timing: SLOW_HOST_TIMING,
     logger,
     limits,
@@ -249,18 +253,20 @@ test("a node that differs from the majority reports the first unverified command
   const deposit = new Promise<{ index: number }>((resolve) =>
     cluster.node(1).once("applied", resolve),
   );
-  await cluster.node(1).propose("deposit");
-  const odd = await cluster.restart(3, { stateMachine: wallet({ bonus: 2 }) });
+  await cluster.node(1).propose(DEPOSIT);
+  const odd = await cluster.restart(3, { stateMachine: byteWallet({ bonus: 2 }) });
   const { index: depositIndex } = await deposit;
   await expect
     .poll(() => odd.status().verifiedIndex ?? 0, EXPECT_POLL_OPTIONS)
     .toBeGreaterThan(depositIndex);
   const indexes: number[] = [];
-  cluster.node(2).on("applied", ({ index, command }) => command === "bonus" && indexes.push(index));
+  cluster
+    .node(2)
+    .on("applied", ({ index, command }) => command[0] === BONUS[0] && indexes.push(index));
   const diverged = new Promise((resolve) => odd.once("diverged", resolve));
-  for (const type of ["bonus", "deposit", "deposit"]) await cluster.node(2).propose(type);
+  for (const type of [BONUS, DEPOSIT, DEPOSIT]) await cluster.node(2).propose(type);
   const event = await diverged;
-  expect(await cluster.node(2).query()).toBe(4);
+  expect(await cluster.node(2).query(BALANCE)).toEqual(Uint8Array.of(4));
   expect(event).toMatchObject({ index: indexes[0] });
   expect(cluster.nodes.map((node) => node.status().divergedIndex)).toEqual([
     null,
@@ -268,7 +274,7 @@ test("a node that differs from the majority reports the first unverified command
     indexes[0],
   ]);
   expect(logger.error.mock.calls).toEqual([logged("node 3 has diverged")]);
-  expect(await expectRaftError(odd.query(undefined, { serializable: true }))).toMatchObject({
+  expect(await expectRaftError(odd.query(BALANCE, { serializable: true }))).toMatchObject({
     code: "diverged",
   });
   for (const path of ["health", "readyz"]) {
@@ -285,43 +291,42 @@ test("a node that differs from the majority reports the first unverified command
   expect(await statusErrorsOf(odd)).toEqual([expect.stringContaining("node 3 has diverged")]);
   const backup = await fetch(`http://${odd.address}/v3/maintenance/snapshot`, { method: "POST" });
   expect(await backup.text()).toContain("node 3 has diverged");
-  const repaired = await cluster.restart(3, { stateMachine: wallet({ bonus: 1 }) });
-  expect(await repaired.query()).toBe(4);
+  const repaired = await cluster.restart(3, { stateMachine: byteWallet({ bonus: 1 }) });
+  expect(await repaired.query(BALANCE)).toEqual(Uint8Array.of(4));
 });
 
 describe("a repair", () => {
   test("a diverged node copies a healthy member's state, keeps its own, and stays repaired", async () => {
-    holdAtClusterVersion4();
     const logger = silent();
     await using cluster = await startCluster({
-      stateMachine: wallet({ bonus: 1 }),
+      stateMachine: byteWallet({ bonus: 1 }),
       timing: SLOW_HOST_TIMING,
       logger,
     });
-    const odd = await cluster.restart(3, { stateMachine: wallet({ bonus: 70 }) });
-    await cluster.node(1).propose("bonus");
+    const odd = await cluster.restart(3, { stateMachine: byteWallet({ bonus: 70 }) });
+    await cluster.node(1).propose(BONUS);
     await expect.poll(() => odd.status().divergedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
     await odd.repair();
-    expect(await odd.query()).toBe(1);
+    expect(await odd.query(BALANCE)).toEqual(Uint8Array.of(1));
     const [, kept] = /saved this node's state in (.*?);/.exec(logger.warn.mock.calls.join())!;
-    expect(readFileSync(kept!, "utf8")).toContain('"balance",70');
-    expect(await (await cluster.restart(3)).query()).toBe(1);
+    expect(readFileSync(kept!, "utf8")).toContain("balance 70");
+    expect(await (await cluster.restart(3)).query(BALANCE)).toEqual(Uint8Array.of(1));
   });
 
   test("with stopOnTie off, a tie only causes warnings, and it ends when the operator names a source", async () => {
-    holdAtClusterVersion4();
     using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
       nodes: 2,
-      stateMachine: wallet({ bonus: 1 }),
+      stateMachine: byteWallet({ bonus: 1 }),
       features: { stopOnTie: false },
       timing: SLOW_HOST_TIMING,
     });
-    const other = await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
+    const other = await cluster.restart(2, { stateMachine: byteWallet({ bonus: 70 }) });
     const applied = new Promise<{ index: number }>((resolve) => other.once("applied", resolve));
-    await other.propose("bonus");
+    await other.propose(BONUS);
     const { index } = await applied;
-    const answers = () => Promise.all(cluster.nodes.map((node) => node.query()));
+    const answers = () =>
+      Promise.all(cluster.nodes.map(async (node) => (await node.query(BALANCE))[0]));
     await expect.poll(() => other.status().tiedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
     expect(await answers()).toEqual([1, 70]);
     await expect
@@ -343,49 +348,47 @@ describe("a repair", () => {
   });
 
   test("tied nodes refuse requests until the missing voter decides the tie", async () => {
-    holdAtClusterVersion4();
     using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
     await using cluster = await startCluster({
-      stateMachine: wallet({ bonus: 1 }),
+      stateMachine: byteWallet({ bonus: 1 }),
       timing: { ...SLOW_HOST_TIMING, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 },
     });
-    await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
+    await cluster.restart(2, { stateMachine: byteWallet({ bonus: 70 }) });
     await cluster.crash(3);
     const tied = cluster.nodes.map((node) => new Promise((resolve) => node.once("tied", resolve)));
-    await cluster.node(1).propose("bonus");
+    await cluster.node(1).propose(BONUS);
     await Promise.all(tied);
     const message: unknown = expect.stringContaining("found a tie");
     const refusal = { code: "diverged", outcome: "failed", message };
     for (const node of cluster.nodes) {
-      await expect(node.query()).rejects.toMatchObject(refusal);
-      await expect(node.propose("deposit", { timeoutMs: 100 })).rejects.toMatchObject(refusal);
+      await expect(node.query(BALANCE)).rejects.toMatchObject(refusal);
+      await expect(node.propose(DEPOSIT, { timeoutMs: 100 })).rejects.toMatchObject(refusal);
       expect((await fetch(`http://${node.address}/readyz`)).status).toBe(503);
     }
-    expect(await cluster.node(2).query(undefined, { serializable: true })).toBe(70);
-    const waiting = cluster.node(1).propose("deposit");
+    expect(await cluster.node(2).query(BALANCE, { serializable: true })).toEqual(Uint8Array.of(70));
+    const waiting = cluster.node(1).propose(DEPOSIT);
     await cluster.restart(3);
-    expect(await waiting).toBe(2);
+    expect(await waiting).toEqual(Uint8Array.of(2));
   });
 
   test("during a tie, a follower's proposal waits for its own timeout, and not the default", async () => {
-    holdAtClusterVersion4();
     using _ = vi.spyOn(process, "emitWarning").mockReturnValue();
     const elections = { electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
     await using cluster = await startCluster({
-      stateMachine: wallet({ bonus: 1 }),
+      stateMachine: byteWallet({ bonus: 1 }),
       timing: { ...SLOW_HOST_TIMING, ...elections, requestTimeoutMs: 1000 },
     });
-    await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
+    await cluster.restart(2, { stateMachine: byteWallet({ bonus: 70 }) });
     await cluster.crash(3);
     const follower = cluster.node(2);
     const tied = new Promise((resolve) => follower.once("tied", resolve));
-    await follower.propose("bonus", { timeoutMs: Infinity });
+    await follower.propose(BONUS, { timeoutMs: Infinity });
     await tied;
-    const waiting = follower.propose("deposit", { timeoutMs: Infinity }).catch(String);
-    const expired = follower.propose("deposit", { timeoutMs: 1500 });
+    const waiting = follower.propose(DEPOSIT, { timeoutMs: Infinity }).catch(String);
+    const expired = follower.propose(DEPOSIT, { timeoutMs: 1500 });
     await expect(expired).rejects.toMatchObject({ code: "diverged", outcome: "failed" });
     await cluster.restart(3);
-    expect(await waiting).toBe(2);
+    expect(await waiting).toEqual(Uint8Array.of(2));
   });
 
   test("resetTime lowers a time that the only voter's clock has frozen", async () => {

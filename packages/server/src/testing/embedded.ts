@@ -2,9 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CLUSTER_VERSION } from "@raftarium/node";
-import { Replica } from "@raftarium/state-machine/replica";
-import { expect, onTestFinished, vi } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import type { NodeOptions, RaftError } from "../embedded/index.ts";
 
 /** A long request timeout, so that no request times out on a slow host. */
@@ -31,12 +29,3 @@ export const expectRaftError = (promise: Promise<unknown>): Promise<RaftError> =
 
 /** The options of `expect.poll`. */
 export const EXPECT_POLL_OPTIONS = { timeout: 60_000, interval: 10 };
-
-/** Keeps this test's clusters at cluster version 4, where every node runs `apply`. Returns a function that lets them switch. */
-export function holdAtClusterVersion4(): () => void {
-  const spy = vi.spyOn(Replica.prototype, "latestClusterVersion", "get");
-  spy.mockReturnValue(CLUSTER_VERSION.deterministicGlobals);
-  const release = (): void => spy.mockRestore();
-  onTestFinished(release);
-  return release;
-}

@@ -19,7 +19,7 @@ export interface ReminderCommand {
 export const REMINDER_DELAY_MS_MAX = 2000;
 /** Few keys make commands replace and cancel timers that are about to fire. */
 const KEY_COUNT = 7;
-/** The command of this timer throws at first. Cluster version 4 then drops it, so the state cannot mirror it. */
+/** The command of this timer throws at first, so it fires out of order and is not mirrored. */
 export const FAILING_KEY = "failing";
 /** Its third attempt succeeds, if that is punctual. */
 const FAILING_MS = 2500;
@@ -33,7 +33,7 @@ export function editReminders({ pending }: Reminders, id: number, context: Comma
     if (isCanceled) context.cancel(key);
     else context.schedule(key, atMs, { id, reminder: key, atMs });
   } catch {
-    // The cluster version has no timers yet.
+    // A byte-level ledger has no timers.
     return;
   }
   pending.delete(key);

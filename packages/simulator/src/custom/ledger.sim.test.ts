@@ -24,8 +24,6 @@ function expectSituations(runSeed: typeof run, prefix: string, situations: strin
 test("the ledger keeps its guarantees through switches, ties, divergence and repairs", () => {
   expectSituations(run, "replicas: ", [
     "switch to a later version",
-    "switch to effects",
-    "switch waits for a heap",
     "tie",
     "divergence",
     "repair",
