@@ -245,6 +245,17 @@ describe("session eviction", () => {
     expect(harness.add(third, 1, 1)).toBe(2);
   });
 
+  test("a session that is used before and after another one opens outlives that one", () => {
+    const harness = new Harness({ sessionsMax: 2 });
+    const first = harness.open();
+    harness.add(first, 1, 1);
+    const second = harness.open();
+    harness.add(first, 2, 1);
+    harness.open();
+    expect(harness.add(second, 1, 1)).toBe("expired");
+    expect(harness.add(first, 3, 1)).toBe(3);
+  });
+
   test("exceeding the total response size evicts other sessions but not the one in use", () => {
     const harness = new Harness({ bytesMax: 100 });
     const [first, second] = [harness.open(), harness.open()];
