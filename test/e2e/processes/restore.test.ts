@@ -357,6 +357,44 @@ describe("a restore of a state machine on disk", () => {
     expect(await keysIn("undone")).toEqual(["before", "after"]);
   });
 
+  test("saves the database of each node that has its own module", async () => {
+    const { folder, run, restore, keysIn } = await openUsedDatabase();
+    const peers = (await freePorts(2)).map((port, at) => ({
+      id: at + 1,
+      address: `127.0.0.1:${port}`,
+    }));
+    for (const { id, address } of peers) {
+      mkdirSync(join(folder, `${id}`));
+      for (const name of readdirSync(folder).filter((each) => /^(live\.db|machine)/.test(each)))
+        copyFileSync(join(folder, name), join(folder, `${id}`, name));
+      const config = {
+        cluster: "shop",
+        id,
+        listen: address,
+        peers,
+        dataDir: `${id}/data`,
+        stateMachine: "./machine.mjs",
+      };
+      writeFileSync(join(folder, `${id}/node.json`), JSON.stringify(config));
+    }
+    {
+      using database = new DatabaseSync(join(folder, "2/live.db"));
+      database.exec("DELETE FROM documents WHERE key = 'before'");
+    }
+    const configs = ["--config", "1/node.json", "2/node.json"];
+    const { output } = await run(["restore", "backup.db", ...configs, "--accept-data-loss"]);
+    const copies = output
+      .split("\n")
+      .filter((line) => line.includes("its copy"))
+      .map(copyIn);
+    const keys = [];
+    for (const [at, copy] of copies.entries()) {
+      await restore(`undone-${at}`, copy);
+      keys.push(await keysIn(`undone-${at}`));
+    }
+    expect(keys, output).toEqual([["before", "after"], ["after"]]);
+  });
+
   test("leaves a stopped node the log from which it rebuilds its replaced database", async () => {
     const { folder, restore, keysIn } = await openUsedDatabase();
     await restore("trial");

@@ -134,7 +134,7 @@ test("turning batching off flushes the batch and emits later observations immedi
   expect(kinds()).toEqual(["commit-advanced", "commit-advanced"]);
 });
 
-test("random observations produce the same view with and without batching", () => {
+test("random observations and requests produce the same view with and without batching", () => {
   const random = createRandom(11);
   const upTo = (bound: number): number => random.integer(0, Math.max(bound, 1) - 1);
   const single = observedNode();
@@ -162,7 +162,18 @@ test("random observations produce the same view with and without batching", () =
     },
     () => {
       applied = committed;
+      const changes = [{ key: Buffer.from(`key ${upTo(3)}`), value: Buffer.from(`${applied}`) }];
+      both((node) => node.entryApplied(applied, { result: null as never, changes }));
       both((node) => node.appliedAdvanced(applied));
+    },
+    () => {
+      if (upTo(4) > 0) return;
+      const write = upTo(3) === 0;
+      const serializable = !write && upTo(2) === 0;
+      const request = { requestId: `${upTo(1e9)}`, description: "", write, serializable };
+      both((node) => node.observe({ kind: "request-started", ...request }));
+      // The fold decides from the rows whether such a read is stale.
+      if (serializable) expect(batching.view().rows).toEqual(single.view().rows);
     },
     () => {
       const [peerId, matchIndex] = [2 + upTo(3), upTo(last + 1)];
