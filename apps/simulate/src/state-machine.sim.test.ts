@@ -121,6 +121,19 @@ describe("a correct state machine", () => {
   });
 });
 
+test("a definition's query runs at the time of the last command, on every replica", () => {
+  const lagsMs = new Set<number>();
+  const definition = defineStateMachine({
+    name: "clock",
+    initial: () => ({ lastMs: 0 }),
+    apply: (state, _command: null) => (state.lastMs = Date.now()),
+    query: ({ lastMs }) => void (lastMs > 0 && lagsMs.add(Date.now() - lastMs)),
+    generateCommand: () => null,
+  });
+  expect(runSeed({ default: definition }, 1).violation).toBeNull();
+  expect([...lagsMs]).toEqual([0]);
+});
+
 describe("a definition whose apply is not deterministic", () => {
   class Moment extends Date {}
   const DIFFERS = "gives different outcomes for the same command, state and context";

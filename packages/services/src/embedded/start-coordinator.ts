@@ -1,5 +1,6 @@
 /** Runs a `ReplicaCoordinator` with the host's clocks, peers and files. */
 import { knob } from "@raftarium/knobs";
+import type { DefinedReplica } from "@raftarium/state-machine";
 import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
 import { createClusterClock } from "./cluster-clock.ts";
@@ -19,7 +20,13 @@ export function startCoordinator(
   const enter: Enter = (task) => {
     if (!isClosed) (host.guard?.(task) ?? task)();
   };
+  const randomSeed = (): number =>
+    host.crypto.randomBytes(6).reduce((high, byte) => high * 256 + byte, 0) % 2 ** 47;
   const clock = host.isPlayground === true ? createClusterClock(hosted, host) : host.loop;
+  if (host.isPlayground === true && hosted.isDefined) {
+    const machine = hosted.machine as DefinedReplica;
+    machine.useVirtualClock(() => ({ timeMs: clock.wallMs(), index: 0, seed: randomSeed() }));
+  }
   const coordinator = new ReplicaCoordinator(node, replica, {
     stateChunkBytes: STATE_CHUNK_BYTES.value,
     peer: (nodeId) => replicaClient(host, nodeId, enter),
@@ -27,8 +34,7 @@ export function startCoordinator(
     monotonicMs: () => clock.nowMs(),
     workMs: () => host.loop.nowMs(),
     wallMs: () => clock.wallMs(),
-    randomSeed: () =>
-      host.crypto.randomBytes(6).reduce((high, byte) => high * 256 + byte, 0) % 2 ** 47,
+    randomSeed,
     defer: (task) => host.loop.soon(() => enter(task)),
     after: (delayMs, task) => clock.after(delayMs, () => enter(task)),
     keepState,

@@ -3,12 +3,12 @@ import { concatenateBytes } from "@raftarium/bytes";
 import type { ApplyContext, StateMachine, StateRow } from "@raftarium/node";
 import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
 import type { Executed, VersionedMachine } from "@raftarium/state-machine/replica";
-import type { TimerQueue } from "@raftarium/state-machine";
+import type { DefinedReplica, TimerQueue } from "@raftarium/state-machine";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { classifyError } from "./errors.ts";
 import type { Effects } from "./executions.ts";
-import { createVirtualHost } from "./machine.ts";
+import { EPOCH_MS, createVirtualHost } from "./machine.ts";
 import type { MachineError, SimulatedStateMachine, VirtualHost } from "./machine.ts";
 
 /** A definition's hash covers its whole state, so its rows only describe a difference. */
@@ -44,6 +44,8 @@ export class ObservedMachine {
   release: SimulatedStateMachine;
   /** The index of the last command or migration that the state reflects. */
   index = 0;
+  /** The time of that step, at which a definition's queries run, so that all replicas give one answer. */
+  timeMs = EPOCH_MS;
   /** The index of the snapshot that the replica restored last, or null if it restored none. */
   restoredIndex: number | null = null;
   /** The snapshots that the node is still reading. */
@@ -79,6 +81,13 @@ export class ObservedMachine {
       },
     );
     this.machine = forked ?? this.change(() => this.release.create());
+    this.#useVirtualClock();
+  }
+
+  #useVirtualClock(): void {
+    if (!this.isDefined) return;
+    const clock = () => ({ timeMs: this.timeMs, index: this.index, seed: this.#seed });
+    (this.machine as DefinedReplica).useVirtualClock(clock);
   }
 
   /** True for a definition, and false for a byte-level machine. */
@@ -101,11 +110,12 @@ export class ObservedMachine {
       restoring.end();
     });
     [this.machine, this.release] = [next, release];
+    this.#useVirtualClock();
   }
 
   migrate(version: number, context: ApplyContext): void {
     this.change(() => this.release.versionsOf(this.machine)?.migrate(version, false, context));
-    this.index = context.index;
+    [this.index, this.timeMs] = [context.index, context.timeMs];
   }
 
   /** Returns the machine's own hash, or null if it has none. */
@@ -180,15 +190,15 @@ export class ObservedMachine {
           : "";
       throw new TypeError(`expected apply to return { result: Uint8Array, changes: [] }${found}`);
     }
-    this.index = index;
+    [this.index, this.timeMs] = [index, context.timeMs];
     // The machine may reuse the buffer.
     return { ...applied, result: new Uint8Array(applied.result) };
   }
 
   /** Makes the changes of a command that a leader has run. A mismatch shows in the state. */
-  applyEffects(effects: Effects, index: number): void {
+  applyEffects(effects: Effects, { index, timeMs }: ApplyContext): void {
     this.change(() => (this.machine as VersionedMachine).applyEffects(effects));
-    this.index = index;
+    [this.index, this.timeMs] = [index, timeMs];
   }
 
   observe(): ObservedState {

@@ -71,6 +71,7 @@ interface ReferenceStep {
   /** Returns the name of the command, the migration or the initial state. */
   readonly name: () => string;
   readonly release: SimulatedStateMachine;
+  readonly timeMs: number;
   readonly hasCalledHost: boolean;
   /** Repeats the step on another replica, and returns its result. */
   readonly run: (replica: ObservedMachine) => Uint8Array | null;
@@ -266,7 +267,7 @@ export class ReplicaChecker {
       () => `at ${this.#nameOf(context.index, command)}`,
       () => {
         if (!this.#steps.has(context.index)) this.#commit(execution, () => execution.state!);
-        replica.applyEffects(effects, context.index);
+        replica.applyEffects(effects, context);
         this.#compare(nodeId, replica, { ...replica.observe(), result: null });
       },
     );
@@ -383,6 +384,7 @@ export class ReplicaChecker {
     this.guard(nodeId, place, () => {
       replica.restore(bytes, snapshotIndex);
       [replica.index, replica.restoredIndex] = [index, index];
+      replica.timeMs = this.#steps.get(index)!.timeMs;
       this.#compare(nodeId, replica, { ...replica.observe(), result: null });
     });
   }
@@ -441,7 +443,7 @@ export class ReplicaChecker {
     this.#repeat(execution);
     const effects = JSON.parse(execution.effects) as Effects;
     const run = (each: ObservedMachine): Uint8Array => {
-      each.applyEffects(effects, context.index);
+      each.applyEffects(effects, context);
       return result;
     };
     const check = (own: ObservedState | null): void => {
@@ -519,9 +521,9 @@ export class ReplicaChecker {
     run: ReferenceStep["run"],
     isObserved = true,
   ): ReferenceStep {
-    const { index, release, hasJustCalledHost: hasCalledHost } = this.#reference;
+    const { index, release, timeMs, hasJustCalledHost: hasCalledHost } = this.#reference;
     const state = isObserved ? this.#observeReference() : null;
-    const step = { state, result, name, release, hasCalledHost, run };
+    const step = { state, result, name, release, timeMs, hasCalledHost, run };
     this.#steps.set(index, step);
     return step;
   }

@@ -102,6 +102,22 @@ test("the start time and the seed determine the clock and the random numbers", (
   expect(roll(1)[0]).toBe(2e12);
 });
 
+test("a query gets the virtual time, and random numbers that the seed determines", () => {
+  const clock = defineStateMachine({
+    name: "clock",
+    initial: () => ({}),
+    apply() {},
+    // oxlint-disable-next-line no-restricted-globals, no-restricted-properties -- They are virtual.
+    query: () => ({ timeMs: Date.now(), fraction: Math.random() }),
+  });
+  const machine = testMachine(clock, { startMs: 2e12 });
+  const first = machine.query();
+  expect(testMachine(clock, { startMs: 2e12 }).query()).toEqual(first);
+  expect(machine.query().fraction).not.toBe(first.fraction);
+  machine.advance(500);
+  expect([first.timeMs, machine.query().timeMs]).toEqual([2e12, 2e12 + 500]);
+});
+
 test("an upgrade migrates a copy of the state and the timers", () => {
   const second = defineStateMachine({
     name: "billing",

@@ -403,15 +403,11 @@ test("a query sees an array that effects have changed behind its draft", () => {
 describe("a copy of the context", () => {
   const data = { index: 1, term: 1, timeMs: TIME_MS };
 
-  test("keeps its functions", () => {
-    const pair = new Pair(() => ({}));
-    const result = pair.run((_, context) => {
-      const copy = { ...context };
-      for (const key of ["a", "b"]) copy.schedule(key, TIME_MS, null);
-      copy.cancel("a");
-      return copy.random.integer(3, 3);
-    });
-    expect([result, pair.replica.timers().first?.key]).toEqual([3, "b"]);
+  test("keeps the command's fields that have the names of its functions", () => {
+    const job = { schedule: "0 9 * * *", cancel: false, timers: 1, random: true };
+    const pair = new Pair((): { last: object } => ({ last: {} }));
+    pair.run((state, context) => (state.last = { ...job, ...context }));
+    expect(pair.state.last).toEqual({ ...job, ...data });
   });
 
   test.for<[string, (context: CommandContext, target: object) => object]>([

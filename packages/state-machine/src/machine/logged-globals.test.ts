@@ -10,7 +10,9 @@ const NO_COMMAND = encodeValue(undefined);
 const contextAt = (index: number, clusterVersion?: number): EntryContext =>
   new EntryContext(index, 1, TIME_MS, 7, false, clusterVersion);
 
+/** Runs `read` as a wrapped definition's command, which every replica runs. */
 function evaluate(read: (context: ApplyContext) => unknown, context = contextAt(5)): unknown {
+  context.isByteLevel = true;
   const machine = defineStateMachine({
     name: "globals",
     initial: () => ({}),
@@ -69,7 +71,7 @@ test("the host gets its globals back, even its fake ones and after a command tha
   const before = [Date, Math.random, new Date().constructor];
   let saved = Date.now;
   expect(evaluate(() => new Date())).toEqual(new Date(TIME_MS));
-  const context = contextAt(5);
+  const context = Object.assign(contextAt(5), { isByteLevel: true });
   const apply = (): never => {
     saved = Date.now;
     throw new Error("no");
@@ -103,6 +105,29 @@ test("migrate and its trial get the entry's time and random numbers", () => {
   expect(runSteps(trial())).toBe(runSteps(trial()));
   machine.versions.migrate(2, false, contextAt(5));
   expect(machine.copyState()).toEqual({ at: TIME_MS, id: evaluate(() => Math.random()) });
+});
+
+const SavedDate = Date;
+/** Copies as rfdc does, which looks a date's constructor up in a table that it has built at load time. */
+const copyDate = (date: Date): object => (date.constructor === SavedDate ? new Date(date) : {});
+
+test.for<[string, (at: Date) => unknown, boolean]>([
+  ["recognizes a date by a saved constructor", copyDate, false],
+  ["does so and calls Date.now", (at) => [copyDate(at), Date.now()], false],
+  ["compares with the global constructor", (at) => at.constructor === Date, true],
+  ["calls new Date()", () => new Date(), true],
+  ["calls Date()", () => Date(), true],
+])("the trial of a migration that %s has the right verdict", ([, convert, passes]) => {
+  const initial = (): { at: unknown } => ({ at: new Date(5) });
+  const previous = defineStateMachine({ name: "a", initial, apply() {} });
+  const migrate = ({ at }: { at: unknown }) => ({ at: convert(at as Date) });
+  const definition = defineStateMachine({ ...previous, version: 2, previous, migrate });
+  const machine = definition.create() as DefinedReplica;
+  machine.versions.begin(1);
+  const { now } = Date;
+  const trial = machine.prepareTrial(2, contextAt(5));
+  expect(runSteps(trial()) === runSteps(trial())).toBe(passes);
+  expect([Date, Date.now, new Date().constructor]).toEqual([SavedDate, now, SavedDate]);
 });
 
 test("a byte-level machine gets them too, but not between the steps of a command", () => {

@@ -172,6 +172,13 @@ export function dateAt(time: number | string): Date {
   return new (prototype.constructor as DateConstructor)(time);
 }
 
+/** Returns a built-in copy of a date that the `Date` of fake timers has created, and otherwise undefined. */
+export function copyFakeDate(value: object): Date | undefined {
+  const { prototype } = Date;
+  if (Object.getPrototypeOf(value) !== prototype || Object.hasOwn(prototype, "getTime")) return;
+  return dateAt((value as Date).getTime());
+}
+
 /** Adds a list in the format of `contentsOf` to a container. */
 export function append(container: object, kind: ObjectKind, contents: readonly unknown[]): void {
   if (kind === "array") for (const item of contents) (container as unknown[]).push(item);
