@@ -7,10 +7,13 @@
  * `openssl x509 -addtrust serverAuth -addtrust clientAuth` writes: the certificate, followed by the list of
  * purposes for which it is an anchor.
  */
-import { X509Certificate } from "node:crypto";
+import { X509Certificate, type KeyObject } from "node:crypto";
+import type { DetailedPeerCertificate } from "node:tls";
 import { CLIENT_AUTH, SERVER_AUTH, allowsUsage } from "./key-usage.ts";
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+const PEM_BLOCK = /-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g;
 
 const DER_OIDS = [
   [SERVER_AUTH, Buffer.from("06082b06010505070301", "hex")],
@@ -24,6 +27,31 @@ export function withIntermediatesTrusted(pem: string): string {
     const isIntermediate = certificate?.ca === true && !certificate.checkIssued(certificate);
     return isIntermediate ? (asTrusted(certificate) ?? block) : block;
   });
+}
+
+/** Returns the public key of each CA. A renewed CA has the same key. */
+export function readAnchorKeys(pem: string): readonly KeyObject[] {
+  return (pem.match(PEM_BLOCK) ?? []).flatMap((block) => {
+    try {
+      return new X509Certificate(block).publicKey;
+    } catch {
+      // The file may also hold a private key, or a CA whose algorithm OpenSSL lacks.
+      return [];
+    }
+  });
+}
+
+/**
+ * Returns true if signatures lead from a peer's certificate to one of the keys. Node.js links a
+ * chain only by its names, which the peer chooses.
+ */
+export function chainsTo(peer: DetailedPeerCertificate, keys: readonly KeyObject[]): boolean {
+  const certificate = new X509Certificate(peer.raw);
+  if (keys.some((key) => certificate.verify(key))) return true;
+  const next = peer.issuerCertificate as DetailedPeerCertificate | undefined;
+  if (next === undefined || next === peer) return false;
+  const issuer = new X509Certificate(next.raw);
+  return issuer.ca && certificate.verify(issuer.publicKey) && chainsTo(next, keys);
 }
 
 /**
