@@ -93,7 +93,73 @@ test("a CA and a certificate from OpenSSL are renewed, and then pass strict veri
   openssl(context, "verify -x509_strict -CAfile ca.crt node.crt ann.crt");
   await run("node node");
   openssl(context, "verify -x509_strict -CAfile ca.crt node.crt");
-  expect(load("node").subjectAltName).toBe(`DNS:a.example, DNS:my_host, ${LOOPBACK}`);
+  expect(load("node").subjectAltName).toBe("DNS:a.example., DNS:my_host");
+  expect(load("node").keyUsage).toBeUndefined();
+});
+
+test("a renewal with a new key keeps the whole subject and every kind of name", async (context) => {
+  await run("ca");
+  const names =
+    "URI:spiffe://corp.example/app,DNS:App.example,IP:::ffff:10.0.0.1,IP:fd00:0:0:1::,email:a@corp.example," +
+    "otherName:1.3.6.1.4.1.311.20.2.3;UTF8:app@corp,RID:1.2.3";
+  for (const [kind, usage] of [
+    ["client", "clientAuth"],
+    ["node", "serverAuth"],
+  ] as const) {
+    openssl(
+      context,
+      `${REQUEST} -CA ca.crt -CAkey ca.key -subj /C=DE/O=ops/OU=a+OU=b/CN=app/emailAddress=a@b.example -keyout ${kind}.key -out ${kind}.crt ` +
+        `-addext basicConstraints=CA:FALSE -addext extendedKeyUsage=${usage} -addext subjectAltName=${names}`,
+    );
+    const { subject, subjectAltName, keyUsage, publicKey } = load(kind);
+    fs.rmSync(pathOf(`${kind}.key`));
+    expect(await run(`${kind} ${kind}`), output).toBe(0);
+    expect(load(kind)).toMatchObject({ subject, subjectAltName, keyUsage });
+    expect(load(kind).publicKey.equals(publicKey)).toBe(false);
+  }
+  const { subjectAltName } = load("node");
+  await run("node node --hosts app.example,fd00:0:0:1::0,lb");
+  expect(load("node").subjectAltName).toBe(`${subjectAltName}, DNS:lb`);
+});
+
+test.for(["ca", "root"])(
+  "only certificates within the name constraints of %s.crt are written",
+  async (name, context) => {
+    const constraints = "-addext nameConstraints=critical,permitted;DNS:corp.example";
+    openssl(
+      context,
+      `${REQUEST} -subj /CN=${name} -keyout ${name}.key -out ${name}.crt ${constraints}`,
+    );
+    if (name === "root") {
+      openssl(
+        context,
+        `${REQUEST} -CA root.crt -CAkey root.key -subj /CN=ca -keyout ca.key -out ca.crt`,
+      );
+      fs.appendFileSync(pathOf("ca.crt"), read("root.crt"));
+    }
+    for (const line of ["node db.corp.example", "node db.corp.example", "client ann"])
+      expect(await run(line), output).toBe(0);
+    openssl(context, "verify -CAfile ca.crt db.corp.example.crt ann.crt");
+    const files = readAll();
+    for (const line of [
+      "node db.corp.example --hosts lb",
+      "node db.corp.example pi1",
+      "client a.example",
+    ])
+      expect([await run(line), output]).toEqual([64, expect.stringContaining("ca.crt permits")]);
+    expect(readAll()).toEqual(files);
+  },
+);
+
+test("a CA that is restricted to servers issues no client certificate", async (context) => {
+  openssl(
+    context,
+    `${REQUEST} -subj /CN=CA -keyout ca.key -out ca.crt -addext extendedKeyUsage=serverAuth`,
+  );
+  expect([await run("client ann"), output]).toEqual([
+    64,
+    expect.stringContaining("INVALID_PURPOSE"),
+  ]);
 });
 
 test("an intermediate CA follows its certificates in their files, and is not renewed", async (context) => {

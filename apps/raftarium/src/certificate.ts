@@ -83,7 +83,12 @@ export function certificate(args: readonly string[]): Promise<number> {
       const issued =
         kind === "ca"
           ? [issueAuthority(dir, `Raftarium CA ${randomBytes(4).toString("hex")}`, days)]
-          : issueCertificates(dir, kind, kind === "node" ? names.map(bracketHost) : names, options);
+          : await issueCertificates(
+              dir,
+              kind,
+              kind === "node" ? names.map(bracketHost) : names,
+              options,
+            );
       for (const each of issued) printLine(process.stdout, describe(kind, each));
       printLine(process.stdout, NEXT_STEPS[kind]);
       return 0;
@@ -99,8 +104,8 @@ function describe(kind: CertificateKind, issued: IssuedCertificate): string {
   const action = newKey === null ? `Renewed ${path}.crt` : `Wrote ${path}.crt and ${path}.key`;
   const subject = {
     ca: "",
-    node: ` for ${readHosts(issued.certificate).join(", ")}`,
-    client: ` for the user ${readCommonName(issued.certificate)}`,
+    node: ` for ${readHosts(issued.certificate).join(", ") || "no host"}`,
+    client: ` for the user ${readCommonName(issued.certificate) ?? "without a name"}`,
   }[kind];
   const lastDay = issued.certificate.validToDate.toISOString().slice(0, 10);
   return `${action}${subject}, valid until ${lastDay}.`;

@@ -139,7 +139,11 @@ Then, in another terminal:
 }
 
 /** Writes each host's files and the token file, and returns the instructions to print. */
-function initHosts(directory: string, options: HostsOptions, commandName: string): string {
+async function initHosts(
+  directory: string,
+  options: HostsOptions,
+  commandName: string,
+): Promise<string> {
   const { cluster, hosts, port, security, token } = options;
   const names = security === "issued" ? ["ca", ...hosts, "client"] : [];
   const issued = names.flatMap((name) => [`${name}.crt`, `${name}.key`]);
@@ -154,8 +158,8 @@ function initHosts(directory: string, options: HostsOptions, commandName: string
   const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), issued, 0o600);
   if (security === "issued") {
     issueAuthority(directory, `${cluster} CA`);
-    issueCertificates(directory, "node", hosts);
-    issueCertificates(directory, "client", ["client"]);
+    await issueCertificates(directory, "node", hosts);
+    await issueCertificates(directory, "client", ["client"]);
   }
   const pathOf = (name: string): string => shellQuote(relative(".", join(directory, name)));
   const withCertificate = `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key).`;
@@ -183,7 +187,7 @@ Start each node:
 
 Then, from this directory:
   ${commandName} client --endpoints ${endpoint}${tlsFlags} status
-  ${commandName} attach ${endpoint}${tlsFlags} --token-file ${pathOf("watch.token")}
+  ${commandName} attach ${security === "insecure" ? "http://" : ""}${endpoint}${tlsFlags} --token-file ${pathOf("watch.token")}
 `;
 }
 

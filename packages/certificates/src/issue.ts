@@ -15,13 +15,13 @@ export interface Subject {
   readonly commonName: string;
   /** An issuer needs an RSA or EC key. */
   readonly privateKey: KeyObject;
-  /** A CA's existing certificate, whose exact name and extensions stay in use. */
+  /** An existing certificate, whose exact name and extensions stay in use. */
   readonly certificate?: X509Certificate;
 }
 
 export interface CertificateProfile {
   readonly isAuthority?: boolean;
-  /** The IP addresses and DNS names of subjectAltName. */
+  /** The IP addresses and DNS names that are added to subjectAltName. */
   readonly hosts?: readonly string[];
   /** The purposes of extendedKeyUsage. */
   readonly usages?: readonly ("serverAuth" | "clientAuth")[];
@@ -94,15 +94,20 @@ export function hasKeyUsage(certificate: X509Certificate): boolean {
   return findExtension(certificate, x509.id_ce_keyUsage) !== undefined;
 }
 
+export function hasNameConstraints(certificate: X509Certificate): boolean {
+  return findExtension(certificate, x509.id_ce_nameConstraints) !== undefined;
+}
+
 function extensionsOf(
   subject: Subject,
   issuer: Subject,
   { isAuthority = false, hosts = [], usages = [] }: CertificateProfile,
 ): x509.Extensions {
-  // A renewed CA keeps its constraints. Its authorityKeyIdentifier may name the old serial number.
+  // The key and the issuer may be new, and authorityKeyIdentifier may name an old serial number.
+  const outdated = [x509.id_ce_subjectKeyIdentifier, x509.id_ce_authorityKeyIdentifier];
   const kept = (subject.certificate && decode(subject.certificate).extensions) ?? [];
   const extensions = new x509.Extensions(
-    [...kept].filter(({ extnID }) => extnID !== x509.id_ce_authorityKeyIdentifier),
+    [...kept].filter(({ extnID }) => !outdated.includes(extnID)),
   );
   const add = (extnID: string, value: object, { critical = false } = {}): void => {
     if (extensions.some((each) => each.extnID === extnID)) return;
@@ -122,7 +127,11 @@ function extensionsOf(
     const names = hosts.map(
       (host) => new x509.GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: host }),
     );
-    add(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(names));
+    add(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName());
+    const extension = extensions.find(({ extnID }) => extnID === x509.id_ce_subjectAltName)!;
+    const all = AsnConvert.parse(extension.extnValue, x509.SubjectAlternativeName);
+    all.push(...names);
+    extension.extnValue = new OctetString(derOf(all));
   }
   if (usages.length > 0) {
     add(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage(usages.map((usage) => USAGES[usage])));
@@ -143,7 +152,8 @@ const publicKeyOf = ({ privateKey }: Subject): Uint8Array =>
   createPublicKey(privateKey).export({ type: "spki", format: "der" });
 
 function keyIdOf(subject: Subject): Uint8Array {
-  const { certificate } = subject;
+  const isSameKey = subject.certificate?.checkPrivateKey(subject.privateKey) === true;
+  const certificate = isSameKey ? subject.certificate : undefined;
   const value = certificate && findExtension(certificate, x509.id_ce_subjectKeyIdentifier);
   if (value === undefined) return createHash("sha256").update(publicKeyOf(subject)).digest();
   return new Uint8Array(AsnConvert.parse(value, x509.SubjectKeyIdentifier).buffer);
