@@ -3,7 +3,7 @@ import { Server, status as Status } from "@grpc/grpc-js";
 import { AUTH_FAILED_ERROR } from "@raftarium/client/login";
 import { Auth, Cluster, KV } from "@raftarium/protocol/etcd";
 import { StatusError, addService } from "@raftarium/grpc";
-import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer, refuseConnections } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { EXIT_CODE } from "./exit-code.ts";
 import { runCli, type TestEnvironment } from "./testing/run.ts";
@@ -106,3 +106,13 @@ test("an unexpected error after a write exits with the code for an unknown outco
   });
   expect(tokens).toHaveLength(1);
 });
+
+test.each(["--user ann get a", "--user ann snapshot save never.db", "--auth-jwt-token a.b status"])(
+  "'%s' refuses another host without TLS options, before it prompts",
+  async (line) => {
+    using _connect = refuseConnections();
+    const result = await runCli(["--endpoints", "127.0.0.1:1,pi1.invalid:1", ...line.split(" ")]);
+    expect(result.exitCode).toBe(EXIT_CODE.usage);
+    expect(result.stderr).toContain("found no --cacert; pass it, or write http://pi1.invalid:1");
+  },
+);

@@ -8,7 +8,7 @@ import type {
 import { formatCallFailure } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
-import type { Credentials } from "@raftarium/client/credentials";
+import { refusePlainText, type Credentials } from "@raftarium/client/credentials";
 import { AUTH_FAILED_ERROR, MISSING_TOKEN_ERROR } from "@raftarium/client/login";
 import { sanitizeOutput } from "@raftarium/system";
 import { EXIT_CODE, type ExitCode } from "./exit-code.ts";
@@ -76,10 +76,15 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
   const line = (text: string): void => lines([text]);
   const asJson = options.output === "json";
   const format = asJson ? formatBytes : createBytesFormatter(io);
-  const authenticate = createAuthenticator(options, io);
+  const readCredentials = createAuthenticator(options, io);
+  const authenticate = async (): Promise<ClientCredentials> => {
+    if ((options.user ?? options.authJwtToken) !== undefined && tlsOf(options) === undefined)
+      refusePlainText(options.endpoints, "--cacert");
+    return readCredentials();
+  };
   // Reading `io.signal` installs a SIGINT handler, so it is read only when a request begins.
   const connectOptions = async () => ({
-    ...(await authenticate()),
+    ...(await readCredentials()),
     timeoutMs: options.timeout.callMs,
     signal: io.signal,
     tls: tlsOf(options),

@@ -6,7 +6,12 @@ import { processIo, type CliIo } from "@raftarium/app-cli/io";
 import { parseDuration } from "@raftarium/app-cli/text";
 import { pluralize } from "@raftarium/bytes";
 import { TlsFileError, connectNodes, type Connection } from "@raftarium/client/connect";
-import { CredentialsError, credentialsOf, withPassword } from "@raftarium/client/credentials";
+import {
+  CredentialsError,
+  credentialsOf,
+  refusePlainText,
+  withPassword,
+} from "@raftarium/client/credentials";
 import {
   RESPONSE_BYTES_MAX,
   SourceError,
@@ -130,10 +135,11 @@ async function connect(flags: ImportFlags, io: ImportIo): Promise<Connection> {
   // The usual variables may hold the new cluster's credentials, which the source must not receive.
   const env = { RAFTARIUM_PASSWORD: io.env["RAFTARIUM_FROM_PASSWORD"] };
   const credentials = credentialsOf({ user: flags.fromUser, password: flags.fromPassword }, env);
+  const isSecure = (trustedCaFile ?? certFile ?? keyFile) !== undefined;
+  if (credentials !== undefined && !isSecure) refusePlainText(flags.from, "--from-cacert");
   const prompt = (text: string): Promise<string | null> => io.readSecret(text);
   const user =
     credentials && (await withPassword(credentials, prompt, "set RAFTARIUM_FROM_PASSWORD"));
-  const isSecure = (trustedCaFile ?? certFile ?? keyFile) !== undefined;
   // A terminated import must remove its temporary file, which no later import reuses.
   io.catchSignals();
   return connectNodes(flags.from, {

@@ -2,6 +2,7 @@
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
 import { createTextDecoder } from "@raftarium/bytes/file-text";
+import { isLoopback, parseHost } from "@raftarium/grpc/tls";
 import type { ClientUser, LoginCredentials } from "./login.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -14,6 +15,32 @@ export class CredentialsError extends Error {
 export interface Credentials extends Omit<ClientUser, "password"> {
   /** The password, or undefined if the tool has to prompt for it. */
   readonly password: string | undefined;
+}
+
+/**
+ * Returns true if the endpoint has no scheme and is not on loopback. Without TLS options, it gets
+ * no credentials, because those options may have been forgotten.
+ */
+export function isImplicitRemote(endpoint: string): boolean {
+  return !/^https?:\/\//.test(endpoint) && !isLoopback(parseHost(endpoint));
+}
+
+/** @param tlsOption the option that names the CA's file */
+export function explainPlainText(endpoint: string, tlsOption: string): string {
+  return (
+    `expected TLS for sending a password or a token to ${endpoint}, found no ${tlsOption}; ` +
+    `pass it, or write http://${endpoint} to send them in plain text`
+  );
+}
+
+/**
+ * Checks the endpoints of a client that has credentials and no TLS options.
+ *
+ * @throws CredentialsError if an endpoint must not receive them in plain text.
+ */
+export function refusePlainText(endpoints: readonly string[], tlsOption: string): void {
+  const endpoint = endpoints.find(isImplicitRemote);
+  if (endpoint !== undefined) throw new CredentialsError(explainPlainText(endpoint, tlsOption));
 }
 
 /** Returns the value of `RAFTARIUM_<suffix>`, or else of `ETCDCTL_<suffix>`. Empty values are ignored. */

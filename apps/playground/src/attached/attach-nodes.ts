@@ -51,7 +51,7 @@ interface AttachNodesOptions
 export function attachNodes({ addresses, stream, ...options }: AttachNodesOptions): NodeSet {
   const shutdown = new AbortController();
   let processes!: AttachedProcesses;
-  const { token, user, cacert, cert, key } = options;
+  const { token, user, cacert, cert, key, allowsPlainText = false } = options;
   const isSecure = [cacert, cert, key].some((file) => file !== undefined);
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key };
   const certificates = isSecure ? new CertificateFiles(files) : undefined;
@@ -60,7 +60,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
   });
   const monitor = new NodeMonitor({
     ...options,
-    access: { token, login: user && new UserLogin(user), certificates },
+    access: { token, login: user && new UserLogin(user), certificates, allowsPlainText },
     onContact: () => expiry.recordContact(),
     stream,
     processes: () => processes,

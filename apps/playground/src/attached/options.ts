@@ -1,5 +1,11 @@
 /** Parses the command line of `raftarium attach`. */
-import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
+import {
+  credentialsOf,
+  isImplicitRemote,
+  readSecret,
+  refusePlainText,
+  withPassword,
+} from "@raftarium/client/credentials";
 import { parseToken, readTokenFile } from "@raftarium/grpc/token-file";
 import { InvalidArgumentError, type Command } from "commander";
 import {
@@ -18,16 +24,19 @@ import {
 const EXAMPLES = `
 Examples:
   raftarium attach 127.0.0.1:7101
-  raftarium attach pi1:7101,pi2:7101 --token-file token.txt
+  raftarium attach pi1:7101,pi2:7101 --cacert ca.crt --token-file token.txt
   raftarium attach 127.0.0.1:7101 --user root
 
 A node that listens on a non-loopback address requires its token, which is attach.token in its
-configuration file. Pass the token with --token-file or in RAFTARIUM_TOKEN.
+configuration file. Pass the token with --token-file or in RAFTARIUM_TOKEN. If such a node has no
+TLS, write its address as http://HOST:PORT, which sends the token and the password in plain text.
 
 The user and the password may also be in RAFTARIUM_USER and RAFTARIUM_PASSWORD, or in ETCDCTL_USER
 and ETCDCTL_PASSWORD.
 
 With a user, a token or a certificate, the web UI needs the token in the printed URL.`;
+
+const PLAIN_SCHEME = /^http:\/\//;
 
 interface ParsedFlags extends Pick<
   PlaygroundOptions,
@@ -87,6 +96,14 @@ export async function parseAttachOptions(args: readonly string[]): Promise<Playg
   const token =
     tokenFile === undefined ? tokenInEnvironment() : readToken(command, tokenFile, "grpc");
   const credentials = credentialsOf({ user, password }, process.env);
+  const endpoints = command.processedArgs[0] as readonly string[];
+  const addresses = endpoints.map((endpoint) => endpoint.replace(PLAIN_SCHEME, ""));
+  const plain = addresses.filter((address, at) => address !== endpoints[at]);
+  if ((cacert ?? cert) === undefined) {
+    if ((token ?? credentials) !== undefined) refusePlainText(endpoints, "--cacert");
+  } else if (plain.length > 0) {
+    command.error("error: expected either http:// or --cacert and --cert, got both");
+  }
   return {
     ...options,
     nodes: 0,
@@ -96,7 +113,8 @@ export async function parseAttachOptions(args: readonly string[]): Promise<Playg
     prefer: null,
     listen: externalAddress(listen),
     attach: {
-      addresses: command.processedArgs[0] as readonly string[],
+      addresses,
+      allowsPlainText: plain.some(isImplicitRemote),
       token,
       user: credentials && (await withPassword(credentials, readSecret)),
       agentToken:
@@ -125,7 +143,8 @@ function readToken(command: Command, file: string, protocol: "grpc" | "http"): s
 function parseAddresses(text: string, before: readonly string[] = []): string[] {
   const parsed = text.split(",").filter((each) => each !== "");
   for (const each of parsed) {
-    if (/^(\[[0-9a-f:.]+\]|[\w.-]+):\d{1,5}$/i.test(each) && URL.canParse(`http://${each}`))
+    const address = each.replace(PLAIN_SCHEME, "");
+    if (/^(\[[0-9a-f:.]+\]|[\w.-]+):\d{1,5}$/i.test(address) && URL.canParse(`http://${address}`))
       continue;
     throw new InvalidArgumentError(`Expected addresses such as 127.0.0.1:7101, got '${each}'.`);
   }

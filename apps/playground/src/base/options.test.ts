@@ -58,7 +58,20 @@ test("every playground flag is parsed into its option", () => {
 test("a trailing newline in RAFTARIUM_TOKEN is ignored, as in a Secret created with echo", async () => {
   vi.stubEnv("RAFTARIUM_TOKEN", "shown-by-who-may-watch\n");
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect((await parseAttachOptions(["pi1:7101"])).attach?.token).toBe("shown-by-who-may-watch");
+  expect((await parseAttachOptions(["[::1]:7101"])).attach?.token).toBe("shown-by-who-may-watch");
+});
+
+test("attach sends credentials to other hosts in plain text only if one is written with http://", async () => {
+  const parse = async (line: string) =>
+    (await parseAttachOptions([...line.split(" "), "--user", "ann:secret"])).attach;
+  await expect(parse("http://pi1:7101,pi2:7101")).rejects.toThrow(/--cacert.*http:..pi2:7101/);
+  await expect(parse("http://pi1:7101 --cacert ca.crt")).rejects.toThrow("got both");
+  expect(await parse("http://pi1:7101")).toMatchObject({
+    addresses: ["pi1:7101"],
+    allowsPlainText: true,
+  });
+  for (const line of ["http://localhost:7101", "pi1:7101 --cacert ca.crt"])
+    expect(await parse(line)).toMatchObject({ allowsPlainText: false });
 });
 
 test("--listen with a loopback address is the same as the default", () => {

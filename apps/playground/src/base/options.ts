@@ -15,6 +15,8 @@ import { originOf } from "../http/origin-guard.ts";
 export interface AttachOptions {
   /** The `host:port` addresses of one or more members. */
   readonly addresses: readonly string[];
+  /** True if the user chose plain text for the network, which also applies to discovered members. */
+  readonly allowsPlainText?: boolean;
   /** The nodes' `attach.token`. */
   readonly token?: string | undefined;
   /** The user as whom all requests are made while auth is enabled. */

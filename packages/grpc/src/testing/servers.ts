@@ -2,10 +2,10 @@
 import { once } from "node:events";
 import http2 from "node:http2";
 import { syncBuiltinESMExports } from "node:module";
-import type { AddressInfo, Server as NetServer } from "node:net";
+import { Socket, type AddressInfo, type Server as NetServer } from "node:net";
 import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
-import { onTestFinished, vi } from "vitest";
+import { onTestFinished, vi, type MockInstance } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
 import { FastPath, RequestBudget, createAdmission, type ServiceHandlers } from "../index.ts";
 
@@ -52,4 +52,11 @@ export function controlStreamIds(): (id: number) => void {
     for (const { value } of connect.mock.results)
       (value as { setNextStreamID(id: number): void }).setNextStreamID(id);
   };
+}
+
+/** Makes each new TCP connection fail unsent, so that a test can name a host that it does not own. */
+export function refuseConnections(): MockInstance {
+  return vi.spyOn(Socket.prototype, "connect").mockImplementation(function (this: Socket) {
+    return this.destroy(new Error("the test allows no connection"));
+  });
 }

@@ -1,5 +1,7 @@
 /** Parses and validates `host:port` addresses. An IPv6 host is written in brackets. */
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
+
+export { isLoopback } from "@raftarium/grpc/tls";
 
 /** A host name has at most 253 characters (RFC 1035), and the port adds a few more. */
 const LENGTH_MAX = 260;
@@ -40,13 +42,4 @@ export function bracketHost(host: string): string {
  */
 export function toListenHost(host: string): string | undefined {
   return host === "::" ? undefined : host;
-}
-
-const LOOPBACK = new BlockList();
-LOOPBACK.addSubnet("127.0.0.0", 8);
-LOOPBACK.addAddress("::1", "ipv6");
-
-/** Returns true for `localhost` and for loopback IP addresses. */
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || LOOPBACK.check(host, isIP(host) === 6 ? "ipv6" : "ipv4");
 }

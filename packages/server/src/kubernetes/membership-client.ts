@@ -56,7 +56,9 @@ export function connectToMembers(
   addresses: readonly string[],
   onWait: (text: string) => void,
 ): MembershipClient {
-  const endpoints = addresses.flatMap(endpointsOf);
+  // A pod without `tls` starts only if its operator has declared it insecure.
+  const scheme = config.tls === undefined ? "http://" : "";
+  const endpoints = addresses.flatMap(endpointsOf).map((endpoint) => scheme + endpoint);
   const { client, close }: Connection = connectNodes(endpoints, {
     tls: clientFilesOf(config),
     program: "kubernetes",
