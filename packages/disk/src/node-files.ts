@@ -3,6 +3,7 @@ import { realpathSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { isStorageFile } from "@raftarium/storage";
 import { LOCK_FILE } from "./lock.ts";
+import { followLinks } from "./replace-file.ts";
 
 /** The files that a node writes beside those of its storage. */
 const NODE_FILES: readonly string[] = [
@@ -31,7 +32,7 @@ const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false
 
 /** Recognizes any node's data directory by its lock file, whichever link or mount leads there. */
 export function isNodeFile(path: string): boolean {
-  return [path, exists(path) ? realpathSync.native(path) : path].some((file) => {
+  return [path, exists(path) ? realpathSync.native(path) : followLinks(path)].some((file) => {
     const name = basename(file);
     // `join` would remove a `..` that follows a symbolic link.
     return (isNodeFileName(name) || name === POD_FILE) && exists(`${dirname(file)}/${LOCK_FILE}`);

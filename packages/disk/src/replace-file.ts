@@ -1,7 +1,8 @@
 /** Writes a file that the user has named, so that a failure or a power loss never leaves a part of it. */
 import { randomBytes } from "node:crypto";
+import { lstatSync, readlinkSync, statSync } from "node:fs";
 import { open, readdir, rename, rm, stat } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 
 import { syncDirectoryIfPossible } from "./sync-directory.ts";
 
@@ -13,9 +14,19 @@ export async function isStream(path: string): Promise<boolean> {
   return stats !== null && !stats.isFile() && !stats.isDirectory();
 }
 
+/** Returns the path that a write to `path` reaches. The target of a symbolic link need not exist. */
+export function followLinks(path: string): string {
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return path;
+  // This throws for a cycle, and for a link that the kernel does not let this user follow.
+  statSync(path, { throwIfNoEntry: false });
+  const target = readlinkSync(path);
+  // `join` would remove a `..` that follows a symbolic link.
+  return followLinks(isAbsolute(target) ? target : `${dirname(path)}/${target}`);
+}
+
 /** Returns a message for the user if the file's directory does not exist, and otherwise null. */
 export async function describeMissingDirectory(path: string): Promise<string | null> {
-  const directory = dirname(resolve(path));
+  const directory = dirname(followLinks(resolve(path)));
   const isMissing = await stat(directory).then(
     () => false,
     ({ code }: NodeJS.ErrnoException) => code === "ENOENT",
@@ -28,9 +39,11 @@ export class UnsyncedFileError extends Error {}
 
 /**
  * Durably replaces the file by one that only its owner can read. If `chunks` throws, the old file stays.
- * The temporary files that killed processes have left for this path are removed first.
+ * A symbolic link stays, and its target is replaced. The temporary files that killed processes have
+ * left for this path are removed first.
  */
-export async function replaceFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+export async function replaceFile(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  const path = followLinks(file);
   await removeTemporaryFiles(path);
   await writeAndRename(path, chunks);
   const error = await syncDirectoryIfPossible(dirname(path));
