@@ -38,6 +38,15 @@ test("a gateway that listens beyond loopback requires the token for requests and
   expect(await upgrade(port, [`Authorization: ${authorization}`])).toBe("404");
 });
 
+test("a gateway accepts as many cookies of other local programs as a browser keeps", async () => {
+  const gateway = await listenGateway(0, [], null);
+  onTestFinished(() => gateway.close());
+  const cookie = Array.from({ length: 180 }, (_, at) => `${at}=`.padEnd(4096, "x")).join("; ");
+  const response = await fetch(`http://localhost:${gateway.port}/`, { headers: { cookie } });
+  expect(await response.text()).toContain("The playground is starting");
+  expect(await upgrade(gateway.port, [`Cookie: ${cookie}`])).toBe("404");
+});
+
 test("a gateway with a certificate serves HTTPS and accepts only its https origin", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-gateway-"));
   const authority = createAuthority(directory);

@@ -11,6 +11,12 @@ import { listen, portProblem } from "@raftarium/supervisor";
 
 type Server = PlainServer | SecureServer;
 
+/**
+ * A browser sends the cookies of all ports of a host, so those of other local programs can exceed
+ * Node.js's default of 16 KiB. Browsers keep up to 180 cookies of 4 KiB for a host.
+ */
+export const WEB_SERVER_OPTIONS = { maxHeaderSize: 1024 * 1024 } as const;
+
 export interface HttpListener {
   readonly port: number;
   /** Closes the listener and all its connections. */
