@@ -7,6 +7,7 @@ import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { RecordedDirectory } from "@raftarium/disk/testing";
 import { bytesOf, encodePut, type KvMachine } from "@raftarium/kv";
 import { encodeOpenSession, loggedCommand } from "@raftarium/node";
+import { encodeConfiguration } from "@raftarium/node/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { createLog } from "../base/logger.ts";
@@ -70,6 +71,22 @@ test("--recover reports the state, and changes it only if data loss is accepted 
   expect(await recover(config, "", false, log)).toMatch(/node 2 +127\.0\.0\.1:\d+ is unreachable/);
   expect(await recover(config, "", true, log)).toContain("Node 1 is a single-node cluster");
   await expect(recover(config, "", true, log)).rejects.toThrow("it needs no recovery");
+});
+
+test("--recover lists no removed member, although `peers` still has it", async () => {
+  const { config } = await pair();
+  await bootstrap(config, log);
+  const opened = await openDataDirectory(config, log, null);
+  identifyProcess(config, opened.storage.recovered);
+  const addresses = { 1: config.listen, 3: config.peers[1]!.address };
+  const data = encodeConfiguration({ voters: [1, 3], votersOutgoing: [], learners: [], addresses });
+  const entries = [{ index: 1, term: 1, kind: "configuration", data } as const];
+  const hardState = { term: 1, votedFor: null, commitIndex: 1 };
+  await new Promise<void>((resolve) =>
+    opened.storage.persist({ hardState, entries, sync: true }, resolve),
+  );
+  await opened.close();
+  expect((await recover(config, "", false, log)).match(/^ {2}node \d/gm)).toEqual(["  node 3"]);
 });
 
 /** Loads the directory's state, as a starting node does. */
