@@ -9,11 +9,9 @@ import { CommanderError } from "commander";
 import { bracketHost } from "@raftarium/server/base/address";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
 import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
-import { parseAgentOptions, type AgentOptions } from "./options.ts";
+import { START_MS_MAX, parseAgentOptions, type AgentOptions } from "./options.ts";
 import { startAgentServer } from "./server.ts";
 
-/** The startup timeout. A slow host can take minutes to load a large data directory. */
-const START_MS_MAX = 300_000;
 /** The pause keeps a node that cannot start from occupying the host. */
 const RESTART_DELAY_MS = 5000;
 

@@ -5,6 +5,7 @@ import { outcomeOf } from "@raftarium/client";
 import { connectPlayground } from "@raftarium/client/connect";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { START_MS_MAX } from "../agent/options.ts";
 import { createAgentClient } from "./agent-client.ts";
 
 const PROTO = { "content-type": "application/proto" };
@@ -60,15 +61,17 @@ test("the token is sent without TLS only to a loopback address", async ({ skip }
 });
 
 test.each([
-  [59_999, "ok"],
-  [60_000, "unknown"],
-])("an action of an agent that takes %i ms is %s", async (durationMs, outcome) => {
+  ["stop", 59_999, "ok"],
+  ["stop", 60_000, "unknown"],
+  ["start", START_MS_MAX, "ok"],
+  ["start", START_MS_MAX + 60_000, "unknown"],
+] as const)("an agent's %s that takes %i ms is %s", async (kind, durationMs, outcome) => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
   const port = await serve((_request, response) => {
     vi.advanceTimersByTime(durationMs);
     response.writeHead(200, PROTO).end();
   });
-  const action = createAgentClient(`http:${port}`, "127.0.0.1:7101", {}).perform("start", 1);
+  const action = createAgentClient(`http:${port}`, "127.0.0.1:7101", {}).perform(kind, 1);
   expect(await action.then(() => "ok", outcomeOf)).toBe(outcome);
 });

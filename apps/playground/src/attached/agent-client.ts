@@ -16,6 +16,7 @@ import { isLoopback, splitAddress } from "@raftarium/server/base/address";
 import { outcomeOf } from "@raftarium/client";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { PlaygroundService } from "@raftarium/protocol/playground";
+import { START_MS_MAX } from "../agent/options.ts";
 import { failedPrecondition } from "../base/errors.ts";
 import type { ProcessAction } from "./manual-commands.ts";
 
@@ -25,7 +26,7 @@ export interface AgentCredentials {
   readonly certificates?: CertificateFiles | undefined;
 }
 
-/** The timeout of a process action. Stopping a node can take 3 s, and starting one much longer. */
+/** The timeout of a process action. For a start, it is added to the agent's own timeout. */
 const ACTION_MS_MAX = 60_000;
 const PROBE_MS_MAX = 2_000;
 
@@ -89,8 +90,9 @@ export function createAgentClient(
   return {
     async perform(action, nodeId) {
       const request = { nodeId: BigInt(nodeId) };
+      const timeoutMs = ACTION_MS_MAX + (action === "start" ? START_MS_MAX : 0);
       try {
-        await connect()[CALLS[action]](request, { timeoutMs: ACTION_MS_MAX });
+        await connect()[CALLS[action]](request, { timeoutMs });
       } catch (reason) {
         const error = ConnectError.from(reason);
         const failure = `cannot ${action} node ${nodeId} through the agent at ${baseUrl}`;

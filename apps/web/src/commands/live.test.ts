@@ -28,3 +28,14 @@ test("a membership change whose connection breaks has an unknown outcome", async
   const { message } = await commands.act({ kind: "wipe", nodeId: 2 });
   expect(message).toContain("The request to wipe node 2 has an unknown outcome");
 });
+
+test("a restart has no deadline in the page, unlike a crash", async () => {
+  const timeoutsMs: (number | undefined)[] = [];
+  const unary = (_method: unknown, _signal: unknown, timeoutMs: number | undefined) => {
+    timeoutsMs.push(timeoutMs);
+    return Promise.reject(new TypeError("Failed to fetch"));
+  };
+  const commands = createLiveCommands({ unary, stream: unary });
+  for (const kind of ["crash", "restart"] as const) await commands.act({ kind, nodeId: 2 });
+  expect(timeoutsMs).toEqual([15_000, undefined]);
+});

@@ -63,6 +63,8 @@ export function createLiveCommands(transport: Transport): ClusterCommands {
     const call = (timeoutMs?: number) =>
       // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- it is the same type
       transport.unary(method, undefined, timeoutMs, undefined, request);
+    // The playground limits a start, which can take minutes. A repair must not wait in the queue.
+    if (action.kind === "restart") return call();
     return ACTIONS_WITHOUT_DEADLINE.has(action.kind)
       ? withConcurrencyLimit(call)
       : call(CALL_OPTIONS.timeoutMs);
