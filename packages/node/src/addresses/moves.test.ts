@@ -587,3 +587,16 @@ describe("lost data directories", () => {
     expect(cluster.commits(recovered, four)).toBe(true);
   });
 });
+
+test.each(["leader", "follower"])(
+  "a directly added voter completes a majority if the %s is lost before that voter first starts",
+  (role) => {
+    const [cluster, ...hosts] = found({ 1: "a:1", 2: "b:1" });
+    cluster.change({ kind: "replace", voters: [1, 2, 3], learners: [], addresses: THREE });
+    const lost = hosts.find((host) => (host === cluster.leader) === (role === "leader"))!;
+    cluster.stop(lost);
+    cluster.settle();
+    const added = cluster.start(3, THREE, { join: true });
+    expect(cluster.commits(added, ...hosts.filter((host) => host !== lost))).toBe(true);
+  },
+);
