@@ -50,6 +50,27 @@ test("no directory is bootstrapped if one of them has a member's data", async ()
   expect(readFounders(settings[0]!.dataDir)).toEqual({});
 });
 
+test("--check refuses a sole voter that has other members and may found a cluster, even while it runs", async () => {
+  const { settings, files } = createFiles();
+  const alone = { ...settings[0]!, peers: settings[0]!.peers.slice(0, 1) };
+  function check(changes: object) {
+    writeFileSync(files[0]!, JSON.stringify({ ...alone, ...changes }));
+    const args = [join(import.meta.dirname, "main.ts"), "--config", files[0]!, "--check"];
+    return spawnSync(process.execPath, args, { encoding: "utf8" });
+  }
+  writeFileSync(files[0]!, JSON.stringify(alone));
+  await bootstrapFiles([files[0]!]);
+  await using node = await startNode({ ...alone, bootstrap: false });
+  expect(check({ bootstrap: true }).status).toBe(0);
+  await node.addLearner({ id: 2, address: "127.0.0.2:1" });
+  for (const { status, stderr } of [check({ bootstrap: true }), check({})]) {
+    expect(stderr).toMatch(/other members \(2\).*set bootstrap: false/);
+    expect(status).toBe(64);
+  }
+  expect(check({ bootstrap: false }).status).toBe(0);
+  expect(check({ cluster: "other" }).stdout).toContain("cannot check whether the node has other");
+});
+
 test.each([
   ["peers", { peers: [{ id: 3, address: "127.0.0.1:3" }] }],
   ["cluster", { cluster: "other" }],

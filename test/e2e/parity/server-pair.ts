@@ -81,7 +81,7 @@ export function startEtcdMember(
 export async function startServerPair(): Promise<ServerPair> {
   const { port, etcdProcess } = await startEtcd();
   const theirs = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
-  const cluster = await startCluster(1);
+  const cluster = await startCluster(1, { bootstrap: false });
   const ours = (await cluster.leader()).client;
   const { version } = await retryOn(NOT_SERVING, "etcd to elect itself leader", async () => {
     const status = await callUnary(theirs, Maintenance.method.status, {});

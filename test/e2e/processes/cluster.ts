@@ -2,9 +2,11 @@
  * Starts a cluster of real raft-node processes for tests, with one YAML configuration file per
  * node.
  */
+import { execFile } from "node:child_process";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { credentials, Client } from "@grpc/grpc-js";
 import { stringify } from "yaml";
 import { Maintenance } from "@raftarium/protocol/etcd";
@@ -91,6 +93,7 @@ export const nodeProgram = (): Promise<string> => {
  * A test with several nodes uses `startStableCluster`, unless those timeouts are its subject.
  *
  * @param settings extra configuration for every node, or a function that returns it for a node id.
+ *   A node with `bootstrap: false`, which a single node needs to grow, is founded by `--bootstrap`.
  * @param directory holds the configuration files and the data. Defaults to a new temporary
  *   directory.
  * @param nodeHosts one host per node. By default all nodes listen on the loopback interface.
@@ -105,12 +108,14 @@ export async function startCluster(
   const program = await nodeProgram();
   const hosts = nodeHosts ?? (await loopbackHosts(count));
   const peers = hosts.map(({ address }, index) => ({ id: index + 1, address }));
+  const unfoundedIds = new Set<number>();
   const members = hosts.map(({ address, target }, index): Member => {
     const id = index + 1;
     const config = join(directory, `node${id}.yaml`);
     const dataDir = join(directory, `node-${id}`);
     const extraSettings =
       typeof settings === "function" ? (settings as (id: number) => object)(id) : settings;
+    if ("bootstrap" in extraSettings && extraSettings.bootstrap === false) unfoundedIds.add(id);
     writeFileSync(
       config,
       stringify({
@@ -180,7 +185,11 @@ export async function startCluster(
       );
     },
   };
-  for (const { id } of members) cluster.start(id);
+  for (const { id, config } of members) {
+    if (unfoundedIds.has(id))
+      await promisify(execFile)(process.execPath, [program, "--bootstrap", config]);
+    cluster.start(id);
+  }
   return cluster;
 }
 

@@ -1,13 +1,13 @@
 /** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
-import { FaultyDisk, monitorLock, openDisk, type OpenedDisk } from "@raftarium/disk";
+import { FaultyDisk, NodeDisk, monitorLock, openDisk, type OpenedDisk } from "@raftarium/disk";
 import type { RecoveredState } from "@raftarium/node";
 import { inspectStorage, openStorage } from "@raftarium/storage";
 import type { Disk, OpenedStorage, StorageError, StorageOptions } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 import { refuseUnfinished } from "../base/unfinished.ts";
-import { hasFounders } from "./founders.ts";
+import { describeGrowth, hasFounders, loadFounders } from "./founders.ts";
 
 export interface DataDirectory {
   /**
@@ -48,6 +48,12 @@ export async function openDataDirectory(
 export async function inspectDirectory(disk: Disk, config: NodeConfig): Promise<RecoveredState> {
   const inspected = promisify(inspectStorage)({ disk, ...storageOptionsOf(config) });
   return (await inspected.catch(throwAsError))!;
+}
+
+/** Is like `describeGrowth`, for a directory whose node may be running, and so takes no lock. */
+export async function describeGrowthOnDisk(config: NodeConfig): Promise<string | null> {
+  const recovered = await inspectDirectory(new NodeDisk(config.dataDir, true), config);
+  return describeGrowth(config, recovered, loadFounders(config, recovered, true));
 }
 
 function storageOptionsOf(config: NodeConfig): Omit<StorageOptions, "disk" | "onFatal"> {

@@ -155,7 +155,9 @@ export class LocalCluster implements TestCluster<HostedNode> {
       bootstrap: true,
       dataDir: join(this.#directory, `node-${id}`),
     };
-    const node = await HostedNode.start(options, (source) => !this.#areConnected(source, id));
+    const isCut = (source: number): boolean => !this.#areConnected(source, id);
+    // A node's directory lasts as long as the cluster, so a single node may get other members.
+    const node = await HostedNode.start(options, isCut, { foundsAlone: false });
     this.#nodes.set(id, node);
     return node;
   }

@@ -39,9 +39,7 @@ test("the type of the options has every key of the configuration file", () => {
   type Missing<Config, Options> = Exclude<keyof NonNullable<Config>, keyof NonNullable<Options>>;
   type Section = "timing" | "limits" | "features" | "tls" | "peerTls" | "jwt" | "attach";
   type MissingInSections = { [Key in Section]: Missing<NodeConfig[Key], NodeOptions[Key]> };
-  expectTypeOf<Missing<NodeConfig, NodeOptions>>().toEqualTypeOf<
-    "stateMachine" | "foundsByDefault"
-  >();
+  expectTypeOf<Missing<NodeConfig, NodeOptions>>().toEqualTypeOf<"stateMachine" | "foundsAlone">();
   expectTypeOf<MissingInSections[Section]>().toBeNever();
 });
 

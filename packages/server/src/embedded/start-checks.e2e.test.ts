@@ -99,25 +99,30 @@ test("a node starts from a backup whose initial() has 400 KB of field names", as
   expect(await second.query()).toHaveLength(1);
 });
 
-test("a node that would found a cluster by default neither gets nor keeps another member", async () => {
-  const options = singleNodeOptions();
-  const { peers: _peers, ...own } = singleNodeOptions();
-  const remedy = "set bootstrap: false";
-  await using first = await startNode(options);
-  await expect(startNode({ ...own, id: 2, join: first.address })).rejects.toThrow(remedy);
-  expect(first.status().members).toHaveLength(1);
-  await first.stop();
+test.each([{}, { bootstrap: true }])(
+  "a sole voter with %j neither gets nor keeps another member",
+  async (setting) => {
+    const options = { ...singleNodeOptions(), ...setting };
+    const { peers: _peers, ...own } = singleNodeOptions();
+    const remedy = "set bootstrap: false";
+    await using first = await startNode(options);
+    await expect(startNode({ ...own, id: 2, join: first.address })).rejects.toThrow(remedy);
+    expect(first.status().members).toHaveLength(1);
+    await first.stop();
 
-  await using second = await startNode({ ...options, bootstrap: false });
-  await second.addLearner({ id: 2, address: "127.0.0.2:1" });
-  await second.stop();
-  await expect(startNode(options)).rejects.toThrow(new RegExp(`other members \\(2\\).*${remedy}`));
+    await using second = await startNode({ ...options, bootstrap: false });
+    await second.addLearner({ id: 2, address: "127.0.0.2:1" });
+    await second.stop();
+    await expect(startNode(options)).rejects.toThrow(
+      new RegExp(`other members \\(2\\).*${remedy}`),
+    );
 
-  await using third = await startNode({ ...options, bootstrap: false });
-  await third.removeMember(2);
-  await third.stop();
-  await (await startNode(options)).stop();
-});
+    await using third = await startNode({ ...options, bootstrap: false });
+    await third.removeMember(2);
+    await third.stop();
+    await (await startNode(options)).stop();
+  },
+);
 
 test("a byte-level machine without stateHash is refused, and closed", async () => {
   const methods = ["apply", "query", "snapshot", "restore", "describe", "rows", "close"];

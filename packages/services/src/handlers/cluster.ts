@@ -27,7 +27,7 @@ import type { ReadPath } from "../request-path/reads.ts";
 import type { WritePath } from "../request-path/writes.ts";
 
 type Member = MessageInitShape<typeof MemberSchema>;
-type MemberHost = Pick<ServiceHost, "isAddress" | "isSecure" | "clientUrlsOf" | "foundsByDefault">;
+type MemberHost = Pick<ServiceHost, "isAddress" | "isSecure" | "clientUrlsOf" | "foundsAlone">;
 
 export function clusterService(
   node: MembershipApi,
@@ -231,9 +231,9 @@ function planAddition(
     throw failed(Status.FAILED_PRECONDITION, text);
   }
   assertAddressFree(configuration, nodeId, address);
-  if (host.foundsByDefault === true) {
+  if (host.foundsAlone === true) {
     const text =
-      `cannot add a member: expected node ${voters.join()} to have bootstrap: false, found no such setting, ` +
+      `cannot add a member: expected node ${voters.join()} to have bootstrap: false, found true or no such setting, ` +
       "so it would found a second, empty cluster if it lost its data; set bootstrap: false in its configuration, and restart it";
     throw failed(Status.FAILED_PRECONDITION, text);
   }
