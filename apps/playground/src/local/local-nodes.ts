@@ -1,5 +1,5 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
-import { EDITED, leaderOf } from "@raftarium/observer";
+import { EDITED, leaderOf, nodeById, type ClusterView } from "@raftarium/observer";
 import { unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
@@ -53,12 +53,6 @@ export async function prepareLocalNodes(
     assets.nodeProgram(),
     assets.buggyNode?.(),
   ]);
-  if (directory.lacksMajority()) {
-    report(
-      `Half or more of the nodes have no data in ${directory.path}. If no leader is elected, recover ` +
-        "from a remaining node (docs/guides/backup.md), or choose another --data-dir for a new cluster.",
-    );
-  }
   const specOf = (node: StoredMember) =>
     withOutput(
       directory.specOf(node, node.id === buggy?.nodeId ? buggy.program : program),
@@ -101,6 +95,14 @@ export async function prepareLocalNodes(
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
       });
+      void stream
+        .when((view) => lacksMajority(view, directory.nodes()))
+        .then(() =>
+          report(
+            `Half or more of the nodes have no data in ${directory.path}. If no leader is elected, recover ` +
+              "from a remaining node (docs/guides/backup.md), or start over with another --data-dir.",
+          ),
+        );
       const leaderElected = known.then(() => stream.when((view) => leaderOf(view) !== undefined));
       return {
         cluster,
@@ -121,4 +123,11 @@ export async function prepareLocalNodes(
       };
     },
   };
+}
+
+/** Returns true if there is no leader, and half or more of the nodes have started without their data. */
+function lacksMajority(view: ClusterView, members: readonly StoredMember[]): boolean {
+  const nodes = members.filter(({ joining }) => !joining).map(({ id }) => nodeById(view, id));
+  const empty = nodes.filter((node) => node?.known && node.configuration.voters.length === 0);
+  return 2 * empty.length >= nodes.length && leaderOf(view) === undefined;
 }

@@ -2,7 +2,7 @@
  * Reads and writes members.json, which preserves the playground's processes and pending membership
  * changes across restarts. The committed configuration decides which nodes are members.
  */
-import { existsSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readSmallText } from "@raftarium/system/bounded-files";
 
@@ -36,8 +36,6 @@ export interface StoredMembership {
   /** The voters that bootstrapped the cluster. */
   readonly founders: readonly NodeAddress[];
   readonly additions?: readonly PendingAddition[];
-  /** Present once another client has added a member, which `nodes` does not list. */
-  readonly hasGrown?: true;
 }
 
 const FILE = "members.json";
@@ -63,16 +61,15 @@ export function writeMembers(directory: string, members: StoredMembership): void
   renameSync(`${file}.new`, file);
 }
 
+export function deleteMembers(directory: string): void {
+  rmSync(join(directory, FILE), { force: true });
+}
+
 function parse(text: string): StoredMembership | null {
   try {
-    const {
-      nodes,
-      founders = nodes,
-      additions = [],
-      hasGrown,
-    } = JSON.parse(text) as Record<string, unknown>;
+    const { nodes, founders = nodes, additions = [] } = JSON.parse(text) as Record<string, unknown>;
     const isValid = isAddresses(nodes) && isAddresses(founders) && isAdditions(additions);
-    return isValid ? { nodes, founders, additions, ...(hasGrown === true && { hasGrown }) } : null;
+    return isValid ? { nodes, founders, additions } : null;
   } catch {
     return null;
   }

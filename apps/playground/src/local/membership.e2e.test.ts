@@ -1,5 +1,5 @@
 /** Interrupts each step of each membership change, on a real directory and a fake cluster. */
-import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
@@ -8,7 +8,6 @@ import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import type { NodeSpec } from "@raftarium/supervisor";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
-import { readMembers } from "./members-file.ts";
 import { MembershipManager, type MembershipOptions } from "./membership.ts";
 
 type Members = ReadonlyMap<number, { readonly address: string; readonly isLearner: boolean }>;
@@ -290,13 +289,11 @@ test("an addition is undone if the user has files with the new node's name", asy
 test("the playground follows the changes of other clients, and keeps a removed node's data", async () => {
   const playground = await start();
   const { raft, manager, cluster, directory } = playground;
-  mkdirSync(directory.dataDirOf(3));
   const learner = { address: "127.0.0.1:1", isLearner: true };
   raft.latest = new Map([...raft.latest].slice(0, 2)).set(9, learner);
   raft.heal();
   await runUntil(() => cluster.processes().length === 2);
   expect(cluster.unmanagedIds()).toEqual([9]);
-  expect(readMembers(directory.path)).toHaveProperty("hasGrown", true);
   expect(existsSync(`${directory.dataDirOf(3)}.aside-1`)).toBe(true);
   expect(await outcomeOf(manager.remove(9))).toBe("done");
   await expectMembers(raft, playground, [1, 2]);

@@ -317,9 +317,7 @@ export class MembershipManager {
     const committed = (await this.#changes.list()).map(({ ID }) => Number(ID));
     this.#shutdown.signal.throwIfAborted();
     for (const id of added) {
-      if (!committed.includes(id) || !isNew(id)) continue;
-      directory.markGrown();
-      cluster.addUnmanaged(id, addresses[id] ?? "");
+      if (committed.includes(id) && isNew(id)) cluster.addUnmanaged(id, addresses[id] ?? "");
     }
     for (const id of gone) {
       if (committed.includes(id) || !isGone(id)) continue;

@@ -1,0 +1,50 @@
+/** Tests a playground of real nodes that has lost a majority of their data directories. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connectPlayground } from "@raftarium/client/connect";
+import { expect, onTestFinished, test } from "vitest";
+import { parsePlaygroundOptions } from "../base/options.ts";
+import { startPlayground } from "../playground.ts";
+import { STUB_WEB_UI } from "../testing/playground.ts";
+import { bundleNode } from "./bundle.ts";
+
+const ROOT = join(import.meta.dirname, "../../../..");
+const WAIT_OPTIONS = { timeout: 60_000 };
+
+async function start(dataDir: string) {
+  const reports: string[] = [];
+  const flags = ["--nodes=3", "--port=0", "--speed=1", `--data-dir=${dataDir}`];
+  const options = {
+    ...parsePlaygroundOptions(flags),
+    report: (text: string) => void reports.push(text),
+  };
+  const playground = await startPlayground(options, () => ({
+    freshDir: dataDir,
+    nodeProgram: () => bundleNode(ROOT, null),
+    page: async () => STUB_WEB_UI,
+  }));
+  onTestFinished(() => playground.close());
+  return { ...playground, reports, url: `http://127.0.0.1:${playground.port}` };
+}
+
+test("two empty nodes found no cluster beside the third, until the playground starts over", async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-founding-"));
+  const first = await start(dataDir);
+  await first.ready;
+  await first.close();
+  expect(first.reports).toEqual([]);
+
+  for (const name of ["node-1", "node-2"]) rmSync(join(dataDir, name), { recursive: true });
+  const { reports, stream, ready, url } = await start(dataDir);
+  await expect.poll(() => reports.join(), WAIT_OPTIONS).toMatch(/backup\.md.*start over/);
+  const empty = stream.view().nodes.filter(({ nodeId }) => nodeId < 3);
+  expect(empty.map(({ configuration }) => configuration.voters)).toEqual([[], []]);
+
+  const path = "raftarium.playground.v1.PlaygroundService/StartOver";
+  const headers = { "content-type": "application/json" };
+  expect((await fetch(`${url}/${path}`, { method: "POST", headers, body: "{}" })).status).toBe(200);
+  await ready;
+  const { client } = connectPlayground(url);
+  expect(await client.put({ key: "fruit" })).toMatchObject({ outcome: "ok" });
+}, 180_000);
