@@ -33,6 +33,7 @@ export function startCoordinator(
     clusterMs: host.clusterMs,
     monotonicMs: () => clock.nowMs(),
     workMs: () => host.loop.nowMs(),
+    electionTimeoutMaxMs: () => host.electionTimeoutMaxMs(),
     wallMs: () => clock.wallMs(),
     randomSeed,
     defer: (task) => host.loop.soon(() => enter(task)),

@@ -86,7 +86,7 @@ export class StaleNodeCheck {
     if (state === "current" || !hasCalls) this.#currentMs = this.#nowMs;
     if (state === "current") this.#hasWarned = false;
     // A node that waits out its election timeout after the leader's crash is not stale.
-    const electionMs = this.#host.electionTimeoutMaxMs?.() ?? 0;
+    const electionMs = this.#host.electionTimeoutMaxMs();
     const timeoutMs = Math.max(this.#host.requestTimeoutMs(), electionMs, 2 * intervalMs);
     // The timeout follows a playground's speed, so the time at another speed is not comparable.
     if (timeoutMs !== (this.#timeoutMs ?? timeoutMs)) this.#currentMs = this.#nowMs;

@@ -13,6 +13,8 @@ export type LocalOutcome<Value> =
 /** Fraction of requests whose signal is aborted. */
 const ABORT_SHARE = 0.15;
 
+function ignore(): void {}
+
 export class EmbeddedClients {
   readonly #run: RunContext;
   readonly #clients = new WeakMap<RunningNode, LocalClient>();
@@ -50,6 +52,17 @@ export class EmbeddedClients {
         (error) => finish(error as RaftError),
       );
     });
+  }
+
+  /** Makes a request that is never aborted, and ignores its outcome. */
+  callPatiently<I extends DescMessage, O extends DescMessage>(
+    request: LocalRequest<I, O>,
+    process: VirtualProcess,
+    timeoutMs: number,
+  ): void {
+    process.inside((running) =>
+      this.#clientOf(running).call(request, { timeoutMs })(ignore, ignore),
+    );
   }
 
   #clientOf(running: RunningNode): LocalClient {

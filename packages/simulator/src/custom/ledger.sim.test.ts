@@ -1,9 +1,11 @@
 /** Tests upgrades, divergence and repairs of a custom state machine in the simulator. */
 import { Replica, type VersionedMachine } from "@raftarium/state-machine/replica";
+import { startRaftNode } from "@raftarium/node";
 import { ReplicaService } from "@raftarium/protocol/machine";
 import { decodeMessage, encodeMessage, pathOf } from "@raftarium/protocol/rpc";
 import { ForwardedCalls } from "@raftarium/services";
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
+import type { Sabotage } from "../base/environment.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import { createLedger } from "./ledger.ts";
 
@@ -43,6 +45,36 @@ test("the ledger keeps its guarantees through refused and interrupted batches", 
     "leader change between parts",
     "snapshot between parts restored",
   ]);
+});
+
+describe("slow commands", () => {
+  const runCalmly = (seed: number, sabotage: Sabotage = {}) => {
+    const nodeCount = seed % 2 === 0 ? 3 : 5;
+    return simulate({ seed, nodeCount, seconds: 1, runsLedger: true, schedule: [], sabotage });
+  };
+
+  test("commit after a majority of the voters has run them", () => {
+    expectSituations(runCalmly, "slow commands: ", [
+      "command run by 3 of 5 voters",
+      "timer run by 2 of 3 voters",
+    ]);
+  });
+
+  test.each([
+    ["never begins", () => false, /voters to run|to commit/],
+    ["never ends", (ms: number) => ms > 0, /a failover of the usual speed/],
+  ])("reveal a tolerance for silence that %s", (_name, isPassedOn, explanation) => {
+    const start: typeof startRaftNode = (options, ports, ready) =>
+      startRaftNode(options, ports, (node) => {
+        const tolerate = node.tolerateSilence.bind(node);
+        node.tolerateSilence = (ms) => void (isPassedOn(ms) && tolerate(ms));
+        ready(node);
+      });
+    const seeds = Array.from({ length: 100 }, (_item, at) => at + 1);
+    const isFound = (seed: number): boolean =>
+      explanation.test(runCalmly(seed, { startRaftNode: start }).violation?.explanation ?? "");
+    expect(seeds.some(isFound)).toBe(true);
+  });
 });
 
 test("a repair that keeps the wrong state is found", () => {

@@ -1,0 +1,106 @@
+/**
+ * Lets a command commit although it outlasts an election. Its leader sends no heartbeats while it runs,
+ * and is deposed before it can log the command, which the successor then runs again. Each node that has
+ * run the command therefore stays out of elections for twice as long. Once a majority has run it, the
+ * other voters can no longer depose the leader.
+ */
+import { compareBytes } from "@raftarium/bytes";
+import { readCommand } from "@raftarium/node";
+import { votersOf } from "@raftarium/raft";
+import type { CoordinatorPorts, ReplicaNode } from "../ports.ts";
+import type { Replica } from "../replica.ts";
+
+/** A pause inside `apply` looks like a slow command, and may have any length. */
+const DURATION_MS_MAX = 30_000;
+/** The time for an election and for a client's retry, in election timeouts. */
+const RETRY_ELECTIONS = 4;
+
+/** One run of a command on the tip. */
+export interface CommandRun {
+  /** The command or the session entry, as it is logged. */
+  readonly bytes: Uint8Array;
+  readonly timerKey: string | null;
+  readonly durationMs: number;
+  /** The time that this leader needed for its tip, which a successor needs too. */
+  readonly copyMs: number;
+}
+
+interface Awaited {
+  readonly command: Uint8Array;
+  readonly silenceMs: number;
+  /** The time by which a majority would have run the command, if anybody had retried it. */
+  readonly expiryMs: number;
+}
+
+type Node = Pick<ReplicaNode, "tolerateSilence" | "configuration">;
+type Ports = Pick<CoordinatorPorts, "monotonicMs" | "workMs" | "electionTimeoutMaxMs" | "log">;
+
+/** The slow commands that this node has run, and that have not committed. They outlast its term. */
+export class SlowCommands {
+  readonly #node: Node;
+  readonly #replica: Replica;
+  readonly #ports: Ports;
+  readonly #nowMs: () => number;
+  #awaited: Awaited[] = [];
+
+  constructor(node: Node, replica: Replica, ports: Ports) {
+    this.#node = node;
+    this.#replica = replica;
+    this.#ports = ports;
+    this.#nowMs = ports.workMs ?? (() => ports.monotonicMs());
+    replica.listeners.add({
+      onCommand: (_number, committed) => {
+        if (this.#awaited.length > 0)
+          this.#keep(({ command }) => compareBytes(command, committed) !== 0);
+      },
+    });
+  }
+
+  /** The duration from which a command can delay a heartbeat beyond a follower's election timeout. */
+  get thresholdMs(): number {
+    return this.#ports.electionTimeoutMaxMs() / 6;
+  }
+
+  /** Records a run that has reached the threshold. */
+  add(run: CommandRun): void {
+    const read = readCommand(run.bytes);
+    if (!("command" in read)) return;
+    const { command } = read;
+    const electionMs = this.#ports.electionTimeoutMaxMs();
+    if (run.durationMs >= electionMs / 2) this.#warn(run, command);
+    const durationMs = Math.min(run.durationMs, DURATION_MS_MAX);
+    const majority = Math.floor(votersOf(this.#node.configuration()).length / 2) + 1;
+    const attemptMs = durationMs + run.copyMs + RETRY_ELECTIONS * electionMs;
+    const expiryMs = this.#nowMs() + majority * attemptMs;
+    this.#awaited.push({ command, silenceMs: 2 * (durationMs + electionMs), expiryMs });
+    this.#tolerate();
+  }
+
+  /** Must be called periodically. */
+  expire(): void {
+    this.#keep(({ expiryMs }) => this.#nowMs() < expiryMs);
+  }
+
+  #keep(isAwaited: (awaited: Awaited) => boolean): void {
+    if (this.#awaited.every(isAwaited)) return;
+    this.#awaited = this.#awaited.filter(isAwaited);
+    this.#tolerate();
+  }
+
+  #tolerate(): void {
+    this.#node.tolerateSilence(Math.max(0, ...this.#awaited.map(({ silenceMs }) => silenceMs)));
+  }
+
+  #warn({ timerKey, durationMs }: CommandRun, command: Uint8Array): void {
+    const name =
+      timerKey === null
+        ? `the command ${this.#replica.defined!.describe(command)}`
+        : `the timer ${JSON.stringify(timerKey)}`;
+    this.#ports.log(
+      "warn",
+      `${name} has blocked the leader for ${Math.round(durationMs)} ms, which can cause an election ` +
+        "and make other voters run it again; divide its work among several commands",
+      { warning: "RAFTARIUM_SLOW_COMMAND" },
+    );
+  }
+}
