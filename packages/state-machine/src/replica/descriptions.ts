@@ -1,7 +1,7 @@
 /** Describes a replica's log entries for observers, and says which ones a full disk accepts. */
 import { loggedCommand, type StateMachine } from "@raftarium/node";
-import { readBatchBody, type BatchPart } from "./batches/batches.ts";
-import { readReplicaEntry } from "./entries.ts";
+import { readBatchBody, type BatchPart } from "./base/batch-format.ts";
+import { readReplicaEntry } from "./base/entries.ts";
 
 type Describer = Pick<StateMachine<unknown>, "describe" | "intent" | "freesSpace">;
 

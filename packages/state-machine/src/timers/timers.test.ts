@@ -8,7 +8,7 @@ import {
   type CommandContext,
   type MigrationContext,
 } from "@raftarium/node";
-import { timestampedEntry, versionSwitchEntry } from "../replica/entries.ts";
+import { timestampedEntry, versionSwitchEntry } from "../replica/base/entries.ts";
 import { Replica } from "../replica/replica.ts";
 import { defineStateMachine } from "../machine/define.ts";
 import type { DefinedReplica } from "../machine/defined-replica.ts";

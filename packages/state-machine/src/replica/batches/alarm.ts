@@ -1,5 +1,5 @@
 /** Wakes a leader when the next timer is due. */
-import type { CoordinatorPorts } from "../ports.ts";
+import type { CoordinatorPorts } from "../base/ports.ts";
 
 /** The host's timers cannot wait for weeks. */
 const ALARM_MS_MAX = 60_000;

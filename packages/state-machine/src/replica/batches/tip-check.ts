@@ -5,7 +5,7 @@
 import { knob } from "@raftarium/knobs";
 import type { StateMachine } from "@raftarium/node";
 import { hashInSteps } from "../comparison/own-hash.ts";
-import type { CoordinatorPorts } from "../ports.ts";
+import type { CoordinatorPorts } from "../base/ports.ts";
 
 const PAUSE_MS_MIN = knob("tipCheck.pauseMsMin", 10_000, [0, 500]);
 /** Checks are this many times their own cost apart, so that they take 1 % of the time. */

@@ -1,6 +1,6 @@
 /** Compares and joins ranges of log entries. */
 import { assert } from "@raftarium/raft/assert";
-import type { IndexRange } from "../entries.ts";
+import type { IndexRange } from "../base/entries.ts";
 
 export function overlaps(left: IndexRange, right: IndexRange): boolean {
   return left.firstIndex <= right.lastIndex && right.firstIndex <= left.lastIndex;

@@ -1,7 +1,7 @@
 /** The contents of the checkpoints that are in the log, and that may not be applied yet. */
 import type { Entry, LogIndex } from "@raftarium/raft";
-import { REJECTED_CHECKSUM } from "./checksums.ts";
-import { isCheckpoint, readReplicaEntry, type Checkpoint } from "../entries.ts";
+import { REJECTED_CHECKSUM } from "../../values/checksums.ts";
+import { isCheckpoint, readReplicaEntry, type Checkpoint } from "../base/entries.ts";
 
 export class LoggedVerdicts {
   /** The index of the last state whose hash a checkpoint confirms, or 0. */

@@ -2,7 +2,7 @@
 import type { StateMachine } from "@raftarium/node";
 import type { LogIndex } from "@raftarium/raft";
 import { assert } from "@raftarium/raft/assert";
-import { checksumOf } from "./checksums.ts";
+import { checksumOf } from "../../values/checksums.ts";
 
 type Hashable = Pick<StateMachine, "stateHash">;
 type HashSteps = Iterator<unknown, number>;

@@ -1,6 +1,6 @@
 /** Tests the repairs that fail, which ordinary seeds rarely reach. */
 import { expect, test, vi } from "vitest";
-import type { Reply, StateChunk, StateRequest } from "../ports.ts";
+import type { Reply, StateChunk, StateRequest } from "../base/ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
 
 const HEALTHY = {

@@ -6,8 +6,8 @@
 import { ByteWriter, EMPTY } from "@raftarium/bytes";
 import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
 import type { Restore } from "@raftarium/node";
-import { PEER_TIMEOUT_MS, Refusal } from "../ports.ts";
-import type { CoordinatorPorts, ReplicaNode, Reply, StateChunk, StateRequest } from "../ports.ts";
+import { PEER_TIMEOUT_MS, Refusal } from "../base/ports.ts";
+import type { CoordinatorPorts, ReplicaNode, Reply, StateChunk, StateRequest } from "../base/ports.ts";
 import type { Replica } from "../replica.ts";
 
 interface Transfer {

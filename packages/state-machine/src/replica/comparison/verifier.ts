@@ -7,12 +7,12 @@ import type { Entry, LogIndex } from "@raftarium/raft";
 import { assert } from "@raftarium/raft/assert";
 import type { StateMachine, Steps } from "@raftarium/node";
 import { rulesFor } from "../../rules.ts";
-import { PendingChecksums } from "./checksums.ts";
-import type { Checkpoint, IndexRange } from "../entries.ts";
+import { PendingChecksums } from "../../values/checksums.ts";
+import type { Checkpoint, IndexRange } from "../base/entries.ts";
 import { isCovered, overlaps, spanOf } from "./index-ranges.ts";
 import { LoggedVerdicts } from "./logged-verdicts.ts";
 import { OwnHash } from "./own-hash.ts";
-import { DISPUTES_MAX, type ReplicaState } from "../snapshot-header.ts";
+import { DISPUTES_MAX, type ReplicaState } from "../base/snapshot-header.ts";
 
 export interface VerifierListener {
   onDiverged?(index: LogIndex): void;

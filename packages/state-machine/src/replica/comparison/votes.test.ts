@@ -5,7 +5,7 @@ import {
   REJECTED_CHECKSUM,
   UNCHANGED_CHECKSUM,
   checksumOf,
-} from "./checksums.ts";
+} from "../../values/checksums.ts";
 import { agreedOffsetOf } from "../switches/clock.ts";
 import { tally } from "./votes.ts";
 

@@ -1,7 +1,7 @@
 /** Counts the voters' checksums and hashes. Only a majority of all voters confirms a value. */
 import type { Configuration, NodeId } from "@raftarium/raft";
-import { UNKNOWN_CHECKSUM, differ } from "./checksums.ts";
-import { isQuorum } from "../ports.ts";
+import { UNKNOWN_CHECKSUM, differ } from "../../values/checksums.ts";
+import { isQuorum } from "../base/ports.ts";
 
 export interface Tally {
   /** The majority's value at each position, or `UNKNOWN_CHECKSUM` if no value has a majority. */

@@ -1,5 +1,5 @@
 /** Counts a state machine's exceptions, and reports its bugs at a bounded rate. */
-import { isProgrammingError } from "../machine/bugs.ts";
+import { isProgrammingError } from "../../machine/bugs.ts";
 
 /** Each window reports this many different stacks, and each of them once. */
 const REPORTS_PER_WINDOW_MAX = 10;

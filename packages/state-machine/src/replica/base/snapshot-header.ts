@@ -4,15 +4,15 @@
  */
 import { EMPTY, getU64, putU64 } from "@raftarium/bytes";
 import { CLUSTER_VERSION } from "@raftarium/node";
-import { rulesFor } from "../rules.ts";
+import { rulesFor } from "../../rules.ts";
 import {
   sizeOfParts,
   toCommandNumber,
   type CommandNumber,
   type PartialBatch,
-} from "./batches/batches.ts";
+} from "./batch-format.ts";
 import type { IndexRange } from "./entries.ts";
-import { packVersions, unpackVersions } from "../machine/versions.ts";
+import { packVersions, unpackVersions } from "../../machine/versions.ts";
 
 export interface ReplicaState {
   clusterVersion: number;

@@ -5,7 +5,7 @@
  */
 import { ByteWriter, crc32c } from "@raftarium/bytes";
 import { assert } from "@raftarium/raft/assert";
-import type { ChecksumRange } from "../entries.ts";
+import type { ChecksumRange } from "../replica/base/entries.ts";
 
 /**
  * Matches every checksum. It is used for Raft's own entries, for checkpoints, and for entries that

@@ -14,9 +14,9 @@
  * Numbers take eight bytes and checksums four (little-endian).
  */
 import { EMPTY, allocatePooled, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
-import { rulesFor } from "../rules.ts";
-import { BATCH_TYPE, readBatchPart, type BatchPart } from "./batches/batches.ts";
-import { packVersions, unpackVersions, type Versions } from "../machine/versions.ts";
+import { rulesFor } from "../../rules.ts";
+import { BATCH_TYPE, readBatchPart, type BatchPart } from "./batch-format.ts";
+import { packVersions, unpackVersions, type Versions } from "../../machine/versions.ts";
 
 /** Consecutive log entries, including both ends. */
 export interface IndexRange {
