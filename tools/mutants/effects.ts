@@ -21,7 +21,7 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
   }),
   mutant("a batch is applied although one of its parts is missing", {
     file: "replica/batches/batch-applier.ts",
-    from: "if (offset !== sizeOfParts(before)) return false;",
+    from: 'if (offset !== sizeOfParts(before)) return "ignored";',
     to: "",
   }),
   {
@@ -40,7 +40,7 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
   }),
   mutant("a leader makes a tip before a majority has confirmed the hash at the switch", {
     file: "replica/comparison/verifier.ts",
-    from: " && this.verifiedIndex >= this.baseIndex",
+    from: " && verifiedIndex >= this.baseIndex",
     to: "",
   }),
   mutant("a leader keeps its tip after a refused batch", {
@@ -50,7 +50,7 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
   }),
   mutant("a leader acknowledges the commands of a batch that the replicas have ignored", {
     file: "replica/batches/batch-proposer.ts",
-    from: " && outcome.result === BATCH_APPLIED",
+    from: ' && outcome.result === "batch-applied"',
     to: "",
   }),
   mutant("a timer whose command throws is dropped", {

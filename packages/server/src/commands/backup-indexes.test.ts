@@ -14,7 +14,7 @@ const hosted = {
   replica: {
     isOnDisk: true,
     startIndex: 100,
-    verifier: { storedIndex: 100 },
+    storedIndex: 100,
     state: { timeMs: 5, commandNumber: 0 },
   },
 };

@@ -235,9 +235,10 @@ export function promoteSelf(
 /** Returns true once a joining node has caught up, and has the cluster's state if it can tell. */
 function mayVote(node: RunningServer["node"], replica: Replica | null): boolean {
   if (replica === null) return true;
-  const { verifier } = replica;
-  if (verifier.isQuarantined) return false;
-  if (verifier.canHash) return verifier.verifiedIndex > 0 || !verifier.stopsOnDivergence;
+  const { health } = replica;
+  if (health.isQuarantined) return false;
+  if (replica.verification === "state")
+    return health.verifiedIndex > 0 || !health.stopsOnDivergence;
   const { id, appliedIndex, configurationIndex, configuration } = node.status();
   return configuration.learners.includes(id) && appliedIndex >= configurationIndex;
 }

@@ -33,7 +33,7 @@ export interface MetricSources {
       }
     | {
         readonly kind: "custom";
-        readonly replica: Pick<Replica, "verifier" | "state" | "exceptions" | "timers">;
+        readonly replica: Pick<Replica, "health" | "state" | "exceptions" | "timers">;
       };
 }
 

@@ -14,20 +14,20 @@ function replicaOf(members: Partial<StateMachine> = {}): Replica {
 
 test("a dispute names the node that acknowledged the commands", () => {
   const replica = replicaOf();
-  replica.verifier.recordAcknowledgment(1);
+  replica.acknowledge(1);
   expect(disputeText(1, replica, { firstIndex: 1, lastIndex: 2 })).toMatch(/^node 1 returned/);
   expect(disputeText(1, replica, { firstIndex: 2, lastIndex: 2 })).not.toContain("node 1");
 });
 
 test("a dispute names the node that acknowledged the commands before its state was replaced", () => {
   const replica = replicaOf({ stateHash: () => 1 });
-  const { verifier } = replica;
+  const { health, disputes } = replica;
   replica.state.clusterVersion = CLUSTER_VERSION.stateHashes;
   const range = { firstIndex: 1, lastIndex: 1 };
-  verifier.recordAcknowledgment(1);
-  verifier.markDiverged(1, 1);
-  verifier.abandonAcknowledged();
-  verifier.recordDispute(range);
+  replica.acknowledge(1);
+  health.markDiverged(1, 1);
+  disputes.abandon(true);
+  disputes.record(range);
   expect(disputeText(1, replica, range)).toMatch(/^node 1 returned/);
 });
 

@@ -20,22 +20,21 @@ type ReportingNode = Pick<NodeApi<unknown>, "basicStatus" | "configuration">;
 
 /** Describes the node's divergence or the cluster's tie. Returns null if there is neither. */
 export function differenceText(node: ReportingNode, replica: Replica): string | null {
-  if (replica.verifier.divergedIndex !== null)
-    return divergenceText(node.basicStatus().id, replica);
+  if (replica.health.divergedIndex !== null) return divergenceText(node.basicStatus().id, replica);
   return replica.state.tiedIndex === 0 ? null : tieText(node.configuration().voters, replica);
 }
 
 /** Explains why a node does not serve its own state. The node must have a `divergedIndex`. */
 export function divergenceText(nodeId: NodeId, replica: Replica): string {
-  const { needsRepair, divergedAheadOfLog, isOnDisk, startIndex, verifier } = replica;
-  const index = verifier.divergedIndex!;
-  if (needsRepair) {
+  const { isOnDisk, startIndex, health } = replica;
+  const index = health.divergedIndex!;
+  if (health.needsRepair) {
     return (
       `node ${nodeId} counts as diverged from log entry ${index}, because the operator has named ` +
       `another node's state as the cluster's; wait until it has copied that state ${GUIDE}`
     );
   }
-  if (divergedAheadOfLog) {
+  if (health.isAheadOfLog) {
     return (
       `node ${nodeId} has diverged: expected its log to include index ${startIndex}, which its ` +
       "database has applied, found that the database is ahead of the log. A restore or another " +
@@ -57,12 +56,12 @@ export function divergenceText(nodeId: NodeId, replica: Replica): string {
 
 export function tieText(
   voters: readonly NodeId[],
-  { state, verifier, storesEffects }: Replica,
+  { state, health, storesEffects }: Replica,
 ): string {
   const lenient = storesEffects
     ? "Proposals fail until it ends. All nodes keep answering queries from"
     : "All nodes keep serving";
-  const effect = verifier.stopsOnTie
+  const effect = health.stopsOnTie
     ? "Proposals and linearizable queries fail until it ends"
     : `${lenient} their own states (features.stopOnTie is off), but save no snapshots`;
   return (
@@ -86,9 +85,9 @@ const repairFrom = (source: NodeId | "ID"): string =>
   `repair({ from: ${source} }) or \`raftarium client repair --from ${source}\``;
 
 /** The log does not say who acknowledged the commands, so only that node can name itself. */
-export function disputeText(nodeId: NodeId, { verifier }: Replica, range: IndexRange): string {
+export function disputeText(nodeId: NodeId, { disputes }: Replica, range: IndexRange): string {
   const { firstIndex, lastIndex } = range;
-  const isOwn = verifier.hasAcknowledged(range);
+  const isOwn = disputes.hasAcknowledged(range);
   return (
     `${isOwn ? `node ${nodeId}` : "the leader of that time"} returned the results of log entries ` +
     `${firstIndex} to ${lastIndex} from a state that no majority has confirmed, so they may be undone; ` +
@@ -120,7 +119,7 @@ export function superviseReplica(
   logReplica(replica, nodeId, log);
   replica.listeners.add(reportTimers(replica, recovered.hardState.commitIndex, log));
   replica.inspect(recovered, record.read());
-  if (replica.verifier.divergedIndex === null) record.forget();
+  if (replica.health.divergedIndex === null) record.forget();
   replica.listeners.add({
     onDiverged: (index) => record.write(index),
     onRepaired: () => record.forget(),
@@ -176,7 +175,7 @@ export function observeDivergence(
   return host.onTimeAdvance(() => {
     const views = host.viewsSent?.() ?? 0;
     // The choice of a source does not show that this node is nondeterministic.
-    const text = replica.needsRepair ? null : differenceText(node, replica);
+    const text = replica.health.needsRepair ? null : differenceText(node, replica);
     if (views === 0 || (views === reported.views && text === reported.text)) return;
     if (text !== reported.text) ended = reported.text;
     reported = { views, text };

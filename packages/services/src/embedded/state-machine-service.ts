@@ -86,7 +86,7 @@ export function stateMachineService(
       const describe = (): string => describeQuery(question, isDefined);
       const execute = function* (): Steps<{ answer: Uint8Array } | RpcError> {
         if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
-        if (serializable ? replica.verifier.isQuarantined : replica.verifier.lacksMajority)
+        if (serializable ? replica.health.isQuarantined : replica.health.lacksMajority)
           return failed(Status.DATA_LOSS, differenceText(node, replica)!);
         try {
           const steps = machine.queryInSteps?.(question) ?? null;

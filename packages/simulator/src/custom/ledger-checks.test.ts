@@ -16,17 +16,17 @@ test.each([
   const release = { version: 1, migration: "works", isRefactored: false, bug: null } as const;
   const machine = createLedger(release, () => false);
   const replica = new Replica(machine, { nodeId: 1, isDefined: true, monotonicMs: () => 0 });
-  const { verifier, state } = replica;
+  const { health, disputes, state } = replica;
   const leader = { nodeId: 1, machine, replica, node: { propose() {} } } as never;
   checks.watch(leader);
   Object.assign(state, { clusterVersion: CLUSTER_VERSION.stateHashes, commandIndex: 3 });
-  verifier.recordAcknowledgment(3);
-  verifier.markDiverged(3, 3);
-  verifier.abandonAcknowledged();
-  verifier.markRepaired();
+  replica.acknowledge(3);
+  health.markDiverged(3, 3);
+  disputes.abandon(true);
+  health.markRepaired();
   state.commandIndex = 12;
-  verifier.recordAcknowledgment(12);
-  verifier.abandonAcknowledged();
+  replica.acknowledge(12);
+  disputes.abandon(false);
 
   const applied = { index, result: encodeValue(1), isConfirmed: false };
   checks.recordResult(leader, encodeValue({ id: 1, amount: 1 }), applied);

@@ -11,13 +11,12 @@ import {
   type StateMachine,
   type Steps,
 } from "@raftarium/node";
-import { NO_RESULT } from "./batches/batch-applier.ts";
 
 /** The outcome of the entries that no client waits for, and of commands that are skipped. */
-export const NOTHING: Applied<Uint8Array> = { result: NO_RESULT, changes: [] };
+export const NOTHING: Applied<null> = { result: null, changes: [] };
 
-const BYTES_CODEC: ResultCodec<Uint8Array> = {
-  encode: (result) => (result === NO_RESULT ? null : result),
+const BYTES_CODEC: ResultCodec<Uint8Array | null> = {
+  encode: (result) => result,
   decode: (bytes) => bytes,
 };
 
@@ -32,9 +31,8 @@ const ON_DISK_LIMITS: SessionLimits = {
   bytesPerSessionMax: Infinity,
 };
 const ON_DISK_RESULT_BYTES_MAX = 1024;
-const ON_DISK_CODEC: ResultCodec<Uint8Array> = {
-  encode: (result) =>
-    result === NO_RESULT || result.length > ON_DISK_RESULT_BYTES_MAX ? null : result,
+const ON_DISK_CODEC: ResultCodec<Uint8Array | null> = {
+  encode: (result) => (result === null || result.length > ON_DISK_RESULT_BYTES_MAX ? null : result),
   decode: (bytes) => bytes,
 };
 
@@ -43,20 +41,24 @@ export interface SessionHooks {
   skips(index: LogIndex): boolean;
   /** Returns false while the snapshot being restored is older than the state on disk. */
   restores(): boolean;
-  /** Receives each command that is no duplicate, with `NOTHING` if it was skipped, and returns its outcome. */
-  record(command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>): Applied<Uint8Array>;
+  /** Receives each command that is no duplicate, and returns its outcome. */
+  record(
+    command: Uint8Array,
+    index: LogIndex,
+    applied: Applied<Uint8Array> | "skipped",
+  ): Applied<Uint8Array | null>;
 }
 
 export function withReplicaSessions(
   machine: StateMachine,
   hooks: SessionHooks,
-): SessionMachine<Uint8Array> {
-  const adapter: StateMachine = {
+): SessionMachine<Uint8Array | null> {
+  const adapter: StateMachine<Uint8Array | null> = {
     apply: (command, index, context) =>
       hooks.record(
         command,
         index,
-        hooks.skips(index) ? NOTHING : machine.apply(command, index, context),
+        hooks.skips(index) ? "skipped" : machine.apply(command, index, context),
       ),
     applyInSteps(command, index, context) {
       const steps = !hooks.skips(index) && machine.applyInSteps?.(command, index, context);
@@ -79,6 +81,6 @@ export function withReplicaSessions(
 
 const NO_RESTORE: Restore = { write() {}, end() {}, isComplete: () => true };
 
-function* afterSteps<Value>(steps: Steps<Value>, finish: (value: Value) => Value): Steps<Value> {
+function* afterSteps<From, To>(steps: Steps<From>, finish: (value: From) => To): Steps<To> {
   return finish(yield* steps);
 }

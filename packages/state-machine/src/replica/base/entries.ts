@@ -9,7 +9,7 @@
  *     0 9   node  disputed index      the operator names the node whose state all others copy
  *     0 10  time                      the operator resets the time
  *     0 11  time  command             the command of a timer, at cluster version 4
- *     0 12  …                         a part of a batch of commands with their effects (see batches.ts)
+ *     0 12  …                         a part of a batch of commands with their effects (see batch-format.ts)
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */

@@ -3,7 +3,13 @@ import { quorumValue, type Configuration, type LogIndex, type NodeId } from "@ra
 import type { NodeApi, ProposalOutcome, SessionNotice } from "@raftarium/node";
 import type { IndexRange } from "./entries.ts";
 
-export type ReplicaNode = NodeApi<Uint8Array | SessionNotice>;
+/** The commands of an entry take effect only if it completes a batch. */
+export type BatchStatus = "batch-applied" | "batch-incomplete" | "ignored";
+
+/** The result of a log entry. It is null if this replica has skipped the entry, or if no client waits for it. */
+export type EntryResult = Uint8Array | SessionNotice | BatchStatus | null;
+
+export type ReplicaNode = NodeApi<EntryResult>;
 
 /** A refusal after which the client tries again. */
 export const TRY_AGAIN: ProposalOutcome<never> = {

@@ -7,7 +7,7 @@
 import { compareBytes } from "@raftarium/bytes";
 import { readCommand } from "@raftarium/node";
 import { votersOf } from "@raftarium/raft";
-import type { CoordinatorPorts, ReplicaNode } from "../ports.ts";
+import type { CoordinatorPorts, ReplicaNode } from "../base/ports.ts";
 import type { Replica } from "../replica.ts";
 
 /** A pause inside `apply` looks like a slow command, and may have any length. */

@@ -24,7 +24,7 @@ function decide(hashes: number[]) {
   const verifier = { own: { index: 9, hash: hashes[0] }, canHash: true, unverifiedIndex: 8 };
   const configuration = { voters: [1, 2, 3], votersOutgoing: [] };
   const survey = { configuration, poll: { count: 0 }, reports, latest: reports, awaited: [] };
-  return decideCheckpoint({ state, verifier } as never, survey as never, false);
+  return decideCheckpoint({ state, health: {}, verifier } as never, survey as never, false);
 }
 
 test("diverged nodes cannot outvote the healthy one, whose commands are then disputed", () => {

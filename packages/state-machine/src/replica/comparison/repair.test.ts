@@ -4,13 +4,13 @@ import type { Reply, StateChunk, StateRequest } from "../base/ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
 
 const HEALTHY = {
-  verifier: { divergedIndex: null },
+  health: { divergedIndex: null },
   state: { tiedIndex: 0 },
   maySnapshot: () => true,
 };
 
 test.each([
-  ["it has diverged", { verifier: { divergedIndex: 3 } }, 0],
+  ["it has diverged", { health: { divergedIndex: 3 } }, 0],
   ["it is part of a tie", { state: { tiedIndex: 3 } }, 0],
   ["it has not caught up", { maySnapshot: () => false }, 0],
   ["it has abandoned the transfer", {}, 1],

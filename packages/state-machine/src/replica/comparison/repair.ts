@@ -5,10 +5,25 @@
  */
 import { ByteWriter, EMPTY } from "@raftarium/bytes";
 import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
-import type { Restore } from "@raftarium/node";
+import type { Restore, StateMachine } from "@raftarium/node";
 import { PEER_TIMEOUT_MS, Refusal } from "../base/ports.ts";
-import type { CoordinatorPorts, ReplicaNode, Reply, StateChunk, StateRequest } from "../base/ports.ts";
-import type { Replica } from "../replica.ts";
+import type {
+  CoordinatorPorts,
+  ReplicaNode,
+  Reply,
+  StateChunk,
+  StateRequest,
+} from "../base/ports.ts";
+import type { ReplicaState } from "../base/snapshot-header.ts";
+import type { Health } from "./health.ts";
+
+interface Replica {
+  readonly state: ReplicaState;
+  readonly health: Health;
+  readonly replicated: Pick<StateMachine, "snapshot">;
+  maySnapshot(index: LogIndex): boolean;
+  replaceState(index: LogIndex): Restore;
+}
 
 interface Transfer {
   readonly transferId: number;
@@ -35,7 +50,7 @@ export class StateSender {
   read(request: StateRequest, appliedIndex: LogIndex): StateChunk | Error {
     const { nodeId, transferId, sequence } = request;
     const replica = this.#replica;
-    if (replica.verifier.divergedIndex !== null) return new Error("it has diverged");
+    if (replica.health.divergedIndex !== null) return new Error("it has diverged");
     if (sequence === 0) {
       // A copy would decide the tie, which only the missing voters or the operator may do.
       if (replica.state.tiedIndex > 0) return new Error("it is part of a tie");
@@ -124,7 +139,7 @@ export function fetchState(
       if (!isKept) {
         // The state is kept only once a source has responded. That may take long, so the transfer restarts.
         isKept = true;
-        return ports.keepState(replica.verifier.divergedIndex ?? appliedIndex, (error) =>
+        return ports.keepState(replica.health.divergedIndex ?? appliedIndex, (error) =>
           error === null ? read(sourceId, 0, null) : reply(error),
         );
       }
