@@ -1,7 +1,7 @@
 /** Tests the state machines that a start refuses, and the restarts that the logged clock makes safe. */
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { defineStateMachine } from "@raftarium/state-machine";
+import { defineStateMachine, encodeValue } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { singleNodeOptions } from "../testing/embedded.ts";
 import { startNode } from "./index.ts";
@@ -131,3 +131,30 @@ test("a byte-level machine without stateHash is refused, and closed", async () =
   await expect(startNode({ ...singleNodeOptions(), stateMachine })).rejects.toThrow("stateHash");
   expect(machine["close"]).toHaveBeenCalledOnce();
 });
+
+test.each([false, true])(
+  "a wrapper's directory is refused, and its backup keeps every id (snapshot: %s)",
+  async (hasSnapshot) => {
+    const stateMachine = defineStateMachine({
+      name: "orders",
+      initial: (): number[] => [],
+      apply: (ids, _: null, { index }) => ids.push(index),
+    });
+    const options = singleNodeOptions();
+    const wrapper = { name: stateMachine.name, create: () => stateMachine.create() };
+    await using first = await startNode({ ...options, stateMachine: wrapper });
+    for (let count = 0; count < 3; count += 1) await first.propose(encodeValue(null));
+    if (hasSnapshot) await first.snapshot();
+    await first.stop();
+    await expect(startNode({ ...options, stateMachine })).rejects.toThrow(
+      /cannot open the data: .* found that of a byte-level .* restoreFrom/,
+    );
+    await using again = await startNode({ ...options, stateMachine: wrapper });
+    const restoreFrom = join(singleNodeOptions().dataDir, "backup");
+    await again.backup(restoreFrom);
+    await using restored = await startNode({ ...singleNodeOptions(), stateMachine, restoreFrom });
+    expect(await restored.propose(null)).toBe(4);
+    const ids = await restored.query();
+    expect(ids[3]).toBeGreaterThan(ids[2]!);
+  },
+);

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/state-machine";
+import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import { describe, expect, test, vi } from "vitest";
 import {
   singleNodeOptions,
@@ -137,6 +138,31 @@ describe("versions", () => {
     await cluster.crash(3);
     expect(await cluster.node(2).propose("bonus")).toBe(5);
     expect(await (await cluster.restart(3)).query()).toBe(5);
+  });
+
+  test("until the cluster can switch, a proposal at any node fails with the reason", async () => {
+    // oxlint-disable-next-line typescript/unbound-method -- the mock passes the receiver
+    const { poll } = ReplicaCoordinator.prototype;
+    using oldRelease = vi.spyOn(ReplicaCoordinator.prototype, "poll");
+    oldRelease.mockImplementation(function (this: ReplicaCoordinator, request, reply) {
+      poll.call(this, request, (report) => reply(Object.assign(report, { clusterVersion: 4 })));
+    });
+    await using cluster = await startCluster({
+      nodes: 2,
+      stateMachine: wallet(),
+      timing: SLOW_HOST_TIMING,
+    });
+    const waiting = cluster.node(2).propose("deposit");
+    for (const node of cluster.nodes) {
+      await expect.poll(() => node.status().switchObstacle, EXPECT_POLL_OPTIONS).not.toBeNull();
+      expect(await expectRaftError(node.propose("deposit", { timeoutMs: 100 }))).toMatchObject({
+        code: "refused",
+        outcome: "failed",
+        message: expect.stringMatching(/expected cluster version 5, found 0.* lacks it/),
+      });
+    }
+    oldRelease.mockRestore();
+    expect(await waiting).toBe(1);
   });
 
   test("a migration that throws leaves the cluster at its version", async () => {

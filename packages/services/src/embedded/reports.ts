@@ -1,5 +1,6 @@
 /** Tells the operator what happens to a custom state machine: switches, missing fields and divergence. */
 import type { IndexRange, Replica } from "@raftarium/state-machine/replica";
+import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
 import type { NodeApi, NodeId, RecoveredState } from "@raftarium/node";
 import type { ServiceHost, Logger } from "../request-path/host.ts";
 import { reportTimers } from "./timer-reports.ts";
@@ -30,8 +31,8 @@ export function divergenceText(nodeId: NodeId, replica: Replica): string {
   const index = health.divergedIndex!;
   if (health.needsRepair) {
     return (
-      `node ${nodeId} counts as diverged from log entry ${index}, because the operator has named ` +
-      `another node's state as the cluster's; wait until it has copied that state ${GUIDE}`
+      `node ${nodeId} counts as diverged from log entry ${index}, because an upgrade or the operator ` +
+      `has named another node's state as the cluster's; wait until it has copied that state ${GUIDE}`
     );
   }
   if (health.isAheadOfLog) {
@@ -68,6 +69,14 @@ export function tieText(
     `the replicas differ at or after log entry ${state.tiedIndex}: expected a majority of nodes ` +
     `${voters.join(", ")} to agree, found a tie. ${effect}. ${CAUSES}; correct that, and start all ` +
     `voters. If the tie remains, keep one node's state with ${repairFrom("ID")} ${GUIDE}`
+  );
+}
+
+/** Explains why proposals fail while `switchBlocksProposals` is true. */
+export function describeBlockedSwitch({ state, switchObstacle }: Replica): string {
+  return (
+    `expected cluster version ${LATEST_CLUSTER_VERSION}, found ${state.clusterVersion}, which accepts ` +
+    `no commands; ${switchObstacle} (docs/guides/upgrade.md#cluster-versions)`
   );
 }
 

@@ -9,7 +9,7 @@ import { StateMachineService } from "@raftarium/protocol/machine";
 import { decodedText } from "@raftarium/bytes";
 import { knob } from "@raftarium/knobs";
 import { failed } from "../base/errors.ts";
-import { differenceText } from "./reports.ts";
+import { describeBlockedSwitch, differenceText } from "./reports.ts";
 import type { HostedCustom } from "../request-path/host.ts";
 import type { ReadPath } from "../request-path/reads.ts";
 import type { WriteOperation, WritePath } from "../request-path/writes.ts";
@@ -31,10 +31,11 @@ export function describeQuery(question: Uint8Array, isDefined: boolean): string 
   }
 }
 
-/** Returns the error of the proposals that wait for a tie to end, or null if they need not wait. */
-export function tieErrorOf({ node, replica }: HostedCustom): RpcError | null {
-  return replica.tieBlocksProposals
-    ? failed(Status.DATA_LOSS, differenceText(node, replica)!)
+/** Returns the error of the proposals that wait for a switch or the end of a tie, or null if they need not wait. */
+export function findProposalObstacle({ node, replica }: HostedCustom): RpcError | null {
+  if (replica.tieBlocksProposals) return failed(Status.DATA_LOSS, differenceText(node, replica)!);
+  return replica.switchBlocksProposals
+    ? failed(Status.UNAVAILABLE, describeBlockedSwitch(replica))
     : null;
 }
 
