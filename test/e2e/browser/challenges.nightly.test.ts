@@ -173,6 +173,9 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await says("Your answer is saved");
   await page.getByRole("link", { name: "Continue or hand in" }).click();
 
+  await page.getByText("Enter your name to get the link.").waitFor();
+  expect(await page.locator(".created-link").count()).toBe(0);
+  await page.getByLabel("Your name").fill("Bo");
   const handedIn = await createdLink();
   await page.evaluate("localStorage.clear()");
   await page.goto(handedIn);
@@ -184,7 +187,7 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await button("Make these answers mine").press("Enter");
   await page.getByLabel("Your name").waitFor();
   await page.goto(handedIn);
-  await page.getByText("That replaces your 2 saved answers.").waitFor();
+  await page.getByText("That replaces your 2 saved answers and the name “Bo”.").waitFor();
   await page.goto(handedIn.slice(0, -20));
   await page.getByText("This link is damaged").waitFor();
 
@@ -195,16 +198,22 @@ test("a lecturer composes a set, and a student's link restores and grades the an
     `Cy\t${handedIn.split("&")[0]}`,
   ];
   await page.getByLabel("Hand-in links").fill(rows.join("\n"));
+  await page
+    .getByRole("combobox", { name: "Format" })
+    .selectOption("Table pasted from a spreadsheet");
   await page.getByRole("combobox", { name: "Names" }).selectOption("Column 1 (Ann)");
   await page.getByRole("row", { name: "Bo 1 of 2 Not correct Correct" }).waitFor();
   const [file] = await Promise.all([page.waitForEvent("download"), button("Download CSV").click()]);
   expect(readFileSync(await file.path(), "utf8")).toMatch(
-    /\nAnn,,,.*damaged.*\nBo,1,2,0,1,\d{6},,,Bo,http.*\nCy,,,.*Expected a link with answers/,
+    /\nAnn,,,.*damaged.*\nBo,1,2,0,1,\d{6},Bo,,row 2,,Bo,http.*\nCy,,,.*Expected a link with answers/,
   );
 
-  await page.getByLabel("Hand-in links").fill(`A,n/a,missing\nBo,20261234,${handedIn}`);
-  const header = page.getByRole("combobox", { name: "Header row" });
-  expect(await header.inputValue()).toBe("A,n/a,missing");
-  await header.selectOption("None");
-  await page.getByRole("rowheader", { name: "A, n/a, missing" }).waitFor();
+  await page.getByRole("combobox", { name: "Format" }).selectOption({ index: 0 });
+  await page.getByText("1 link without answers was ignored").waitFor();
+  await page
+    .getByRole("row", { name: "No name Ann" })
+    .getByRole("button", { name: "line 1" })
+    .click();
+  await page.keyboard.press("Delete");
+  await page.getByText("1 of 1 graded.").waitFor();
 });

@@ -1,15 +1,50 @@
 /** The page on which a lecturer grades the hand-in links of a whole class. */
-import { useEffect, useMemo, useState } from "react";
+import { textOfFile } from "@raftarium/bytes/file-text";
+import { useEffect, useMemo, useRef, useState } from "react";
 import { Field } from "../challenges/fields.tsx";
 import { downloadFile } from "../share/save.ts";
 import { useServices } from "../state/hooks.ts";
-import { Button } from "../ui/button.tsx";
-import { formatGradesCsv, gradeHandIn, problemPositionsOf, type GradedHandIn } from "./hand-ins.ts";
-import { readPastedRows, type PastedRows, type TableChoices } from "./pasted-rows.ts";
+import { showError } from "../state/ui.ts";
+import { Button, TextButton } from "../ui/button.tsx";
+import {
+  formatGradesCsv,
+  formatPlace,
+  gradeHandIn,
+  mergeRepetitions,
+  problemPositionsOf,
+  type GradedHandIn,
+  type GradeRow,
+} from "./hand-ins.ts";
+import {
+  readTable,
+  readText,
+  type PastedLinks,
+  type PastedTable,
+  type Place,
+  type TableChoices,
+} from "./pasted-links.ts";
 import { linkTo, type SetWithItems } from "../challenges/problem-sets.ts";
 
 /** The page decodes the links of a batch while the worker replays its first ones. */
 const BATCH_SIZE = 10;
+const LABEL_LENGTH_MAX = 40;
+const NO_CHOICES: TableChoices = { headerRow: -1, linkColumn: -1, nameColumns: [-1, -1] };
+const FORMATS = [
+  ["", "Any text, such as mails or a list"],
+  ["\t", "Table pasted from a spreadsheet"],
+  [",", "Table as CSV with commas"],
+  [";", "Table as CSV with semicolons"],
+] as const;
+
+interface ShowsLines {
+  /** Selects a line of the pasted text. */
+  readonly onShow: (number: number) => void;
+}
+
+function PlaceLink({ place, onShow }: ShowsLines & { readonly place: Place }) {
+  if (place.kind === "row") return formatPlace(place);
+  return <TextButton onClick={() => onShow(place.number)}>{formatPlace(place)}</TextButton>;
+}
 
 function Mark({ grade }: { readonly grade: boolean | null }) {
   const [label, symbol] =
@@ -21,108 +56,156 @@ function Mark({ grade }: { readonly grade: boolean | null }) {
   );
 }
 
-function GradeTable({ rows }: { readonly rows: readonly GradedHandIn[] }) {
+function GradeTable({ rows, onShow }: ShowsLines & { readonly rows: readonly GradeRow[] }) {
   const positions = problemPositionsOf(rows);
   return (
     <div className="grades" role="group" aria-label="Grades" tabIndex={0}>
       <table>
         <thead>
           <tr>
-            {["Name", "Score", ...positions.map((at) => at + 1), "Set code"].map((title) => (
-              <th key={title} scope="col">
-                {title}
-              </th>
-            ))}
+            {["Name", "Score", ...positions.map((at) => at + 1), "Set code", "Found in"].map(
+              (title) => (
+                <th key={title} scope="col">
+                  {title}
+                </th>
+              ),
+            )}
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ name, context, linkName, query, grades, setCode, error }, row) => (
-            <tr key={row}>
-              <th scope="row">
-                {name || `Row ${row + 1}`}
-                {name === "" ? <p className="explanation">{context}</p> : null}
-                {name.includes(linkName) ? null : (
-                  <p className="explanation">Name in link: {linkName}</p>
-                )}
-              </th>
-              {error === "" ? (
-                <>
-                  <td>
-                    <a href={linkTo(query)} target="_blank" rel="noreferrer">
-                      {grades.filter(Boolean).length} of {grades.length}
-                    </a>
-                  </td>
-                  {positions.map((at) => (
-                    <td key={at}>
-                      {grades[at] === undefined ? null : <Mark grade={grades[at]} />}
+          {rows.map(
+            ({ name, place, places, repetition, linkName, query, grades, setCode, error }, row) => (
+              <tr key={row}>
+                <th scope="row">
+                  {name || "No name"}
+                  {name === "" ? <p className="explanation">{place.text}</p> : null}
+                  {name.includes(linkName) ? null : (
+                    <p className="explanation">Name in link: {linkName}</p>
+                  )}
+                  {repetition === "" ? null : (
+                    <p className="explanation">
+                      <b>{repetition}</b>
+                    </p>
+                  )}
+                </th>
+                {error === "" ? (
+                  <>
+                    <td>
+                      <a href={linkTo(query)} target="_blank" rel="noreferrer">
+                        {grades.filter(Boolean).length} of {grades.length}
+                      </a>
                     </td>
+                    {positions.map((at) => (
+                      <td key={at}>
+                        {grades[at] === undefined ? null : <Mark grade={grades[at]} />}
+                      </td>
+                    ))}
+                    <td>{setCode}</td>
+                  </>
+                ) : (
+                  <td colSpan={positions.length + 2}>{error}</td>
+                )}
+                <td>
+                  {places.map((each) => (
+                    <div key={each.number}>
+                      <PlaceLink place={each} onShow={onShow} />
+                    </div>
                   ))}
-                  <td>{setCode}</td>
-                </>
-              ) : (
-                <td colSpan={positions.length + 2}>{error}</td>
-              )}
-            </tr>
-          ))}
+                </td>
+              </tr>
+            ),
+          )}
         </tbody>
       </table>
     </div>
   );
 }
 
-function summaryOf(rows: readonly GradedHandIn[]): string {
+function summaryOf(rows: readonly GradeRow[]): string {
   const graded = rows.filter(({ error }) => error === "");
   const { size } = new Set(graded.map(({ setCode }) => setCode));
   const warning = size > 1 ? ` They answer ${size} different sets, so compare the set codes.` : "";
-  return `${graded.length} of ${rows.length} graded.${warning}`;
+  const { length } = rows.filter(({ repetition }) => repetition !== "");
+  const repeated = length > 0 ? ` ${length} rows share a link or a name with another.` : "";
+  return `${graded.length} of ${rows.length} graded.${warning}${repeated}`;
 }
 
-interface ChoiceProps extends PastedRows {
-  readonly onChoose: (choices: TableChoices) => void;
+interface PositionProps {
+  readonly label: string;
+  /** The text of the option that selects no position. */
+  readonly none: string;
+  readonly kind: "Row" | "Column";
+  readonly texts: readonly string[];
+  readonly value: number;
+  readonly onChoose: (position: number) => void;
 }
 
-function NameChoice({ columns, nameColumns, onChoose }: ChoiceProps) {
-  const offered = columns.flatMap((title, at) => (title === "" ? [] : [[at]]));
-  // Several titles may be known to hold a part of the name.
-  if (nameColumns.length > 1) offered.unshift([...nameColumns]);
-  const choose = (value: string) => onChoose({ nameColumns: JSON.parse(value) as number[] });
+function PositionChoice({ label, none, kind, texts, value, onChoose }: PositionProps) {
   return (
-    <Field label="Names" note="A row without a name in this column gets the name in its link.">
-      <select value={JSON.stringify(nameColumns)} onChange={({ target }) => choose(target.value)}>
-        <option value="[]">From the links</option>
-        {offered.map((positions) => (
-          <option key={positions.join()} value={JSON.stringify(positions)}>
-            {positions.map((at) => `Column ${at + 1} (${columns[at]})`).join(" and ")}
-          </option>
+    <Field label={label}>
+      <select value={value} onChange={({ target }) => onChoose(Number(target.value))}>
+        <option value={-1}>{none}</option>
+        {texts.map((text, at) => (
+          <option
+            key={at}
+            value={at}
+          >{`${kind} ${at + 1} (${text.slice(0, LABEL_LENGTH_MAX) || "empty"})`}</option>
         ))}
       </select>
     </Field>
   );
 }
 
-/** Shows the row that is not graded, because a student without a link can look like a header. */
-function HeaderChoice({ headerLine, headerChoices, onChoose }: ChoiceProps) {
-  const note =
-    headerLine === ""
-      ? "If a line has the titles of a table's columns, choose it."
-      : "This row is not graded. If it is a student, choose “None”.";
+interface TableProps extends PastedTable, TableChoices {
+  readonly onChoose: (change: Partial<TableChoices>) => void;
+}
+
+function TableFields({
+  headerChoices,
+  columns,
+  headerRow,
+  linkColumn,
+  nameColumns,
+  onChoose,
+}: TableProps) {
+  const column = { kind: "Column", texts: columns } as const;
   return (
-    <Field label="Header row" note={note}>
-      <select value={headerLine} onChange={({ target }) => onChoose({ headerLine: target.value })}>
-        <option value="">None</option>
-        {headerChoices.map((line) => (
-          <option key={line} value={line}>
-            {line.replaceAll("\t", ", ")}
-          </option>
-        ))}
-      </select>
-    </Field>
+    <>
+      {columns.length === 1 ? (
+        <p role="alert">Expected several columns, but found one. Check the format.</p>
+      ) : null}
+      <PositionChoice
+        label="Header row"
+        none="None"
+        kind="Row"
+        texts={headerChoices}
+        value={headerRow}
+        onChoose={(at) => onChoose({ headerRow: at })}
+      />
+      <PositionChoice
+        label="Links"
+        none="In any column"
+        {...column}
+        value={linkColumn}
+        onChoose={(at) => onChoose({ linkColumn: at })}
+      />
+      {nameColumns.map((value, part) => (
+        <PositionChoice
+          key={part}
+          label={part === 0 ? "Names" : "Second part of each name"}
+          none={part === 0 ? "From the links" : "None"}
+          {...column}
+          value={value}
+          onChoose={(at) => onChoose({ nameColumns: nameColumns.with(part, at) })}
+        />
+      ))}
+    </>
   );
 }
 
-function Grades({ header, handIns, ignored }: PastedRows) {
+function Grades({ header, handIns, ignored, onShow }: PastedLinks & ShowsLines) {
   const { simulation } = useServices();
-  const [rows, setRows] = useState<readonly GradedHandIn[]>([]);
+  const [finished, setFinished] = useState<readonly GradedHandIn[]>([]);
   useEffect(() => {
     let isCurrent = true;
     void (async () => {
@@ -134,15 +217,19 @@ function Grades({ header, handIns, ignored }: PastedRows) {
           ...(await Promise.all(batch.map((row) => gradeHandIn(row, simulation!, sets)))),
         );
         if (!isCurrent) return;
-        setRows([...graded]);
+        setFinished([...graded]);
       }
     })();
     return () => {
       isCurrent = false;
     };
   }, [handIns, simulation]);
-  const isDone = rows.length > 0 && rows.length === handIns.length;
-  const progress = handIns.length === 0 ? "" : `Grading ${rows.length + 1} of ${handIns.length}…`;
+  const isDone = finished.length > 0 && finished.length === handIns.length;
+  const rows = isDone ? mergeRepetitions(finished) : [];
+  const progress =
+    handIns.length === 0
+      ? "There is no link with answers yet."
+      : `Grading ${finished.length + 1} of ${handIns.length}…`;
   return (
     <>
       <div className="action-row">
@@ -158,53 +245,106 @@ function Grades({ header, handIns, ignored }: PastedRows) {
         <p role="status">{isDone ? summaryOf(rows) : progress}</p>
       </div>
       {ignored.length === 0 ? null : (
-        <details className="ignored-lines">
+        <details className="ignored-links">
           <summary>
             {ignored.length === 1
-              ? "1 line without a link was"
-              : `${ignored.length} lines without a link were`}{" "}
+              ? "1 link without answers was"
+              : `${ignored.length} links without answers were`}{" "}
             ignored
           </summary>
-          <pre>{ignored.join("\n")}</pre>
+          {ignored.map((place, at) => (
+            <p key={at}>
+              <PlaceLink place={place} onShow={onShow} /> {place.text}
+            </p>
+          ))}
         </details>
       )}
-      {isDone ? <GradeTable rows={rows} /> : null}
+      {isDone ? <GradeTable rows={rows} onShow={onShow} /> : null}
     </>
   );
 }
 
 export function GradePage() {
+  const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState("");
-  const [choices, setChoices] = useState<TableChoices>({});
-  const pasted = useMemo(() => readPastedRows(text, choices), [text, choices]);
+  const [delimiter, setDelimiter] = useState("");
+  const [choices, setChoices] = useState(NO_CHOICES);
+  const table = useMemo(
+    () => (delimiter === "" ? null : readTable(text, delimiter, choices)),
+    [text, delimiter, choices],
+  );
+  const pasted = useMemo(() => table ?? readText(text), [table, text]);
+  const replace = (next: string) => {
+    // The choices were made for a table that began with this line.
+    if (next.split(/[\r\n]/, 1)[0] !== text.split(/[\r\n]/, 1)[0]) setChoices(NO_CHOICES);
+    setText(next);
+  };
+  const open = async (file: File) => replace(textOfFile(new Uint8Array(await file.arrayBuffer())));
+  const showLine = (number: number) => {
+    const element = field.current!;
+    const lines = element.value.split("\n");
+    const end = lines.slice(0, number).join("\n").length;
+    element.setSelectionRange(end - lines[number - 1]!.length, end);
+    element.focus();
+    // The lines do not wrap, so all have the same height.
+    const top = (element.scrollHeight * (number - 0.5)) / lines.length - element.clientHeight / 2;
+    element.scrollTo(0, top);
+  };
   return (
     <section className="grade-page" aria-label="Grade a class">
       <h2>Grade a class</h2>
       <div className="card">
         <Field
           label="Hand-in links"
-          note="Paste a list of links, mails, or rows from a spreadsheet. They are graded in this browser."
+          note="Paste mails, a list of links or a table. They are graded in this browser."
         >
           <textarea
+            ref={field}
             className="field"
-            rows={6}
+            rows={10}
             spellCheck={false}
             value={text}
-            onChange={({ target }) => {
-              setText(target.value);
-              // The same column of another text need not hold names.
-              setChoices(({ nameColumns: _, ...kept }) => kept);
-            }}
+            onChange={({ target }) => replace(target.value)}
           />
         </Field>
-        {pasted.headerChoices.length === 0 ? null : (
-          <HeaderChoice {...pasted} onChoose={setChoices} />
+        <label className="text-button">
+          Open a CSV or text file
+          <input
+            type="file"
+            className="visually-hidden"
+            onChange={({ target }) => {
+              for (const file of target.files ?? []) open(file).catch(showError);
+              target.value = "";
+            }}
+          />
+        </label>
+        <Field
+          label="Format"
+          note="In a table, you can choose the column of the names, and students without a link keep their rows."
+        >
+          <select
+            value={delimiter}
+            onChange={({ target }) => {
+              setDelimiter(target.value);
+              setChoices(NO_CHOICES);
+            }}
+          >
+            {FORMATS.map(([value, title]) => (
+              <option key={value} value={value}>
+                {title}
+              </option>
+            ))}
+          </select>
+        </Field>
+        {table === null ? null : (
+          <TableFields
+            {...table}
+            {...choices}
+            onChoose={(change) => setChoices({ ...choices, ...change })}
+          />
         )}
-        {pasted.columns.some(Boolean) ? (
-          <NameChoice {...pasted} onChoose={(names) => setChoices({ ...choices, ...names })} />
-        ) : null}
       </div>
-      <Grades key={JSON.stringify([choices, text])} {...pasted} />
+      <Grades key={JSON.stringify([delimiter, choices, text])} {...pasted} onShow={showLine} />
     </section>
   );
 }

@@ -72,7 +72,10 @@ function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
     [answers, items, simulation],
   );
   const { value: grades, problem } = useResult(grade);
-  const link = useResult(useCallback(() => encodeSubmission(submission), [submission]));
+  const hasName = name.trim() !== "";
+  const link = useResult(
+    useCallback(() => (hasName ? encodeSubmission(submission) : ""), [hasName, submission]),
+  );
   const openCount = answers.filter((answer) => answer === null).length;
   const isStarted = openCount < items.length;
   const clear = () =>
@@ -88,7 +91,7 @@ function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
             ? "Your first answer to each problem counts. At the end, you hand in one link."
             : grades === undefined
               ? "Checking the answers…"
-              : `${name && `${name}: `}${grades.filter(Boolean).length} of ${items.length} correct${openCount === 0 ? "" : `, ${openCount} not answered`}.`)}
+              : `${hasName ? `${name}: ` : ""}${grades.filter(Boolean).length} of ${items.length} correct${openCount === 0 ? "" : `, ${openCount} not answered`}.`)}
       </p>
       {isReadOnly ? <LinkNote saved={saved} onAdopt={onAdopt} /> : null}
       {place === "address" ? (
@@ -131,8 +134,8 @@ function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
           <summary>Hand in</summary>
           <div className="card">
             <p>
-              This link contains your answers. Send it to your lecturer, or open it on another
-              computer to continue there.
+              The link contains your name and your answers. Send it to your lecturer, or open it on
+              another computer to continue there.
             </p>
             <Field label="Your name">
               <input
@@ -142,8 +145,8 @@ function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
                 onChange={({ target }) => onChange({ name: target.value })}
               />
             </Field>
-            <b>{`${name.trim() === "" ? "Enter your name before you copy the link. " : ""}${openCount === 0 ? "" : "Some problems have no answer yet."}`}</b>
-            {link.value === undefined ? link.problem : <CreatedLink link={link.value} />}
+            <b role="status">{`${hasName ? "" : "Enter your name to get the link. "}${openCount === 0 ? "" : "Some problems have no answer yet."}`}</b>
+            {link.value ? <CreatedLink link={link.value} /> : link.problem}
             {place === "browser" ? (
               <TextButton onClick={clear}>Delete my answers</TextButton>
             ) : null}

@@ -15,10 +15,23 @@ const FRAGMENT = /^\s*[\w&=?%./-]+/;
  */
 const SOFT_BREAK = /(?<![?&;](?:set|answers))=\n[ \t]*|=\n[ \t]*(?==3D)/g;
 
-/** Undoes as much of the quoted-printable encoding as a link needs, if the text has such a link. */
-function decodeQuotedPrintable(text: string): string {
-  const joined = text.replaceAll(SOFT_BREAK, "");
-  return joined.includes("answers=3D") ? joined.replaceAll(/(?<=set|answers)=3D/g, "=") : text;
+export interface UnwrappedLine {
+  /** The number of its first line in the pasted text, from 1. */
+  readonly number: number;
+  readonly text: string;
+}
+
+/** Splits the text, and undoes as much quoted-printable encoding as a link needs, if one has it. */
+function decodeLines(text: string): UnwrappedLine[] {
+  const isEncoded = text.replaceAll(SOFT_BREAK, "").includes("answers=3D");
+  let next = 1;
+  // The text has no carriage return, so one can mark each soft break until it is counted.
+  return (isEncoded ? text.replaceAll(SOFT_BREAK, "\r") : text).split("\n").map((line) => {
+    const [number, parts] = [next, line.split("\r")];
+    next += parts.length;
+    const joined = parts.join("");
+    return { number, text: isEncoded ? joined.replaceAll(/(?<=set|answers)=3D/g, "=") : joined };
+  });
 }
 
 const joinPieces = (pieces: readonly string[]): string =>
@@ -40,15 +53,15 @@ function continuesLink(pieces: readonly string[], line: string): boolean {
 }
 
 /** A link that ends exactly at the margin also takes the next line, which its decoder must cut off. */
-export function unwrapLinks(text: string): string {
-  const unquoted = text
+export function unwrapLinks(pasted: string): UnwrappedLine[] {
+  const unquoted = pasted
     .split(/\r\n?|\n/)
     .map((line) => line.replace(QUOTE_MARKS, "").replace(/ $/, ""));
-  const joined: string[][] = [];
-  for (const line of decodeQuotedPrintable(unquoted.join("\n")).split("\n")) {
-    const pieces = joined.at(-1);
-    if (pieces !== undefined && continuesLink(pieces, line)) pieces.push(line);
-    else joined.push([line]);
+  const joined: { readonly number: number; readonly pieces: string[] }[] = [];
+  for (const { number, text } of decodeLines(unquoted.join("\n"))) {
+    const pieces = joined.at(-1)?.pieces;
+    if (pieces !== undefined && continuesLink(pieces, text)) pieces.push(text);
+    else joined.push({ number, pieces: [text] });
   }
-  return joined.map(joinPieces).join("\n");
+  return joined.map(({ number, pieces }) => ({ number, text: joinPieces(pieces) }));
 }

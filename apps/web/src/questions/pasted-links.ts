@@ -1,0 +1,113 @@
+/** Finds the hand-in links in any text, or in the columns of a table that the lecturer has chosen. */
+import { dsvFormat, max, range } from "d3";
+import { unwrapLinks } from "./wrapped-links.ts";
+
+/** The place at which a link was found. */
+export interface Place {
+  readonly kind: "line" | "row";
+  /** The number of the text's line or of the table's row, from 1. */
+  readonly number: number;
+  /** The text at that place, without its links. */
+  readonly text: string;
+}
+
+export interface HandIn {
+  /** The text of the columns that hold names, or empty. */
+  readonly name: string;
+  readonly place: Place;
+  /** The link's query string, or empty for a table's row that has no link with answers. */
+  readonly query: string;
+  /** The row as it was pasted, or no cells outside a table. */
+  readonly cells: readonly string[];
+}
+
+export interface PastedLinks {
+  readonly handIns: readonly HandIn[];
+  /** The places of the links to a set that have no answers, such as the lecturer's own. */
+  readonly ignored: readonly Place[];
+  /** The titles of a table's columns, or none if it has no header. */
+  readonly header: readonly string[];
+}
+
+/** The lecturer's description of a table. Positions start at 0, and -1 selects none. */
+export interface TableChoices {
+  /** Neither the header nor a row above it is graded. */
+  readonly headerRow: number;
+  /** Without this column, links are read from all columns. */
+  readonly linkColumn: number;
+  readonly nameColumns: readonly number[];
+}
+
+export interface PastedTable extends PastedLinks {
+  /** The text of the rows that can be the header. No row with answers is among them. */
+  readonly headerChoices: readonly string[];
+  /** A label for each column: its title, or else its first cell. */
+  readonly columns: readonly string[];
+}
+
+const HEADER_CHOICES_MAX = 20;
+const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
+const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
+/** A redirect percent-encodes its target, and may itself be the target of another. */
+const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
+
+const withAmpersands = (text: string): string => text.replaceAll(ESCAPED_AMPERSAND, "&");
+const hasAnswers = (query: string): boolean => query.includes("&answers=");
+
+/** Returns the query of each link to a set. */
+function findQueries(text: string): string[] {
+  return (withAmpersands(text).match(LINK) ?? []).flatMap((link) => {
+    const target = withAmpersands(
+      link.replaceAll(ENCODED_PUNCTUATION, (_, code: string) => decodeURIComponent(`%${code}`)),
+    )
+      // Proofpoint's mail filter encloses its target in underscores.
+      .replace(/\/__(http.*)__$/, "/$1");
+    const [set] = /(?<=[?&])set=[\w-]*/.exec(target) ?? [];
+    const [answers] = /(?<=[?&])answers=[\w-]*/.exec(target) ?? [];
+    return set === undefined ? [] : answers === undefined ? set : `${set}&${answers}`;
+  });
+}
+
+function joinWithoutLinks(cells: readonly string[]): string {
+  const texts = cells.map((cell) => withAmpersands(cell).replaceAll(LINK, "").trim());
+  return texts.filter(Boolean).join(", ");
+}
+
+export function readText(pasted: string): PastedLinks {
+  const links = unwrapLinks(pasted).flatMap(({ number, text }) => {
+    const place: Place = { kind: "line", number, text: joinWithoutLinks([text]) };
+    return findQueries(text).map((query): HandIn => ({ name: "", place, query, cells: [] }));
+  });
+  const ignored = links.filter(({ query }) => !hasAnswers(query)).map(({ place }) => place);
+  return { handIns: links.filter(({ query }) => hasAnswers(query)), ignored, header: [] };
+}
+
+/** Gives each row below the header a hand-in, so that a student without a link is not overlooked. */
+export function readTable(pasted: string, delimiter: string, choices: TableChoices): PastedTable {
+  const rows = dsvFormat(delimiter).parseRows(pasted, (row, at) => {
+    const cells = row.map((cell) => cell.trim());
+    const place: Place = { kind: "row", number: at + 1, text: joinWithoutLinks(cells) };
+    const queries = cells.map((cell) => unwrapLinks(cell).flatMap(({ text }) => findQueries(text)));
+    return { cells, place, queries };
+  });
+  const firstAnswerAt = rows.findIndex(({ queries }) => queries.flat().some(hasAnswers));
+  const headerChoices = rows
+    .slice(0, firstAnswerAt === -1 ? undefined : firstAnswerAt)
+    .slice(0, HEADER_CHOICES_MAX)
+    .map(({ place }) => place.text);
+  const headerRow = choices.headerRow < headerChoices.length ? choices.headerRow : -1;
+  const header = rows[headerRow]?.cells ?? [];
+  const body = rows.slice(headerRow + 1).filter(({ cells }) => cells.some(Boolean));
+  const ignored: Place[] = [];
+  const handIns = body.flatMap(({ cells, place, queries }): HandIn[] => {
+    const found = choices.linkColumn === -1 ? queries.flat() : (queries[choices.linkColumn] ?? []);
+    if (!found.every(hasAnswers)) ignored.push(place);
+    const name = joinWithoutLinks(choices.nameColumns.map((at) => cells[at] ?? ""));
+    const answered = found.some(hasAnswers) ? found.filter(hasAnswers) : [""];
+    return answered.map((query) => ({ name, place, query, cells }));
+  });
+  const columns = range(max(rows, ({ cells }) => cells.length) ?? 0).map(
+    (at) => header[at] || (body.find(({ cells }) => cells[at])?.cells[at] ?? ""),
+  );
+  return { handIns, ignored, header, headerChoices, columns };
+}
