@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { createReader, type RaftLogReader } from "./reader.ts";
 import type { Run } from "./run.ts";
 import { PrintedCluster } from "./testing/cluster.ts";
+import { formatMissingOutput, verdictOf } from "./verdict.ts";
 
 /** Splits the output into one source per node, each with its own clock offset. */
 function split({ lines }: PrintedCluster, shiftsUs: readonly number[]): readonly string[] {
@@ -185,4 +186,22 @@ test("a violation is inconclusive if it may depend on the order of one node's fi
     findings: [],
     skipped: [{ reason: expect.stringMatching("several files") }],
   });
+});
+
+test("a pass names the violations that several files may hide, and one file has no such note", () => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  cluster.replicate(0, [[1, "x"]], [1, 2]);
+  const noteOf = (texts: readonly string[]): string => {
+    const run = readFiles(texts);
+    expect(verdictOf([run])).toBe("no violation");
+    return formatMissingOutput(run);
+  };
+  expect(noteOf(split(cluster, SHARED))).toMatch(/hidden: a commit .* entry\. .* to one file/);
+  for (const node of [0, 1]) {
+    cluster.print("call", node, { client: node, op: "put", key: "x", value: 1 });
+    cluster.print("return", node, { client: node });
+  }
+  expect(noteOf(split(cluster, SHARED))).toContain("a stale read");
+  expect(noteOf([`${cluster.lines.join("\n")}\n`])).toBe("");
 });

@@ -155,6 +155,8 @@ export interface Run {
   readonly known: OutputCoverage;
   /** The output that some checks need but the run lacks, such as "all messages". Set at its end. */
   readonly missing: readonly string[];
+  /** The violations that the run's several files may hide, such as "a stale read". Set at its end. */
+  readonly unordered?: readonly string[];
   /** Set at the end of the run. */
   readonly evidence: Evidence;
   /** Set at the end of the run. */

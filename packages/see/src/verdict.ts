@@ -23,9 +23,14 @@ export function findingAt(run: Run, atUs: number, name: string | null): Finding 
 }
 
 /** Returns the note that qualifies a verdict, or an empty string if the run's output is complete. */
-export function formatMissingOutput({ missing }: Run): string {
-  if (missing.length === 0) return "";
-  return `Some rules were not checked, because the output lacks ${missing.join(", and ")}.`;
+export function formatMissingOutput({ missing, unordered = [] }: Run): string {
+  const notes = [
+    missing.length > 0 &&
+      `Some rules were not checked, because the output lacks ${missing.join(", and ")}.`,
+    unordered.length > 0 &&
+      `The clocks of several files prove no order, so these violations may be hidden: ${unordered.join("; ")}. To check them, let all nodes and clients append to one file.`,
+  ];
+  return notes.filter(Boolean).join(" ");
 }
 
 /** Returns true if a test failed, and neither a finding nor unreadable output accounts for that. */

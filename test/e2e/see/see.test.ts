@@ -96,6 +96,7 @@ test("see serves the input file to the web UI and keeps running until SIGINT", a
   const [, address = ""] = await eventually("an address", () =>
     /^ +(http\S+&run=1&at=\S+)$/m.exec(running.output()),
   );
+  await expect.poll(() => running.output()).toContain("stops unless it is opened within 15 s");
   expect(await (await fetch(address)).text()).toContain("<!doctype html>");
   const { searchParams, origin } = new URL(address);
   const output = await fetch(new URL(searchParams.get("output") ?? "", origin));
