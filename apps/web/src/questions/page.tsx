@@ -85,26 +85,28 @@ export default function QuestionsPage() {
   const { value: content, problem } = useResult(openContent);
   const connection = useTimeline((state) => state.connection);
   return (
-    <div className="quiz scrolls">
-      <header>
-        <h1 className="wordmark">
-          <a href={location.pathname}>Raftarium</a>
-        </h1>
-        <a href="?practice">Practice</a>
-        <a href="?compose">Write questions</a>
-        <a href="?grade">Grade</a>
-        <ThemeToggle />
-      </header>
-      <main>
-        {connection.state === "lost" ? <p role="alert">{connection.detail}</p> : null}
-        <ErrorBoundary>{content}</ErrorBoundary>
-        {problem === undefined ? null : (
-          <div role="alert">
-            <h2>This link cannot be opened</h2>
-            <p className="premise">{problem}</p>
-          </div>
-        )}
-      </main>
+    <div className="quiz-page">
+      <div className="quiz scrolls">
+        <header>
+          <h1 className="wordmark">
+            <a href={location.pathname}>Raftarium</a>
+          </h1>
+          <a href="?practice">Practice</a>
+          <a href="?compose">Write questions</a>
+          <a href="?grade">Grade</a>
+          <ThemeToggle />
+        </header>
+        <main>
+          {connection.state === "lost" ? <p role="alert">{connection.detail}</p> : null}
+          <ErrorBoundary>{content}</ErrorBoundary>
+          {problem === undefined ? null : (
+            <div role="alert">
+              <h2>This link cannot be opened</h2>
+              <p className="premise">{problem}</p>
+            </div>
+          )}
+        </main>
+      </div>
       <Notices />
     </div>
   );

@@ -4,7 +4,7 @@ import { clientById } from "@raftarium/observer";
 import { combineResults } from "../commands/types.ts";
 import { useCommands, useSelector, useTimeline } from "../state/hooks.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
-import { showNotice } from "../state/ui.ts";
+import { showMomentNotice } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { reportResult } from "../ui/notices.tsx";
@@ -34,7 +34,9 @@ export default function ClientMenu({ clientId, anchor, onClose }: ClientMenuProp
   );
   const choose = ({ name: item, reason, actions }: ClientAction) => {
     if (reason !== null) {
-      return showNotice(commands.unavailable ?? `${item} does not apply to ${name} (${reason}).`);
+      return showMomentNotice(
+        commands.unavailable ?? `${item} does not apply to ${name} (${reason}).`,
+      );
     }
     onClose();
     if (item === RENAME.name) return document.getElementById(NAME_FIELD_ID)?.focus();

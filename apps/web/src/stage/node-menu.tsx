@@ -5,7 +5,7 @@ import { inspectNode } from "../state/open-panels.ts";
 import { directionStore } from "../state/direction.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { reportResult } from "../ui/notices.tsx";
-import { showNotice } from "../state/ui.ts";
+import { showMomentNotice } from "../state/ui.ts";
 import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
 import type { AnchorRect } from "../ui/floating.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
@@ -43,7 +43,7 @@ export function NodeMenu({ nodeId, anchor, onClose }: NodeMenuProps) {
   const choose = (item: MenuItem) => {
     if (item === MORE) return setShowsMore(true);
     if (item.reason) {
-      return showNotice(
+      return showMomentNotice(
         commands.unavailable ?? `${item.name} would do nothing to node ${nodeId}: ${item.reason}.`,
       );
     }

@@ -2,7 +2,7 @@
 import { sitesOf } from "@raftarium/observer";
 import { combineResults } from "../commands/types.ts";
 import { useCommands, useTimeline } from "../state/hooks.ts";
-import { showNotice } from "../state/ui.ts";
+import { showMomentNotice } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { reportResult } from "../ui/notices.tsx";
@@ -20,7 +20,7 @@ export default function SiteMenu({ name, anchor, onClose }: SiteMenuProps) {
   if (site === undefined) return null;
   const choose = (item: SiteAction): void => {
     if (item.reason !== null)
-      return showNotice(
+      return showMomentNotice(
         unavailable ?? `${item.name} does not apply to site ${name}: ${item.reason}.`,
       );
     onClose();

@@ -1,6 +1,6 @@
 /** A button that explains why it is disabled. */
 import type { ComponentProps } from "react";
-import { showNotice } from "../state/ui.ts";
+import { showMomentNotice } from "../state/ui.ts";
 import { Button } from "./button.tsx";
 import { useCommandClick, type ClickAction } from "./use-command-click.ts";
 
@@ -21,7 +21,7 @@ export function ActionButton({ label, title, reason, onClick, ...rest }: ActionB
       {...rest}
       aria-disabled={reason !== null}
       title={reason ?? title}
-      onClick={(event) => click(event, reason === null ? onClick : () => showNotice(reason))}
+      onClick={(event) => click(event, reason === null ? onClick : () => showMomentNotice(reason))}
     >
       {label}
     </Button>

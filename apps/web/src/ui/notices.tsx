@@ -1,6 +1,7 @@
 /** Transient notices, mainly for rejected commands, and announcements for screen readers. */
+import { useEffect, useRef } from "react";
 import type { CommandResult } from "../commands/types.ts";
-import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
+import { dismissNotice, showMomentNotice, uiStore } from "../state/ui.ts";
 import { announcementStore } from "../state/announcements.ts";
 import { useSelector, useStore } from "../state/hooks.ts";
 import { TextButton } from "./button.tsx";
@@ -13,8 +14,8 @@ import { TextButton } from "./button.tsx";
 export function reportResult(pending: Promise<CommandResult>, successNotice = ""): void {
   // Commands never reject, so no catch handler is needed.
   void pending.then((result) => {
-    if (!result.ok) showNotice(result.message);
-    else if (successNotice !== "") showNotice(successNotice);
+    if (!result.ok) showMomentNotice(result.message);
+    else if (successNotice !== "") showMomentNotice(successNotice);
   });
 }
 
@@ -29,9 +30,18 @@ function Announcement() {
 
 export function Notices() {
   const notices = useSelector(uiStore, (state) => state.notices);
+  const area = useRef<HTMLDivElement>(null);
+  const newestId = notices.at(-1)?.id ?? 0;
+  const shownId = useRef(0);
+  useEffect(() => {
+    // The page may scroll, and so may a long list of notices.
+    if (newestId > shownId.current)
+      area.current?.lastElementChild?.scrollIntoView({ block: "nearest" });
+    shownId.current = Math.max(shownId.current, newestId);
+  }, [newestId]);
   return (
     <>
-      <div className="notices" role="status" aria-live="polite">
+      <div ref={area} className="notices" role="status" aria-live="polite">
         {notices.map((notice) => (
           <div key={notice.id} className="notice">
             <span>{notice.text}</span>

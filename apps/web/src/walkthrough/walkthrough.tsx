@@ -12,6 +12,7 @@ import { Button } from "../ui/button.tsx";
 import { ErrorBoundary } from "../ui/error-boundary.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { markLiterals } from "../ui/literals.tsx";
+import { Notices } from "../ui/notices.tsx";
 import { Evidence } from "./evidence.tsx";
 import { lastStepUs, loadWalkthrough } from "./load.ts";
 import { ShareSteps } from "./share-steps.tsx";
@@ -190,6 +191,7 @@ export default function Walkthrough({ line }: { readonly line: ReplayedLine }) {
           )}
           {step && <Evidence {...step} />}
         </div>
+        <Notices />
       </section>
     </main>
   );
