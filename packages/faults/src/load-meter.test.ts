@@ -31,3 +31,13 @@ test("the figures name the limit on writes in flight for a second after it skipp
   expect(meter.read(900_000, 1).inFlightLimit).toBe(256);
   expect(meter.read(1_100_000, 1).inFlightLimit).toBeUndefined();
 });
+
+test("a rejected command counts neither as answered nor as failed", () => {
+  const meter = createLoadMeter(10, 0);
+  for (let at = 1; at <= 10; at += 1) meter.rejected(`Error: ${at}`, at * 100_000);
+  expect(meter.read(1_050_000, 1)).toMatchObject({
+    answeredPerSecond: 0,
+    failedPerSecond: 0,
+    rejected: { perSecond: 10, lastError: "Error: 10" },
+  });
+});

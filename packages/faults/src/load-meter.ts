@@ -11,6 +11,8 @@ export interface LoadMeter {
   admit(dueCount: number, inFlightCount: number, nowUs: number): number;
   answered(sentUs: number, nowUs: number): void;
   failed(count: number, nowUs: number): void;
+  /** Counts a command that was committed with the error of a definition. */
+  rejected(error: string, nowUs: number): void;
   /** Returns the current figures. `speed` converts the latency to wall-clock time. */
   read(nowUs: number, speed: number): LoadView;
 }
@@ -18,8 +20,8 @@ export interface LoadMeter {
 export function createLoadMeter(requestsPerSecond: number, startUs: number): LoadMeter {
   const intervalUs = SECOND_US / requestsPerSecond;
   const windowUs = Math.max(SECOND_US, 2 * intervalUs);
-  /** The recent outcomes, oldest first. A failure has no latency. */
-  let outcomes: { readonly atUs: number; readonly latencyUs: number | null }[] = [];
+  /** The recent outcomes, oldest first. Only a success has a latency, and only a rejection an error. */
+  let outcomes: Readonly<{ atUs: number; latencyUs: number | null; error?: string }>[] = [];
   let skippedAtUs = -Infinity;
 
   /**
@@ -44,19 +46,27 @@ export function createLoadMeter(requestsPerSecond: number, startUs: number): Loa
     failed(count, nowUs) {
       for (let each = 0; each < count; each += 1) outcomes.push({ atUs: nowUs, latencyUs: null });
     },
+    rejected(error, nowUs) {
+      outcomes.push({ atUs: nowUs, latencyUs: null, error });
+    },
     read(nowUs, speed) {
       outcomes = outcomes.filter(({ atUs }) => atUs > nowUs - windowUs);
       const sorted = outcomes.flatMap(({ latencyUs }) => latencyUs ?? []).toSorted((a, b) => a - b);
       const medianUs = sorted[Math.floor(sorted.length / 2)] ?? 0;
       // No response can be expected until one latency after the start.
       const seconds = spanUs(Math.max(nowUs - windowUs, startUs + medianUs), nowUs) / SECOND_US;
+      const errors = outcomes.flatMap(({ error }) => error ?? []);
+      const lastError = errors.at(-1);
       return {
         requestsPerSecond,
         answeredPerSecond: Math.round(sorted.length / seconds),
-        failedPerSecond: Math.round((outcomes.length - sorted.length) / seconds),
+        failedPerSecond: Math.round((outcomes.length - sorted.length - errors.length) / seconds),
         latencyMs: Math.round(medianUs / speed) / 1000,
         clusterLatencyMs: Math.round(medianUs) / 1000,
         ...(skippedAtUs > nowUs - windowUs && { inFlightLimit: IN_FLIGHT_MAX }),
+        ...(lastError !== undefined && {
+          rejected: { perSecond: Math.round(errors.length / seconds), lastError },
+        }),
       };
     },
   };

@@ -35,3 +35,4 @@ export { electionMarkOf } from "./marks/election.ts";
 export { tallyOf, type Mark, type Tally } from "./marks/mark.ts";
 export * from "./marks/outcomes.ts";
 export type { FollowedRead } from "./marks/read.ts";
+export * from "./describe-batches.ts";

@@ -8,7 +8,7 @@
 import type { CommitQuorum, Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { ClientFinding, ClientState, OutputLine } from "./client-observation.ts";
 import type { ClientOutage } from "./clients/outages.ts";
-import type { EntryView, NodeView } from "./node-view.ts";
+import type { BatchCommandView, EntryView, NodeView } from "./node-view.ts";
 import type {
   BodyOf,
   Health,
@@ -206,8 +206,15 @@ export interface ProposalView {
   readonly leaderId: NodeId;
   readonly index: LogIndex;
   readonly term: Term;
-  /** Set once this entry, or another one, is committed at `index`. */
-  readonly fate?: "committed" | "overwritten";
+  /** The outcome that the entry stores for a definition's command, which holds if it is committed. */
+  readonly command?: BatchCommandView;
+  /**
+   * Set once this entry, or another one, is committed at `index`. It changes to `ignored` if the
+   * entry is a batch that the replicas ignore, because an earlier batch is missing.
+   */
+  readonly fate?: "committed" | "overwritten" | "ignored";
+  /** True if the entry is committed, but its session has not executed the write. */
+  readonly isSkipped?: true;
   readonly settledAtUs?: number;
   /** The leader that committed the entry, and its quorum. Omitted if they were not reported. */
   readonly commit?: CommitQuorum & { readonly leaderId: NodeId; readonly term: Term };

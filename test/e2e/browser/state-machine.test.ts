@@ -65,4 +65,18 @@ test("What happened reports a timer that fires, and the error of one that fails"
   await send("Command", "Propose", '{"item": "pin", "count": 1, "later": -3}');
   const failed = story().getByRole("listitem").filter({ hasText: 'The timer "pin" failed' });
   await expect.poll(() => failed.allInnerTexts()).toEqual([expect.stringContaining("got -3")]);
+  expect(await failed.innerText()).toContain("The timer is kept, and is tried again after");
+
+  await page.reload();
+  await page.getByRole("tab", { name: "Timers" }).click();
+  await page.getByRole("row", { name: /^"pin" .* after attempt \d+ RangeError/ }).waitFor();
+  const fired = story().getByRole("listitem").filter({ hasText: 'The timer "nut" fired' });
+  if ((await fired.getByRole("button", { name: "Replay" }).count()) === 0)
+    await fired.getByRole("button", { name: "Details" }).click();
+  await fired.getByRole("button", { name: "Replay" }).click();
+  const walkthrough = page.getByRole("region", { name: "Walkthrough" });
+  await walkthrough.getByText('Its changes: stock.nut = 2; remove the timer "nut".').waitFor();
+  expect(await walkthrough.getByRole("list", { name: "Steps" }).innerText()).toMatch(
+    /runs apply for the due timer's command.*appends the outcome.*commits.*applies/s,
+  );
 });

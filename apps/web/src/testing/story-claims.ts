@@ -213,6 +213,12 @@ function requestClaims(world: TrueClusterState, line: RequestLine): SentenceChec
       isCommittedIndirectly(committed),
     ],
     [
+      /^Entry (\d+) was committed too, but it was skipped as a duplicate$/,
+      (_, __, [at]) =>
+        committed.some(({ index }) => index === Number(at)) &&
+        committed.some(({ index }) => index < Number(at)),
+    ],
+    [
       /^Entry (\d+) was committed$/,
       (_, __, [at]) => committed.some(({ index }) => index === Number(at)),
     ],

@@ -83,6 +83,7 @@ const ACTIONS: readonly [RegExp, (step: CoreStep, a: number, b?: number) => bool
   [/^knows that/, ({ after }, index) => after.commitIndex >= index],
   [/^learns that/, (s, index) => !isLeader(s) && crosses(s, "commitIndex", index)],
   [/^applies/, (s, first, last = first) => s.applied.includes(last)],
+  [/^skips the duplicate/, (s, index) => s.applied.includes(index)],
   [/^resets/, ({ after }, index) => after.snapshotIndex === index && after.appliedIndex === index],
   [/^reports that/, ({ after }, index) => after.appliedIndex >= index],
   [

@@ -1,17 +1,25 @@
 /** Selects the decisions about one client request, from its arrival to its response. */
 import { nodeWithHighest } from "@raftarium/narration";
 import {
+  committedProposalOf,
   hasProcess,
   proposalsOf,
   writeOutcomeOf,
   type BodyOf,
+  type ProposalView,
   type RequestView,
 } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { LogIndex, NodeId } from "@raftarium/raft";
 import type { Decision } from "../rules/decision.ts";
 import { mark } from "../rules/evidence.ts";
 import { describeAppend } from "../rules/state-changes.ts";
 import { applyDecision, followedCommit } from "./apply.ts";
+import {
+  describeIgnoredBatch,
+  describeRunAndAppend,
+  isSkippedAt,
+  withStoredOutcome,
+} from "./batch.ts";
 import {
   decided,
   reachableFrom,
@@ -37,16 +45,32 @@ export class RequestSelector implements Selector {
   /** The node that owes the client a response, or null between attempts. */
   #serverId: NodeId | null = null;
   #isApplied = false;
+  /** The proposals whose entries have no effect, until a node is seen to apply them. */
+  readonly #skipped: Set<ProposalView>;
   #startedUs = 0;
   /** The followers that the leader could reach at its commit, and has not told of it yet. */
   #followers: Set<NodeId> | null = null;
 
   constructor(request: RequestView) {
     this.#request = request;
+    // A leader skips a definition's duplicate before it appends the entry.
+    this.#skipped = new Set(
+      proposalsOf(request).filter(({ fate, isSkipped, command }) =>
+        command === undefined ? isSkipped : fate === "ignored",
+      ),
+    );
   }
 
   get #committed(): FollowedEntry | undefined {
-    return this.#entries.find(({ fate }) => fate === "committed");
+    const proposals = proposalsOf(this.#request);
+    return this.#entries.find(
+      ({ fate }, at) => fate === "committed" && proposals[at]!.fate !== "ignored",
+    );
+  }
+
+  /** Names what is committed, which for a rejected command is only its error. */
+  get #committedNoun(): string {
+    return committedProposalOf(this.#request)?.command?.error === undefined ? "write" : "rejection";
   }
 
   take(moment: Moment): readonly TimedDecision[] {
@@ -55,7 +79,11 @@ export class RequestSelector implements Selector {
     // A read does not outlive the process that serves it.
     if (moment.nodeId === this.#serverId && body.kind === "health-changed" && !hasProcess(body))
       this.#read = null;
-    if (!isOurs) return decided(moment, this.#nextBatch(moment) ?? this.#progress(moment));
+    if (!isOurs) {
+      const nextBatch = this.#nextBatch(moment);
+      if (nextBatch !== null) return decided(moment, nextBatch);
+      return [...this.#progress(moment), ...this.#skip(moment)];
+    }
     const decision = this.#handling(moment);
     return decided(
       moment,
@@ -128,7 +156,7 @@ export class RequestSelector implements Selector {
       ...apply,
       ...(relayed && { relayed }),
       action: `${apply.action} and responds to the client`,
-      reason: `${relayed ? ` through node ${nodeId}` : ""}, because the write is committed`,
+      reason: `${relayed ? ` through node ${nodeId}` : ""}, because the ${this.#committedNoun} is committed`,
       rule: "respond",
       code: "apply-and-respond",
       mark: response.mark,
@@ -175,27 +203,46 @@ export class RequestSelector implements Selector {
     };
   }
 
-  #progress(moment: Moment): Decision | null {
+  #progress(moment: Moment): readonly TimedDecision[] {
     const followed =
       this.#read?.take(moment) ?? (this.#committed ? null : takeForAll(this.#entries, moment));
     if (this.#committed) this.#followers ??= reachableFrom(moment);
-    const decision =
-      this.#append(moment) ?? followed ?? this.#apply(moment) ?? this.#followCommit(moment);
-    if (decision !== null || this.#serverId === null) return decision;
+    const appended = this.#append(moment);
+    if (appended !== null) return appended;
+    const decision = followed ?? this.#apply(moment) ?? this.#followCommit(moment);
+    return decided(moment, decision ?? this.#interruption(moment));
+  }
+
+  #interruption(moment: Moment): Decision | null {
+    if (this.#serverId === null) return null;
     if (this.#entries.at(-1)?.fate === "overwritten") return null;
     const failure = moment.nodeId === this.#serverId ? failureOf(moment) : null;
     return failure ?? (this.#entries.length === 0 ? leadershipChange(moment) : null);
   }
 
-  #append({ nodeId, body }: Moment): Decision | null {
+  #append(moment: Moment): readonly TimedDecision[] | null {
+    const { nodeId, body } = moment;
     if (body.kind !== "log-appended") return null;
     const proposal = proposalsOf(this.#request)[this.#entries.length];
     if (proposal?.leaderId !== nodeId) return null;
-    const { index, term } = proposal;
+    const { index, term, command } = proposal;
     if (!body.entries.some((entry) => entry.index >= index && entry.term === term)) return null;
     const again = this.#entries.length > 0 ? " again" : "";
     this.#entries.push(new FollowedEntry(index, term));
-    return describeAppend(nodeId, `the write${again}`, proposal);
+    if (command !== undefined)
+      return describeRunAndAppend(moment, `the command${again}`, command, proposal);
+    return decided(moment, describeAppend(nodeId, `the write${again}`, proposal));
+  }
+
+  /** Returns the first application of each entry that has no effect. */
+  #skip(moment: Moment): readonly TimedDecision[] {
+    return [...this.#skipped].flatMap((proposal) => {
+      const { index, fate } = proposal;
+      if (!isSkippedAt(moment, index)) return [];
+      this.#skipped.delete(proposal);
+      const describe = fate === "ignored" ? describeIgnoredBatch : describeDuplicate;
+      return decided(moment, describe(moment, index));
+    });
   }
 
   /** Returns the first application of the committed entry. The others do not affect the outcome. */
@@ -203,7 +250,8 @@ export class RequestSelector implements Selector {
     const entry = this.#committed;
     const decision = entry && !this.#isApplied ? applyDecision(moment, entry.index) : null;
     this.#isApplied ||= decision !== null;
-    return decision;
+    const command = decision && committedProposalOf(this.#request)?.command;
+    return decision && command ? withStoredOutcome(decision, command) : decision;
   }
 
   #followCommit(moment: Moment): Decision | null {
@@ -231,7 +279,7 @@ export class RequestSelector implements Selector {
         ...common,
         ...(isRelayed && { relayed: { source, target: moment.nodeId } }),
         action,
-        reason: `, because ${isRelayed ? `node ${source} reports that ` : ""}the write is committed and applied`,
+        reason: `, because ${isRelayed ? `node ${source} reports that ` : ""}the ${this.#committedNoun} is committed and applied`,
         entries: [{ nodeId: leaderId, index }],
         rule: "respond",
       };
@@ -248,6 +296,16 @@ export class RequestSelector implements Selector {
       code: "serve-read",
     };
   }
+}
+
+function describeDuplicate({ nodeId }: Moment, index: LogIndex): Decision {
+  return {
+    action: `skips the duplicate in entry ${index}`,
+    reason: ", because the write's session does not let it run a second time",
+    rule: "deduplicate",
+    mark: mark(`skipped entry ${index}`),
+    entries: [{ nodeId, index }],
+  };
 }
 
 function heldWrite(moment: Moment, leaderId: NodeId): Decision | null {

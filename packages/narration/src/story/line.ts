@@ -11,6 +11,8 @@ export type ReplaySubject = { readonly fromUs: number; readonly toUs?: number } 
   | { kind: "step-down"; nodeId: NodeId }
   | { kind: "catch-up"; nodeId: NodeId; index: LogIndex }
   | { kind: "membership"; index: LogIndex }
+  /** The entry in which a timer has fired. `key` is the timer's key as display text. */
+  | { kind: "timer"; key: string; index: LogIndex; term: Term }
   /** A single decision, which the node reported at `toUs`. */
   | { kind: "broken-rule"; nodeId: NodeId; toUs: number }
   /** The step at `toUs` during which a check failed, after an earlier one that broke a rule. */

@@ -1,5 +1,10 @@
 /** Tests how a write is followed to its end, in the cases that random runs rarely reach. */
-import type { BodyOf, ObservationBody, RequestOutcome } from "@raftarium/observer";
+import type {
+  BatchCommandView,
+  BodyOf,
+  ObservationBody,
+  RequestOutcome,
+} from "@raftarium/observer";
 import {
   appended,
   clusterOf,
@@ -207,4 +212,52 @@ test("a put on full disks names the cause without etcd's words", () => {
   expect(
     requestLineOf(clusterOf(3, []), { ...ACCOUNT, outcome: "failed", message: advised }).note,
   ).toBe("The disks are full. Nothing was changed.");
+});
+
+/** Returns the observations of a definition's command whose leader crashes before it responds. */
+function abandonedWith(outcome: Partial<BatchCommandView>): ObservationSpec[] {
+  const command = { description: "k", changes: [], ...outcome };
+  const proposed = { kind: "request-proposed", requestId, index: 1, term: 1, command } as const;
+  return ABANDONED.with(2, [1, proposed]);
+}
+const skipping = (index: number): ObservationSpec => [
+  3,
+  { kind: "applied", appliedIndex: index, rows: [], skipped: { indexes: [index] } },
+];
+
+test("a command whose leader crashes gets the outcome of its entry, once that is committed", () => {
+  const rejected = abandonedWith({ error: "Error: no" });
+  expect(lineAfter(...rejected).outcome).toBe("unknown");
+  expect(lineAfter(...rejected, ...commit(1, 2)).outcome).toBe("overwritten");
+  expect(lineAfter(...rejected, ...commit(1, 1))).toMatchObject({
+    outcome: "failed",
+    note: "The state machine rejected it: Error: no. Nothing was changed. The client got no response.",
+  });
+  expect(lineAfter(...abandonedWith({ returned: "2" }), ...commit(1, 1))).toMatchObject({
+    outcome: "committed",
+    subject: "k = v → 2",
+  });
+});
+
+test("a command fails if its batch is ignored, and stays unknown if its session has skipped it", () => {
+  const ignored = lineAfter(...abandonedWith({ returned: "2" }), ...commit(1, 1), skipping(1));
+  expect([ignored.outcome, ignored.subject]).toEqual(["failed", "k = v"]);
+  expect(ignored.steps.at(-1)).toMatch(/^Entry 1 was committed, but the nodes ignored it/);
+  expect(lineAfter(...abandonedWith({}), ...commit(1, 1)).outcome).toBe("unknown");
+});
+
+test("the steps of a retried write say that its duplicate was skipped", () => {
+  const retried = [...ABANDONED, ...attempt(2, 2, 2), ...commit(1, 1), ...commit(2, 2)];
+  expect(lineAfter(...retried, skipping(2))).toMatchObject({ outcome: "committed", index: 1 });
+  expect(lineAfter(...retried, skipping(2)).steps.at(-1)).toBe(
+    "Entry 2 was committed too, but it was skipped as a duplicate.",
+  );
+});
+
+test("a line says so if a node of 0.18.0 has not reported a committed command's outcome", () => {
+  const node = { stateMachine: { name: "", usesJson: true } };
+  const view = clusterOf([node, node, node], [...ABANDONED, ...commit(1, 1)]);
+  expect(requestLineOf(view, { ...ACCOUNT, outcome: "unknown", message: "" }).caveat).toBe(
+    "No node has reported whether the state machine accepted the command.",
+  );
 });

@@ -285,3 +285,21 @@ test("a lock's handover has a line, and a new waiter has none", () => {
   expect(titlesAt(-2)).toEqual(["ann acquired the lock db"]);
   expect(titlesAt(-1)).toEqual(["ann released the lock db: bob holds it now"]);
 });
+
+test("a timer's line names the leader that ran it, and says when it is tried again", () => {
+  const batch = { commands: [], count: 1, rejectedCount: 1, skippedCount: 0, timerCount: 1 };
+  const logged = { ...entry(1, 1), intent: { writes: [], conditional: false, batch } };
+  const timer = { index: 1, key: '"t"', command: "{}", returned: "", error: "Error: no" };
+  const { story, view } = storyOf(
+    [1, appended(logged)],
+    [2, appended(logged)],
+    [1, killed],
+    [2, role("leader", 2, { leaderId: 2 })],
+    [2, { kind: "timer-fired", ...timer, isLastReported: false, retryInMs: 2000 }],
+  );
+  expect(story.linesAt(view).find(({ topic }) => topic === "timer")).toMatchObject({
+    steps: ["Node 1 ran {} for entry 1, which threw Error: no."],
+    caveat: "Its command threw Error: no. The timer is kept, and is tried again after 2.0 s.",
+    replay: { kind: "timer", index: 1, term: 1 },
+  });
+});

@@ -1,12 +1,7 @@
 /** Explains writes of one key that were committed in another order than they were sent. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
-import { proposalsOf, isFromWebUi } from "@raftarium/observer";
-import type { ClusterView, ProposalView, RequestView } from "@raftarium/observer";
-
-/** Returns the entry through which a write took effect. A session ignores any later one. */
-export function committedProposalOf(request: RequestView): ProposalView | undefined {
-  return proposalsOf(request).find(({ fate }) => fate === "committed");
-}
+import { committedProposalOf, proposalsOf, isFromWebUi } from "@raftarium/observer";
+import type { ClusterView, RequestView } from "@raftarium/observer";
 
 /** Returns the key of a plain put or delete that was not rejected. */
 function keyOf({ intent, outcome }: RequestView): string | undefined {

@@ -1,5 +1,6 @@
 /** Decides what became of a write, from the logs and from the responses to its attempts. */
 import type { CommitQuorum } from "@raftarium/raft";
+import { isSkippedCommand } from "../node-view.ts";
 import type { RequestOutcome } from "../observation.ts";
 import { entryAt, type ClusterNode, type ProposalView, type RequestView } from "../view.ts";
 
@@ -45,10 +46,24 @@ export function settleProposal(
       settledAtUs,
       ...(commit && { commit }),
       ...(isIndirect && { committedWithIndex: node.commitIndex }),
+      ...(proposal.command && isSkippedCommand(proposal.command) && { isSkipped: true }),
     };
   }
   if (entry === undefined && !isSuperseded) return proposal;
   return { ...proposal, fate: "overwritten", settledAtUs };
+}
+
+/** Updates a proposal whose entry a node has applied without any effect. */
+export function skipProposal(proposal: ProposalView): ProposalView {
+  if (proposal.fate !== "committed") return proposal;
+  const { isSkipped: _, ...rest } = proposal;
+  return proposal.command ? { ...rest, fate: "ignored" } : { ...rest, isSkipped: true };
+}
+
+/** Returns the entry through which a write took effect, or was rejected. A session skips any later one. */
+export function committedProposalOf(request: RequestView): ProposalView | undefined {
+  const committed = proposalsOf(request).filter(({ fate }) => fate === "committed");
+  return committed.find(({ isSkipped }) => isSkipped !== true) ?? committed[0];
 }
 
 /** Returns true if a write's entry cannot commit, so that its node will send the write again. */
@@ -57,7 +72,7 @@ export function isDueForResend(request: RequestView | undefined): boolean {
   const last = proposalsOf(request).at(-1);
   // A different leader means that the node has already sent it again.
   if (last?.leaderId !== (request.forwardedTo ?? request.nodeId)) return false;
-  return last.fate === "overwritten" || last.isSuperseded === true;
+  return last.fate === "overwritten" || last.fate === "ignored" || last.isSuperseded === true;
 }
 
 /**
@@ -71,6 +86,8 @@ export function writeOutcomeOf(
   request: RequestView | undefined,
   response?: RequestOutcome | null,
 ): WriteOutcome {
+  const committed = request && committedProposalOf(request);
+  if (committed?.command?.error !== undefined) return "failed";
   if (response === "ok") return "committed";
   if (request === undefined) return response ?? "waiting";
   const proposals = proposalsOf(request);
@@ -83,7 +100,8 @@ export function writeOutcomeOf(
   if (response === "failed" || (response === undefined && unrejected.length === 0)) {
     return isOverwritten ? "overwritten" : "failed";
   }
-  const isCommitted = proposals.some(({ fate }) => fate === "committed");
+  // A skipped entry proves nothing: an earlier attempt has decided, or the session has expired.
+  const isCommitted = committed !== undefined && committed.isSkipped !== true;
   if (isCommitted || request.outcome === "ok") return "committed";
   if (response === null) return "waiting";
   // A node proposes an overwritten request again for as long as the request is open.
@@ -95,5 +113,8 @@ export function writeOutcomeOf(
       proposals.filter(({ leaderId }) => leaderId === target).length >=
       targets.filter((other) => other === target).length,
   );
-  return isOverwritten && areAllLogged ? "overwritten" : "unknown";
+  if (!areAllLogged || proposals.length === 0) return "unknown";
+  if (isOverwritten) return "overwritten";
+  const isVoid = proposals.every(({ fate }) => fate === "overwritten" || fate === "ignored");
+  return isVoid ? "failed" : "unknown";
 }

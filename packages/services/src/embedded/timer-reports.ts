@@ -1,10 +1,9 @@
 /** Tells the operator about timers that fail or that a wrong clock has set, and observers about all. */
 import { labelOf, pluralize } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/node";
-import { decodeOutcome, formatValue } from "@raftarium/state-machine";
+import { decodeOutcome, formatRejection, formatValue } from "@raftarium/state-machine";
 import type { Replica, ReplicaListener } from "@raftarium/state-machine/replica";
 import type { HostedCustom, Logger, ServiceHost } from "../request-path/host.ts";
-import { formatRejection } from "../request-path/observed-response.ts";
 
 /** The log names this many failures in a window of the cluster's time, and then says that more follow. */
 const FAILURES_PER_WINDOW_MAX = 100;
@@ -44,7 +43,7 @@ export function reportTimers(
 
 /** Reports the timers that fire while this node leads, except those that it only replays. */
 export function observeTimers(
-  { node, machine }: Pick<HostedCustom, "node" | "machine">,
+  { node, machine, replica }: Pick<HostedCustom, "node" | "machine" | "replica">,
   { loop }: Pick<ServiceHost, "loop">,
 ): ReplicaListener {
   const storedIndex = node.status().lastIndex;
@@ -55,6 +54,7 @@ export function observeTimers(
       if (loop.nowMs() >= window.endMs) window = { endMs: loop.nowMs() + 1000, count: 0 };
       window.count += 1;
       if (window.count > OBSERVED_PER_SECOND_MAX) return;
+      const failure = replica.timers!.get(key)?.failure;
       node.observe({
         kind: "timer-fired",
         index,
@@ -63,6 +63,7 @@ export function observeTimers(
         returned: labelOf(result),
         error: formatRejection(result),
         isLastReported: window.count === OBSERVED_PER_SECOND_MAX,
+        ...(failure && { retryInMs: failure.retryMs - replica.state.timeMs }),
       });
     },
   };

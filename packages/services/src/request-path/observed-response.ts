@@ -5,11 +5,10 @@ import type { RequestEnd } from "./open-request.ts";
 import { KV, type RangeRequest, type RangeResponse } from "@raftarium/protocol/etcd";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { decodeMessage } from "@raftarium/protocol/rpc";
-import { decodeOutcome, isRejection } from "@raftarium/state-machine";
+import { formatRejection } from "@raftarium/state-machine";
 
 type MachineResponse = { readonly result?: Uint8Array; readonly answer?: Uint8Array };
 
-const REJECTION_LENGTH_MAX = 500;
 const OK: RequestEnd = { outcome: "ok", detail: "" };
 
 export function describeResponse(
@@ -36,18 +35,5 @@ function decodeRelayed(method: DescMethodUnary, response: unknown): unknown {
   } catch {
     // A malformed response must not crash the node that relays it.
     return {};
-  }
-}
-
-/** Returns the error that a result encodes, for which a label is too short, or else "". */
-export function formatRejection(result: Uint8Array): string {
-  try {
-    const outcome = isRejection(result) ? decodeOutcome(result) : null;
-    if (outcome === null || "value" in outcome) return "";
-    const text = `${outcome.rejection.name}: ${outcome.rejection.message}`;
-    return text.length > REJECTION_LENGTH_MAX ? `${text.slice(0, REJECTION_LENGTH_MAX)}…` : text;
-  } catch {
-    // A byte-level machine's result need not be JSON.
-    return "";
   }
 }

@@ -3,9 +3,10 @@
  * request gets, and observations. packages/services subclasses it to
  * receive requests and send responses.
  */
+import type { OnAccepted } from "@raftarium/node";
 import { STEADY_WRITER } from "@raftarium/observer";
 import type { BodyOf, ClientView, ObservationBody } from "@raftarium/observer";
-import type { LogIndex, NodeId, ProposalRefusal, Term } from "@raftarium/raft";
+import type { NodeId, ProposalRefusal } from "@raftarium/raft";
 import { assert } from "@raftarium/raft/assert";
 
 /** The reason why a request has definitely not taken effect and never will. */
@@ -236,9 +237,11 @@ export abstract class OpenRequest<Failure> {
     this.requests.observe({ kind: "request-forwarded", requestId: this.observedId, leaderId });
   }
 
-  proposed(index: LogIndex, term: Term): void {
-    if (this.observedId === null) return;
-    this.requests.observe({ kind: "request-proposed", requestId: this.observedId, index, term });
+  proposed(...[index, term, describe]: Parameters<OnAccepted>): void {
+    const { observedId: requestId } = this;
+    if (requestId === null) return;
+    const outcome = describe && { command: describe() };
+    this.requests.observe({ kind: "request-proposed", requestId, index, term, ...outcome });
   }
 
   /** Fails the request because it timed out or the node is stopping. */

@@ -220,7 +220,9 @@ export class WritePath {
       else this.dispatcher.retryOrFail(write, outcome);
     };
     if (command !== null) {
-      this.#proposer.propose(command, done, (index, term) => rpc.proposed(index, term));
+      this.#proposer.propose(command, done, (index, term, describe) =>
+        rpc.proposed(index, term, operation.kind === "command" ? describe : undefined),
+      );
     } else if (operation.kind === "membership") operation.propose(rpc, done, () => write.attempt());
     else confirmLeadership(this.#node, done);
   }

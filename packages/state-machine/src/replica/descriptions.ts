@@ -1,24 +1,43 @@
 /** Describes a replica's log entries for observers, and says which ones a full disk accepts. */
-import { loggedCommand, type StateMachine } from "@raftarium/node";
+import {
+  loggedCommand,
+  readCommand,
+  type StateMachine,
+  type TimerDescriber,
+} from "@raftarium/node";
+import type { VersionedMachine } from "../machine/versions.ts";
 import { readBatchBody, type BatchPart } from "./base/batch-format.ts";
 import { readReplicaEntry } from "./base/entries.ts";
+import { createTimerDescriber, describeBatch } from "./batches/views.ts";
 
 type Describer = Pick<StateMachine<unknown>, "describe" | "intent" | "freesSpace">;
 
 /** Every view of a node includes its newest entries, so their descriptions must stay short. */
 const DESCRIBED_COMMANDS_MAX = 32;
+const NO_KEYS = { writes: [], conditional: false } as const;
 
-/** @param sessions describes a command or a session entry */
-export function describeEntries(sessions: Describer): Required<Describer> {
+/**
+ * @param sessions describes a command or a session entry
+ * @param defined the state machine if it is a definition, and otherwise null
+ */
+export function describeEntries(
+  sessions: Describer,
+  defined: VersionedMachine | null,
+): Required<Describer> & TimerDescriber {
   return {
+    ...(defined && { describeTimers: createTimerDescriber(defined) }),
     describe: (bytes) => describeEntry(bytes, sessions),
     intent(bytes) {
-      const commands = commandsIn(bytes);
-      if (commands === null) {
-        const isCheckpoint = readReplicaEntry(bytes).kind === "checkpoint";
-        return { writes: [], conditional: false, isCheckpoint };
+      const entry = readReplicaEntry(bytes);
+      if (entry.kind === "batch") {
+        const batch = describeBatch(entry, defined ?? sessions);
+        return { ...NO_KEYS, ...(batch ? { batch } : { bookkeeping: "session" }) };
       }
-      return commands.length === 1 ? sessions.intent!(commands[0]!) : undefined;
+      const [command] = commandsIn(bytes) ?? [];
+      if (command === undefined)
+        return { ...NO_KEYS, isCheckpoint: entry.kind === "checkpoint", bookkeeping: entry.kind };
+      if ("command" in readCommand(command)) return sessions.intent!(command);
+      return { ...NO_KEYS, bookkeeping: "session" };
     },
     freesSpace(bytes) {
       const entry = readReplicaEntry(bytes);

@@ -1,9 +1,27 @@
 /** Formats the commands and the state of a defined state machine for the web UI and for reports. */
 import { bytesOf, escapeControlCharacters, labelOf, textOf } from "@raftarium/bytes";
 import type { StateRow } from "@raftarium/node";
+import { decodeOutcome, isRejection } from "./encoding.ts";
 import { isObject, objectKindOrNull, type PlainObject } from "./values.ts";
 
 const CHARACTERS_MAX = 120;
+const ERROR_CHARACTERS_MAX = 500;
+
+export function shortenError(text: string): string {
+  return text.length > ERROR_CHARACTERS_MAX ? `${text.slice(0, ERROR_CHARACTERS_MAX)}…` : text;
+}
+
+/** Returns the error that a result encodes, for which a label is too short, or else "". */
+export function formatRejection(result: Uint8Array): string {
+  try {
+    const outcome = isRejection(result) ? decodeOutcome(result) : null;
+    if (outcome === null || "value" in outcome) return "";
+    return shortenError(`${outcome.rejection.name}: ${outcome.rejection.message}`);
+  } catch {
+    // A byte-level machine's result need not be JSON.
+    return "";
+  }
+}
 
 /**
  * Formats a value on one line, such as `{add: 2}`. It stops reading the value at the limit, so large

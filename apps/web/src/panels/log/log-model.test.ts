@@ -1,5 +1,6 @@
 /** Tests for the log table's model, cell text and tooltips. */
 import { describe, expect, test } from "vitest";
+import type { BatchView, EntryView } from "@raftarium/observer";
 import { clusterOf, entries, entry, intentTo, killed } from "@raftarium/observer/testing";
 import { cellText, describeEntry, logTableOf } from "./log-model.ts";
 import { charactersPerCell, logColumnsFor } from "./log-sizes.ts";
@@ -185,7 +186,7 @@ describe("cells of a full table on a laptop", () => {
   function layOut(command: string, term = 1): { text: string; cellWidth: number } {
     const last = entry(31, term, command);
     const table = logTableOf(clusterOf([{ entries: [...entries(1, 30), last], commitIndex: 31 }]));
-    const { cellWidth } = logColumnsFor(table, 783, false);
+    const { cellWidth } = logColumnsFor(table, 783, false).scale;
     return { text: cellText(last, charactersPerCell(cellWidth) - `${term}`.length), cellWidth };
   }
 
@@ -224,4 +225,45 @@ test("only the first list of members has a remark", () => {
   };
   expect(remarkAfter(0)).toContain("the list of members");
   expect(remarkAfter(2)).toBe("");
+});
+
+describe("the log of a definition", () => {
+  const noKeys = { writes: [], conditional: false };
+  const accepted = { description: "{add: 2}", returned: "2", changes: ["total = 2"] };
+  const rejected = { description: "{add: -5}", error: "RangeError: negative", changes: [] };
+  const counts = { count: 1, rejectedCount: 0, skippedCount: 0, timerCount: 0 };
+  const batchAt = (index: number, batch: Partial<BatchView>): EntryView => ({
+    ...entry(index, 1, "x"),
+    intent: { ...noKeys, batch: { ...counts, commands: [accepted], ...batch } },
+  });
+  const log: EntryView[] = [
+    batchAt(1, {}),
+    { ...entry(2, 1, "switch to version 2"), intent: { ...noKeys, bookkeeping: "switch" } },
+    batchAt(3, { commands: [rejected], rejectedCount: 1 }),
+    batchAt(4, { commands: [{ description: "{add: 2}", changes: [] }], skippedCount: 1 }),
+    { ...batchAt(5, {}), isSkipped: true },
+    batchAt(6, { commands: [{ ...accepted, timerKey: '"t"' }], timerCount: 1 }),
+    batchAt(7, { commands: [accepted, rejected], count: 95, rejectedCount: 12 }),
+    { ...entry(8, 2, "·"), kind: "no-op" },
+    // Nodes of 0.18.0 mark a checkpoint like this.
+    { ...entry(9, 2, "compare the states"), intent: { ...noKeys, isCheckpoint: true } },
+  ];
+  const view = clusterOf([{ entries: log, stateMachine: { name: "", usesJson: true } }]);
+
+  test("bookkeeping is narrow and explained, and the last command stays in view", () => {
+    expect(logTableOf(view)).toMatchObject({ narrowIndexes: [2, 8, 9], lastChangeIndex: 7 });
+    expect(describeEntry(view, 1, 9)[2]).toMatch(/^Bookkeeping: the nodes compare hashes/);
+  });
+
+  test.each([
+    [1, "{add: 2}", "It returned 2. Its changes: total = 2."],
+    [3, "✗ {add: -5}", "It threw RangeError: negative. It changed nothing."],
+    [4, "skipped {add: 2}", "It was skipped, because it is a duplicate"],
+    [5, "ignored {add: 2}", "Ignored, because"],
+    [6, 'timer "t": {add: 2}', "It returned 2."],
+    [7, "95 commands, 12 ✗", "{add: -5} threw RangeError: negative. The entry has 93 more."],
+  ])("entry %i reads %s, and its tooltip has the outcome", (index, text, outcome) => {
+    expect(cellText(log[index - 1]!, 20)).toBe(text);
+    expect(describeEntry(view, 1, index).join(" ")).toContain(outcome);
+  });
 });

@@ -21,7 +21,8 @@ import { uiStore, type EntryRef } from "../../state/ui.ts";
 import { useThrottledView, useIsNarrow, useSelector } from "../../state/hooks.ts";
 import { describeEntry, logTableOf, SNAPSHOT_COLUMNS, type LogTable } from "./log-model.ts";
 import { ACTIVE_CELL_ID, HeaderRow, LogTableRow, type VisibleRange } from "./log-row.tsx";
-import { cellWidthFor, logSizesFor, type LogSizes } from "./log-sizes.ts";
+import { NARROW_WIDTH, cellWidthFor, createColumnScale, logSizesFor } from "./log-sizes.ts";
+import type { ColumnScale, LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useEarlierEntries } from "./use-earlier-entries.ts";
 import { NAME_COLUMN_WIDTH, scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
@@ -97,15 +98,15 @@ interface CommitLineProps {
   readonly table: LogTable;
   readonly visibleRange: VisibleRange;
   readonly sizes: LogSizes;
-  readonly cellWidth: number;
+  readonly scale: ColumnScale;
 }
 
 /** Renders the vertical line at the leader's commit index. */
-function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) {
-  const { commitIndex, firstIndex, rows } = table;
+function CommitLine({ table, visibleRange, sizes, scale }: CommitLineProps) {
+  const { commitIndex, rows } = table;
   if (commitIndex === null || commitIndex < visibleRange.from - 1 || commitIndex > visibleRange.to)
     return null;
-  const left = `${(commitIndex - firstIndex + 1) * cellWidth}px`;
+  const left = `${scale.leftOf(commitIndex + 1)}px`;
   const height = rows.length * sizes.rowHeight;
   return (
     <div
@@ -127,6 +128,7 @@ function variables(
     "--row-height": `${rowHeight}px`,
     "--cell-height": `${cellHeight}px`,
     "--cell-width": `${cellWidth}px`,
+    "--narrow-width": `${NARROW_WIDTH}px`,
   } as CSSProperties;
 }
 
@@ -138,16 +140,18 @@ const PRINT_WIDTH = 800;
 
 /** Limits the table to the latest ten entries, because a printout cannot scroll. */
 function printableTable(table: LogTable): LogTable {
-  return { ...table, firstIndex: Math.max(table.firstIndex, table.lastIndex - 9) };
+  const firstIndex = Math.max(table.firstIndex, table.lastIndex - 9);
+  const narrowIndexes = table.narrowIndexes.filter((index) => index >= firstIndex);
+  return { ...table, firstIndex, narrowIndexes };
 }
 
-function printLayout({ firstIndex, lastIndex }: LogTable) {
+function printLayout(table: LogTable) {
+  const { firstIndex, lastIndex } = table;
   const columns = lastIndex - firstIndex + 1;
-  const cellWidth = cellWidthFor(columns, PRINT_WIDTH);
   return {
     visibleRange: { from: firstIndex, to: lastIndex },
     columns,
-    cellWidth,
+    scale: createColumnScale(table, cellWidthFor(columns, PRINT_WIDTH)),
     nameWidth: NAME_COLUMN_WIDTH,
   };
 }
@@ -216,7 +220,7 @@ export function LogGrid() {
   const { scroller, attachScroller, onScroll, goNewest, reveal, ...scrolled } =
     useLogScrolling(table);
   const { following, height } = scrolled;
-  const { visibleRange, columns, cellWidth, nameWidth } = printing ? printLayout(table) : scrolled;
+  const { visibleRange, columns, scale, nameWidth } = printing ? printLayout(table) : scrolled;
   const shown = useEarlierEntries(view, visibleRange);
   const { active, hovered, handlers } = useCellSelection(shown, table, reveal);
   const rowCount = table.rows.length;
@@ -232,7 +236,6 @@ export function LogGrid() {
     );
   }
   const { firstIndex } = table;
-  const left = (visibleRange.from - firstIndex) * cellWidth;
   const isActiveVisible =
     active !== null && active.index >= visibleRange.from && active.index <= visibleRange.to;
   return (
@@ -255,17 +258,12 @@ export function LogGrid() {
           className="log-inner"
           role="presentation"
           style={{
-            ...variables(sizes, cellWidth, nameWidth),
-            width: nameWidth + columns * cellWidth,
+            ...variables(sizes, scale.cellWidth, nameWidth),
+            width: nameWidth + scale.leftOf(firstIndex + columns),
           }}
         >
-          <HeaderRow left={left} visibleRange={visibleRange} commitIndex={table.commitIndex ?? 0} />
-          <CommitLine
-            table={table}
-            visibleRange={visibleRange}
-            sizes={sizes}
-            cellWidth={cellWidth}
-          />
+          <HeaderRow table={table} visibleRange={visibleRange} scale={scale} />
+          <CommitLine table={table} visibleRange={visibleRange} sizes={sizes} scale={scale} />
           {table.rows.map((row, at) => (
             <LogTableRow
               key={row.node.nodeId}
@@ -276,7 +274,7 @@ export function LogGrid() {
               leftIndex={printing ? firstIndex : scrolled.leftIndex}
               activeIndex={active?.nodeId === row.node.nodeId ? active.index : 0}
               flashing={!busy}
-              cellWidth={cellWidth}
+              scale={scale}
             />
           ))}
         </div>

@@ -1,0 +1,100 @@
+/** Tests what observers learn about a definition's batches and timers. */
+import {
+  EntryContext,
+  LATEST_CLUSTER_VERSION,
+  runSteps,
+  encodeOpenSession,
+  loggedCommand,
+  type CommandContext,
+} from "@raftarium/node";
+import { expect, test } from "vitest";
+import { defineStateMachine, encodeValue } from "../index.ts";
+import { BatchWriter, toCommandNumber } from "./base/batch-format.ts";
+import { versionSwitchEntry } from "./base/entries.ts";
+import { Replica } from "./replica.ts";
+import { createTimerDescriber, describeBatchCommand } from "./batches/views.ts";
+
+const initial = () => ({ total: 0, seats: new Map<string, object>(), queue: [1, 2] });
+type Action = (state: ReturnType<typeof initial>, context: CommandContext) => unknown;
+
+const ACTIONS: Record<string, Action> = {
+  add: (state) => (state.total += 2),
+  book: ({ seats }) => void seats.set("4 A", { by: "Ann", bags: [1] }),
+  rotate: ({ queue }) => queue.push(queue.shift()! + 10),
+  schedule: (_, context) => context.schedule("t", context.timeMs + 5000, "fail"),
+  fail() {
+    throw new RangeError("no");
+  },
+};
+
+/** Returns a replica, and the entries of a batch whose commands name actions. */
+function runBatch(commands: readonly (string | Uint8Array)[], timerKeys: readonly string[] = []) {
+  const machine = defineStateMachine({
+    name: "views",
+    initial,
+    apply: (state, name: string, context) => ACTIONS[name]!(state, context),
+    describe(): string {
+      throw new Error("a bug in describe");
+    },
+  }).create();
+  const replica = new Replica(machine, { nodeId: 1, isDefined: true, monotonicMs: () => 0 });
+  const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: 1 };
+  replica.replicated.apply(versionSwitchEntry(versions, 1, 1000), 1, new EntryContext(1, 1));
+  const [tip, writer] = [runSteps(replica.copyTip(1)), new BatchWriter()];
+  for (const each of commands)
+    tip.run(writer, typeof each === "string" ? encodeValue(each) : each, null);
+  for (const key of timerKeys) tip.run(writer, encodeValue("fail"), key);
+  const header = { term: 1, serial: 1, firstNumber: toCommandNumber(2), freesSpace: false };
+  return { replica, entries: writer.finish(header, 1000) };
+}
+
+test("an entry's view has each command's outcome and changes, even if describe throws", () => {
+  const { replica, entries } = runBatch(["add", "fail", "book", "rotate", "schedule"], ["t"]);
+  expect(replica.replicated.intent!(entries[0]!)?.batch).toEqual({
+    commands: [
+      { description: '"add"', returned: "2", changes: ["total = 2"] },
+      { description: '"fail"', error: "RangeError: no", changes: [] },
+      { description: '"book"', returned: "", changes: ['seats["4 A"] = {by: "Ann", bags: [1]}'] },
+      {
+        description: '"rotate"',
+        returned: "2",
+        changes: ["queue.splice(0, 1)", "queue[1] = 11", "queue.length = 2"],
+      },
+      { description: '"schedule"', returned: "", changes: ['set the timer "t"'] },
+    ],
+    count: 6,
+    rejectedCount: 2,
+    skippedCount: 0,
+    timerCount: 1,
+  });
+  expect(describeBatchCommand(entries, 5, replica.defined!)).toMatchObject({
+    timerKey: '"t"',
+    changes: ['postpone the timer "t"'],
+  });
+});
+
+test("a duplicate has no outcome, and an entry that only opens a session is bookkeeping", () => {
+  const add = loggedCommand(encodeValue("add"), { session: 2, sequence: 1, answeredThrough: 0 });
+  const { replica, entries } = runBatch([encodeOpenSession(), add, add]);
+  const { commands, skippedCount } = replica.replicated.intent!(entries[0]!)!.batch!;
+  expect([commands.map(({ returned }) => returned), skippedCount]).toEqual([["2", undefined], 1]);
+  const [opening] = runBatch([encodeOpenSession()]).entries;
+  expect(replica.replicated.intent!(opening!)).toMatchObject({ bookkeeping: "session" });
+});
+
+test("a batch counts as skipped only if it is ignored, and the timers' view changes only with them", () => {
+  const { replica, entries } = runBatch(["schedule"], ["t"]);
+  const describeTimers = createTimerDescriber(replica.defined!);
+  const applyIn = (term: number) =>
+    replica.replicated.apply(entries[0]!, term + 1, new EntryContext(term + 1, term)).isSkipped;
+  expect(applyIn(1)).not.toBe(true);
+  const view = describeTimers();
+  const failure = { dueMs: 2000, setMs: 1000, attempts: 1, error: "RangeError: no" };
+  expect(view).toEqual({
+    earliest: [{ key: '"t"', command: '"fail"', ...failure }],
+    count: 1,
+    failingCount: 1,
+  });
+  expect(applyIn(2)).toBe(true);
+  expect(describeTimers()).toBe(view);
+});
