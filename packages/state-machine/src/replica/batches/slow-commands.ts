@@ -7,8 +7,8 @@
 import { compareBytes } from "@raftarium/bytes";
 import { readCommand } from "@raftarium/node";
 import { votersOf } from "@raftarium/raft";
+import type { VersionedMachine } from "../../machine/versions.ts";
 import type { CoordinatorPorts, ReplicaNode } from "../base/ports.ts";
-import type { Replica } from "../replica.ts";
 
 /** A pause inside `apply` looks like a slow command, and may have any length. */
 const DURATION_MS_MAX = 30_000;
@@ -32,6 +32,12 @@ interface Awaited {
   readonly expiryMs: number;
 }
 
+interface Replica {
+  readonly defined: VersionedMachine | null;
+  readonly listeners: {
+    add(listener: { onCommand(number: number, command: Uint8Array): void }): void;
+  };
+}
 type Node = Pick<ReplicaNode, "tolerateSilence" | "configuration">;
 type Ports = Pick<CoordinatorPorts, "monotonicMs" | "workMs" | "electionTimeoutMaxMs" | "log">;
 
