@@ -125,6 +125,10 @@ const DATE_JSON = '{"$date":"1970-01-01T00:00:00.007Z"}';
 
 test.for<[string, () => unknown]>([
   ["a replaced toJSON", () => vi.spyOn(Date.prototype, "toJSON").mockReturnValue("local")],
+  [
+    "a replaced toISOString",
+    () => vi.spyOn(Date.prototype, "toISOString").mockReturnValue("local"),
+  ],
   ["fake timers", () => vi.useFakeTimers({ toFake: ["Date"] })],
 ])("dates are logged as usual under %s", ([, patch]) => {
   const tip = createReplica(storeDate);
@@ -134,6 +138,15 @@ test.for<[string, () => unknown]>([
   for (const text of [texts[0], texts[1], texts.slice(2).join(), effects])
     expect(text).toContain(DATE_JSON);
   expect(tip.timers().first?.command).toBe(DATE_JSON);
+});
+
+test("a date of any year is encoded as the built-in toJSON does", () => {
+  const yearStarts = ["-000001", "0000", "0100", "+010000"].map((year) =>
+    Date.parse(`${year}-01-01T00:00:00Z`),
+  );
+  const times = [...yearStarts, 0, 1_709_197_689_050, 8.64e15, 1 - 8.64e15];
+  for (const date of times.flatMap((time) => [new Date(time), new Date(time - 1)]))
+    expect(fromUtf8(encodeValue(date))).toBe(JSON.stringify({ $date: date }));
 });
 
 test("an earlier entry's result and timer keep the text of a replaced toJSON", () => {
