@@ -140,6 +140,15 @@ test.for<[string, () => unknown]>([
   expect(tip.timers().first?.command).toBe(DATE_JSON);
 });
 
+test("a date of fake timers stays one object if a command stores it twice", () => {
+  const { state } = run((draft) => {
+    vi.useFakeTimers({ toFake: ["Date"] });
+    const at = new Date(7);
+    Object.assign(draft, { at, names: new Map([[at, "start"]]) });
+  });
+  expect((state as State & { names: Map<Date, string> }).names.get(state.at)).toBe("start");
+});
+
 test("a date of any year is encoded as the built-in toJSON does", () => {
   const yearStarts = ["-000001", "0000", "0100", "+010000"].map((year) =>
     Date.parse(`${year}-01-01T00:00:00Z`),
