@@ -66,6 +66,13 @@ describe.for<[string, Work, unknown, unknown]>([
     [false, false, false, false],
   ],
   ["a write to an object that inherits from the state", inherit, [0, 5, 2, 1], [0, 0, 2, 2]],
+  [
+    "shift on an object that inherits from an array",
+    ({ list }) => [(Object.create(list) as number[]).shift(), list.length],
+    [1, 1],
+    [1, 0],
+  ],
+  ["an array's shift on another array", ({ list }) => list.shift.call([2]), 2, 1],
   ["structuredClone in a try block", ({ fees }) => tryClone(fees), "rate", "failed"],
   [
     "structuredClone of a record and a RegExp in a try block",
