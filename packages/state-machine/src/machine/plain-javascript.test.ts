@@ -105,6 +105,19 @@ test("a spread copies the context's functions only in a wrapped definition", () 
   expect([run(work).value, run(work, wrapped()).value]).toEqual([3, 7]);
 });
 
+test.for<[string, (context: CommandContext) => CommandContext]>([
+  ["an object that inherits from it", (context) => Object.create(context) as CommandContext],
+  ["a proxy", (context) => new Proxy(context, {})],
+  ["an assignment", (context) => Object.assign(context, { cancel: () => {} })],
+])("the context keeps its functions if a program extends it with %s", ([, extend]) => {
+  const replica = createReplica((_state, context) => {
+    const extended = extend(context);
+    extended.schedule("key", TIME_MS, extended.random.integer(3, 3));
+  });
+  replica.apply(NO_COMMAND, 1, onTip());
+  expect(replica.timers().first?.command).toBe("3");
+});
+
 test("a wrapped definition's effects keep the size by which 0.18.0 has rejected commands", () => {
   const measure = (context: EntryContext): number => {
     const replica = defineStateMachine({
