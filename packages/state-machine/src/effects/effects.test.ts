@@ -262,6 +262,12 @@ describe.for([
   });
 });
 
+test("a change of one field in each record of a byte array is a single write", () => {
+  const pair = new Pair(() => ({ bytes: new Uint8Array(6400) }));
+  pair.run(({ bytes }) => range(100).forEach((record) => (bytes[64 * record] = 1)));
+  expect((JSON.parse(pair.effects) as unknown[])[0]).toHaveLength(1);
+});
+
 describe("the size of the effects follows the change", () => {
   const numbers = range(1000);
   const initial = () => ({
