@@ -10,6 +10,7 @@ import { withFakeDateAdvice, type CommandRejection } from "@raftarium/state-mach
  * - `aborted`: the signal was aborted; `cause` is its reason
  * - `overloaded`: too many writes are pending, or the disks are full
  * - `diverged`: this node's state differs from that of the other replicas
+ * - `compacted`: the commands that a feed needs are not in this node's history
  * - `stopped`: this node has stopped; after a failure, `cause` is that failure
  */
 export type RaftErrorCode =
@@ -21,6 +22,7 @@ export type RaftErrorCode =
   | "aborted"
   | "overloaded"
   | "diverged"
+  | "compacted"
   | "stopped";
 
 export class RaftError extends Error {

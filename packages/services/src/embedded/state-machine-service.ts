@@ -5,6 +5,7 @@
 import { Status, toRpcError, type ServiceHandlers, type RpcError } from "@raftarium/protocol/rpc";
 import type { Steps } from "@raftarium/node";
 import { decodeValue, formatValue } from "@raftarium/state-machine";
+import { formatCursor } from "@raftarium/state-machine/replica";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { decodedText } from "@raftarium/bytes";
 import { knob } from "@raftarium/knobs";
@@ -83,15 +84,17 @@ export function stateMachineService(
       writes.write(proposal(command), call, done);
     },
     query(call, done) {
-      const { question, serializable } = call.request;
+      const { question, serializable, withCursor } = call.request;
       const describe = (): string => describeQuery(question, isDefined);
-      const execute = function* (): Steps<{ answer: Uint8Array } | RpcError> {
+      const execute = function* (): Steps<{ answer: Uint8Array; cursor: string } | RpcError> {
         if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
         if (serializable ? replica.health.isQuarantined : replica.health.lacksMajority)
           return failed(Status.DATA_LOSS, differenceText(node, replica)!);
         try {
+          // An answer in steps shows the state as it was at the first one.
+          const cursor = withCursor ? formatCursor(replica.history.head) : "";
           const steps = machine.queryInSteps?.(question) ?? null;
-          return { answer: steps === null ? machine.query(question) : yield* steps };
+          return { answer: steps === null ? machine.query(question) : yield* steps, cursor };
         } catch (error) {
           // A state machine that throws on a client's query must not crash the node.
           replica.exceptions.record("query", error);

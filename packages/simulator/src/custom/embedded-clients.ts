@@ -43,7 +43,7 @@ export class EmbeddedClients {
       const isAborted = rng.happens(ABORT_SHARE);
       if (isAborted)
         running.server().host.loop.after(rng.tail(rng.pick([5, 500])), () => controller.abort());
-      const execute = this.#clientOf(running).call(
+      const execute = this.clientOf(running).call(
         request,
         isAborted ? { signal: controller.signal } : {},
       );
@@ -61,11 +61,11 @@ export class EmbeddedClients {
     timeoutMs: number,
   ): void {
     process.inside((running) =>
-      this.#clientOf(running).call(request, { timeoutMs })(ignore, ignore),
+      this.clientOf(running).call(request, { timeoutMs })(ignore, ignore),
     );
   }
 
-  #clientOf(running: RunningNode): LocalClient {
+  clientOf(running: RunningNode): LocalClient {
     const known = this.#clients.get(running);
     if (known !== undefined) return known;
     const { rng, swarm } = this.#run;

@@ -1,5 +1,5 @@
 /** Tests upgrades, divergence and repairs of a custom state machine in the simulator. */
-import { Replica, type VersionedMachine } from "@raftarium/state-machine/replica";
+import { CommandHistory, Replica, type VersionedMachine } from "@raftarium/state-machine/replica";
 import { startRaftNode } from "@raftarium/node";
 import { ReplicaService } from "@raftarium/protocol/machine";
 import { decodeMessage, encodeMessage, pathOf } from "@raftarium/protocol/rpc";
@@ -24,13 +24,18 @@ function expectSituations(runSeed: typeof run, prefix: string, situations: strin
 }
 
 test("the ledger keeps its guarantees through switches, ties, divergence and repairs", () => {
-  expectSituations(run, "replicas: ", [
+  const replicas = [
     "switch to a later version",
     "tie",
     "divergence",
     "repair",
     "source named",
     "timer rejected",
+  ];
+  const feeds = ["continued", "reloaded", "no-leader"];
+  expectSituations(run, "", [
+    ...replicas.map((each) => `replicas: ${each}`),
+    ...feeds.map((each) => `feed: ${each}`),
   ]);
 });
 
@@ -75,6 +80,12 @@ describe("slow commands", () => {
       explanation.test(runCalmly(seed, { startRaftNode: start }).violation?.explanation ?? "");
     expect(seeds.some(isFound)).toBe(true);
   });
+});
+
+test("a feed that continues after a gap in the history is found", () => {
+  using _ = vi.spyOn(CommandHistory.prototype, "has").mockReturnValue(true);
+  const seeds = Array.from({ length: 50 }, (_item, at) => at + 1);
+  expect(seeds.some((seed) => run(seed).violation?.explanation.includes("instead of"))).toBe(true);
 });
 
 test("a repair that keeps the wrong state is found", () => {

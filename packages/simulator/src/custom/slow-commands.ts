@@ -30,7 +30,9 @@ export class SlowCommands {
   #checked: { readonly isTimer: boolean; readonly durationUs: number } | null = null;
   /** The voters that have run the checked command. */
   readonly #runnerIds = new Set<number>();
-  /** The nodes that have applied its effects. */
+  /** The number under which a node has applied it. */
+  #checkedNumber = Infinity;
+  /** The nodes that have its effects, from the log or from a snapshot. */
   readonly #appliedIds = new Set<number>();
 
   constructor(rng: Rng, run: RunContext) {
@@ -64,7 +66,13 @@ export class SlowCommands {
       return { ...tip, apply: (...args) => (spendTime(args[0]), tip.apply(...args)) };
     };
     replica.listeners.add({
-      onCommand: (_number, bytes) => this.#isChecked(bytes) && this.#appliedIds.add(nodeId),
+      onCommand: (number, bytes) => {
+        if (!this.#isChecked(bytes)) return;
+        this.#checkedNumber = number;
+        this.#appliedIds.add(nodeId);
+      },
+      onRestored: () =>
+        replica.state.commandNumber >= this.#checkedNumber && this.#appliedIds.add(nodeId),
     });
   }
 

@@ -1,0 +1,134 @@
+/**
+ * The decisions of `node.commands`: where a feed continues, when it reloads, and when it fails. A feed
+ * holds only its position in the replica's history, so a slow consumer holds nothing back.
+ */
+import type { Coroutine, Signal } from "@raftarium/client-core";
+import { StateMachineService, type QueryResponse } from "@raftarium/protocol/machine";
+import { formatValue } from "@raftarium/state-machine";
+import { parseCursor, type PastCommand, type Position } from "@raftarium/state-machine/replica";
+import { RaftError } from "./errors.ts";
+import { FEED_ACTION, type FeedMonitor } from "./feed-monitor.ts";
+
+/** A feed fails if the commands after this many reloads in a row are gone before it can read them. */
+const FUTILE_RELOADS_MAX = 3;
+
+export interface FeedRequest {
+  readonly after: string | null;
+  /** The encoded query of a reload, or null if the feed must fail instead. */
+  readonly question: Uint8Array | null;
+  /** Must be aborted when the feed has ended, which cancels its query. */
+  readonly signal: Signal;
+}
+
+export type FeedPage =
+  | { readonly kind: "commands"; readonly commands: readonly PastCommand[] }
+  | { readonly kind: "reloaded"; readonly position: Position; readonly answer: Uint8Array };
+
+export class CommandFeed {
+  readonly #monitor: FeedMonitor;
+  readonly #request: FeedRequest;
+  #hasStarted = false;
+  /** The position after the last page. It is null if the request has no usable one. */
+  #position: Position | null = null;
+  /** The number of reloads since the position was last found in the history. */
+  #reloadCount = 0;
+
+  /** @throws RaftError if `after` is no cursor, and there is no query to reload with */
+  constructor(monitor: FeedMonitor, request: FeedRequest) {
+    this.#monitor = monitor;
+    this.#request = request;
+    const { after, question } = request;
+    if (after === null) return;
+    this.#position = parseCursor(after);
+    if (this.#position !== null || question !== null) return;
+    throw feedError("invalid", `expected after to be a record's cursor, got ${formatValue(after)}`);
+  }
+
+  /** Waits for the next page. It throws a RaftError, after which the feed must not be used. */
+  *next(): Coroutine<FeedPage> {
+    const monitor = this.#monitor;
+    const { history } = monitor.replica;
+    const { question, signal } = this.#request;
+    // A node that lags, or that still replays its log, cannot judge a cursor.
+    if (!this.#hasStarted) yield* monitor.catchUp(signal);
+    this.#hasStarted = true;
+    for (;;) {
+      yield* monitor.waitUntil(() => this.#checkState(), signal);
+      if (question === null) this.#position ??= history.floor;
+      const position = this.#position;
+      const missesMigration =
+        question !== null && (position?.number ?? 0) < history.migrationNumber;
+      if (position === null || missesMigration || !history.has(position)) {
+        const page = yield* this.#reload();
+        if (page !== null) return page;
+        continue;
+      }
+      this.#reloadCount = 0;
+      const { head } = history;
+      if (position.number === head.number) {
+        yield* monitor.waitUntil(() => !this.#checkState() || history.head !== head, signal);
+        continue;
+      }
+      const { commands, last } = history.readAfter(position.number);
+      this.#position = last;
+      if (commands.length > 0) return { kind: "commands", commands };
+    }
+  }
+
+  /**
+   * Returns false until a majority has confirmed the state that this node's `initial` or `migrate` has
+   * computed. A consumer that had loaded a wrong state could otherwise resume with its cursor after the
+   * node was corrected.
+   *
+   * @throws RaftError if this node has no history that a consumer can rely on
+   */
+  #checkState(): boolean {
+    const { history, health, isEmpty, storesEffects } = this.#monitor.replica;
+    this.#monitor.requireAgreement();
+    if (isEmpty || storesEffects) return health.verifiedIndex >= history.switchIndex;
+    throw feedError(
+      "refused",
+      "expected cluster version 5, whose log has the results of commands, found an earlier one; " +
+        "wait for the switch, which status().switchObstacle explains",
+    );
+  }
+
+  /** Returns null if the state was migrated or replaced meanwhile, so that the answer is unconfirmed. */
+  *#reload(): Coroutine<FeedPage | null> {
+    const monitor = this.#monitor;
+    const { question, signal } = this.#request;
+    if (question === null) {
+      throw feedError(
+        "compacted",
+        "expected this node to retain the commands after the cursor, found that they are gone, or " +
+          "that the cursor precedes a restore or a repair, or is another cluster's; pass reload",
+      );
+    }
+    if (this.#reloadCount === FUTILE_RELOADS_MAX) {
+      throw feedError(
+        "compacted",
+        `expected to catch up after a reload, found ${FUTILE_RELOADS_MAX} times that the later commands ` +
+          "were already gone; handle the answer faster, or raise limits.historyBytesMax",
+      );
+    }
+    const { verifier } = monitor.replica;
+    const { baseIndex } = verifier;
+    const method = StateMachineService.method.query;
+    const message = { question, withCursor: true };
+    const { answer, cursor } = yield* monitor.call<QueryResponse>(
+      monitor.client.call(
+        { kind: "read", action: FEED_ACTION, method, message },
+        { signal, timeoutMs: Infinity },
+      ),
+      signal,
+    );
+    if (verifier.baseIndex !== baseIndex) return null;
+    this.#reloadCount += 1;
+    this.#position = parseCursor(cursor)!;
+    return { kind: "reloaded", position: this.#position, answer };
+  }
+}
+
+function feedError(code: RaftError["code"], problem: string): RaftError {
+  return new RaftError(code, "failed", `cannot ${FEED_ACTION}: ${problem}`);
+}

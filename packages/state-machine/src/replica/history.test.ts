@@ -1,0 +1,68 @@
+/** Tests the retention of `CommandHistory`, and which positions it accepts. */
+import { loggedCommand } from "@raftarium/node";
+import { expect, test } from "vitest";
+import { BatchWriter, readBatchPart, toCommandNumber } from "./base/batch-format.ts";
+import { CommandHistory, formatCursor, parseCursor } from "./history.ts";
+import { INITIAL_REPLICA_STATE } from "./base/snapshot-header.ts";
+
+function createHistory(bytesMax: number, seed = 7) {
+  const state = { ...INITIAL_REPLICA_STATE, version: 1, seed, timeMs: 1000 };
+  const history = new CommandHistory(state);
+  history.bytesMax = bytesMax;
+  /** Adds a batch with a result of each size. Null stands for a discarded retry. */
+  const add = (...sizes: (number | null)[]): void => {
+    const writer = new BatchWriter();
+    for (const size of sizes) {
+      const result = size === null ? null : new Uint8Array(size);
+      writer.add({ bytes: loggedCommand(Uint8Array.of(49), null), result, timerKey: null });
+    }
+    const header = { term: 1, serial: 1, firstNumber: state.commandNumber, freesSpace: false };
+    state.commandNumber = toCommandNumber(state.commandNumber + sizes.length);
+    state.commandIndex += 1;
+    history.addBatch(state.commandIndex, readBatchPart(writer.finish(header, 1000)[0]!).data);
+  };
+  const numbersAfter = (after: number): number[] => {
+    if (after === history.head.number) return [];
+    const { commands, last } = history.readAfter(after);
+    return [...commands.map(({ position }) => position.number), ...numbersAfter(last.number)];
+  };
+  return { history, state, add, numbersAfter };
+}
+
+test("a reader continues in the middle of a batch, and gets no discarded retry", () => {
+  const { history, add, numbersAfter } = createHistory(2 ** 20);
+  add(1, 1, null, 1);
+  add(20_000);
+  add(1);
+  const { position } = history.readAfter(0).commands[0]!;
+  expect(history.has(parseCursor(formatCursor(position))!)).toBe(true);
+  expect(numbersAfter(position.number)).toEqual([2, 4, 5, 6]);
+  expect(history.has({ ...history.head, number: 7 })).toBe(false);
+});
+
+test.each([0, 4000, 100_000])(
+  "a limit of %i bytes keeps exactly the commands after the floor",
+  (bytesMax) => {
+    const { history, add, numbersAfter } = createHistory(bytesMax);
+    const positions = Array.from({ length: 2000 }, () => (add(100), history.head));
+    const retained = numbersAfter(history.floor.number);
+    expect(retained.length * 100).toBeLessThanOrEqual(bytesMax);
+    expect(retained.length * 100).toBeGreaterThanOrEqual(bytesMax / 4);
+    expect(
+      positions.filter((position) => history.has(position)).map(({ number }) => number),
+    ).toEqual([2000 - retained.length, ...retained]);
+  },
+);
+
+test("the last position survives a snapshot of the same state, but neither a repair nor another cluster", () => {
+  const { history, state, add } = createHistory(2 ** 20);
+  const other = createHistory(2 ** 20, 8);
+  add(1);
+  other.add(1);
+  const { head } = history;
+  expect(other.history.has(head)).toBe(false);
+  history.reset(state.commandIndex);
+  expect(history.has(head)).toBe(true);
+  history.reset(state.commandIndex + 1);
+  expect(history.has(head)).toBe(false);
+});
