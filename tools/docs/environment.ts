@@ -23,7 +23,11 @@ const VARIABLES: readonly Variable[] = [
   [sharedWithEtcdctl("CERT"), CLIENT, "The default of `--cert`"],
   [sharedWithEtcdctl("KEY"), CLIENT, "The default of `--key`"],
   [["RAFTARIUM_FROM_PASSWORD"], "`import`", "The default of `--from-password`"],
-  [["RAFTARIUM_TOKEN"], "`attach`", "The nodes' `attach.token`, unless `--token-file` is given"],
+  [
+    ["RAFTARIUM_TOKEN"],
+    "`attach`, `client commands`",
+    "The nodes' `attach.token`, unless `--token-file` is given",
+  ],
   [["RAFTARIUM_INSECURE"], "`node`, `startNode`", "If `1`, the same as `insecure: true`"],
   [
     ["RAFTARIUM_USER", "RAFTARIUM_PASSWORD"],

@@ -1,7 +1,7 @@
 /** The client's command names, for suggestions. `raftarium` imports them without loading the client. */
 
 export const CLIENT_COMMANDS: readonly string[] =
-  `put get del txn compact watch lease lock elect propose query status
+  `put get del txn compact watch lease lock elect propose query commands status
   move-leader member snapshot repair reset-time cluster crash restart pause resume stop remove
   transfer campaign add wipe disk clock link partition heal clients client-fault name-client speed
   freeze thaw recording check-history completion help`.split(/\s+/);

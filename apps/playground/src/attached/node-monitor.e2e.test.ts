@@ -34,6 +34,7 @@ function startNode(
   addService(server, ObserverService, {
     getProcess: (_call, done) => done(null, onProbe()),
     observe() {},
+    listCommands() {},
   });
   onTestFinished(() => server.forceShutdown());
   return bindGrpcServer(server);

@@ -1,10 +1,11 @@
 /** Implements ObserverService, which streams a node's observations. */
 import type { RaftTiming } from "@raftarium/faults";
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
-import type { NodeApi } from "@raftarium/node";
 import type { ObserverService } from "@raftarium/protocol/observer";
 import { observationToWire } from "@raftarium/protocol";
+import type { HostedStateMachine } from "@raftarium/services";
 import { nowUs } from "../base/clock.ts";
+import { listCommands } from "./list-commands.ts";
 import type { ObservationHub } from "./observation-hub.ts";
 
 /**
@@ -25,8 +26,9 @@ export interface ProcessInfo {
 export function observerService(
   hub: ObservationHub,
   { nodeId, incarnation, ...process }: ProcessInfo,
-  node: Pick<NodeApi<unknown>, "senderTo">,
+  hosted: HostedStateMachine,
 ): ServiceHandlers<typeof ObserverService> {
+  const { node } = hosted;
   return {
     observe(call) {
       const subscription = hub.subscribe({
@@ -45,5 +47,6 @@ export function observerService(
       agent: globalThis.process.env[AGENT_VARIABLE] ?? "",
       nowUs: BigInt(nowUs()),
     })),
+    listCommands: unaryHandler((request) => listCommands(hosted, request)),
   };
 }

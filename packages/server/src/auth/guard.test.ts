@@ -314,7 +314,7 @@ async function startObserved(...args: Parameters<typeof start>) {
     ends.push(vi.spyOn(call, "end"));
     call.write({});
   };
-  node.services.serve(ObserverService, { observe, getProcess() {} });
+  node.services.serve(ObserverService, { observe, getProcess() {}, listCommands() {} });
   return Object.assign(node, { ends });
 }
 

@@ -83,7 +83,7 @@ async function observeOutcomes(credential: Credential, changes: readonly Change[
 
   let observed: ServerStreamCall<unknown, object>;
   const observe = (call: typeof observed): void => void (observed = call).write({});
-  node.services.serve(ObserverService, { observe, getProcess() {} });
+  node.services.serve(ObserverService, { observe, getProcess() {}, listCommands() {} });
 
   const open = async (method: DescMethod, request: object) => {
     const call = callBidiStream(node.client, method as DescMethodBiDiStreaming, { metadata });
