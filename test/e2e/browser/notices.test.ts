@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { button, page, story } from "./current-page.ts";
 import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { unfreezeAtLowestSpeed } from "./simulation-clock.ts";
 
 const open = useSimulatedPage();
 
@@ -57,6 +58,7 @@ test.each(VIEWPORTS)("at $width pixels, notices cover no control in a lesson", a
 
 test("a notice counts equal membership changes, and ends while other moments are shown", async () => {
   await open(frozenUrl(3));
+  await unfreezeAtLowestSpeed(page);
   await button("Add node").click();
   const notice = page.locator(".notice");
   await notice.getByText("The request to add a node is in progress.").waitFor();
@@ -68,6 +70,6 @@ test("a notice counts equal membership changes, and ends while other moments are
   expect(await notice.count()).toBe(0);
   await page.keyboard.press("Escape");
   await notice.waitFor();
-  await page.getByRole("slider").press("ArrowLeft");
+  await page.getByRole("slider", { name: "Moment shown" }).press("ArrowLeft");
   await notice.waitFor({ state: "detached" });
 });
