@@ -41,6 +41,21 @@ function rejections(node: Driver, freesSpace = false): string[] {
   return effects.flatMap((effect) => (effect.kind === "proposal-refused" ? effect.reason : []));
 }
 
+test("the quorum's room counts only active peers, and is unlimited without a quorum", () => {
+  const node = leader([], { checkQuorum: false });
+  const { term, lastIndex: matchIndex } = node.raft.status();
+  const advertise = (from: NodeId, roomBytes: number): void =>
+    void node.receive(from, appendResponse(term, { matchIndex, roomBytes }));
+  advertise(2, 10);
+  expect(node.raft.quorumRoomBytes()).toBe(Infinity);
+  advertise(3, 20);
+  expect(node.raft.quorumRoomBytes()).toBe(20);
+  node.tick(2 * electionTicksMax);
+  expect(node.raft.quorumRoomBytes()).toBe(Infinity);
+  advertise(2, 10);
+  expect(node.raft.quorumRoomBytes()).toBe(10);
+});
+
 describe("full disks", () => {
   test("a leader with a full disk transfers leadership to a node with free space regardless of priority", () => {
     const node = leader([2], { priority: 9 });

@@ -36,6 +36,15 @@ function isAnyFull(core: Core): boolean {
   return false;
 }
 
+/** Implements `Raft.quorumRoomBytes`. Without an active quorum, the disks are not the obstacle. */
+export function quorumRoomBytes(core: Core): number {
+  if (core.role !== "leader") return Infinity;
+  const bytes = core.quorum(Infinity, (peer) =>
+    peer.isActive(core.now) ? (peer.roomBytes ?? Infinity) : -1,
+  );
+  return bytes < 0 ? Infinity : bytes;
+}
+
 /** Returns true if the peer has room for entries, or needs a snapshot, which replaces its log. */
 export function maySend(core: Core, peer: Progress): boolean {
   return sendableBytes(core, peer) > 0 || needsSnapshot(core, peer);

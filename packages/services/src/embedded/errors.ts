@@ -8,7 +8,7 @@ import { withFakeDateAdvice, type CommandRejection } from "@raftarium/state-mach
  * - `no-leader`: no leader was elected or reachable before the timeout
  * - `timeout`: the request reached a leader, but no response arrived in time
  * - `aborted`: the signal was aborted; `cause` is its reason
- * - `overloaded`: too many writes are pending, or the disks are full
+ * - `overloaded`: too many writes are pending, the disks are full, or the leader lacks memory
  * - `diverged`: this node's state differs from that of the other replicas
  * - `compacted`: the commands that a feed needs are not in this node's history
  * - `stopped`: this node has stopped; after a failure, `cause` is that failure

@@ -27,6 +27,7 @@ export function startCoordinator(
     const machine = hosted.machine as DefinedReplica;
     machine.useVirtualClock(() => ({ timeMs: clock.wallMs(), index: 0, seed: randomSeed() }));
   }
+  const { memory } = host;
   const coordinator = new ReplicaCoordinator(node, replica, {
     stateChunkBytes: STATE_CHUNK_BYTES.value,
     peer: (nodeId) => replicaClient(host, nodeId, enter),
@@ -38,6 +39,7 @@ export function startCoordinator(
     randomSeed,
     defer: (task) => host.loop.soon(() => enter(task)),
     after: (delayMs, task) => clock.after(delayMs, () => enter(task)),
+    memory: memory && { ...memory, collect: (done) => memory.collect(() => enter(done)) },
     keepState,
     log: (level, message, fields) => host.log?.[level](fields ?? {}, message),
   });

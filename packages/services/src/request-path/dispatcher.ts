@@ -102,7 +102,8 @@ export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
     request.inFlight = false;
     const { leaderId } = outcome;
     const refusal = outcome.kind === "refused" ? outcome.reason : null;
-    if (refusal !== null && !RETRYABLE.has(refusal)) return request.fail(requests.failed(refusal));
+    if (outcome.kind === "refused" && !RETRYABLE.has(outcome.reason))
+      return request.fail(requests.failed(outcome.reason, outcome.explanation));
     // A forwarded write is retried by the node that forwarded it, not by this one.
     if (forwardedBy !== null) return request.fail(requests.failed("not-leader"));
     const exclusion = leaderId === null ? this.#ports.exclusion() : null;

@@ -98,7 +98,7 @@ export abstract class RequestTracker<Failure> {
   abstract nowMs(): number;
   abstract observe(body: ObservationBody): void;
   /** Converts a failure reason to the subclass's error type. */
-  abstract failed(reason: FailureReason): Failure;
+  abstract failed(reason: FailureReason, explanation?: string): Failure;
   abstract unknown(reason: IndeterminateReason): Failure;
   abstract endOf(failure: Failure): RequestEnd;
 

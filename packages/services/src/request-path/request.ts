@@ -83,8 +83,8 @@ export class RpcTracker extends RequestTracker<RpcError> {
     return this.host.loop.nowMs();
   }
 
-  failed(reason: FailureReason): RpcError {
-    return failureOf(reason);
+  failed(reason: FailureReason, explanation?: string): RpcError {
+    return failureOf(reason, explanation);
   }
 
   unknown(reason: IndeterminateReason): RpcError {

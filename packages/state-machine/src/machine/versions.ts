@@ -3,6 +3,7 @@ import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
 import type { Applied, ApplyContext, LogIndex, StateMachine, Steps } from "@raftarium/node";
 import type { EffectsJson } from "../effects/format.ts";
 import type { TimerQueue } from "../timers/timers.ts";
+import type { Announce } from "../values/state-copy.ts";
 
 export interface Versions {
   readonly clusterVersion: number;
@@ -42,7 +43,7 @@ export interface VersionedMachine extends StateMachine {
   /** Returns the current timers. `apply` fires the one that its context's `timerKey` names. */
   timers(): TimerQueue;
   /** Returns an independent machine with a copy of the state and the timers, which must not change meanwhile. */
-  fork(): Steps<VersionedMachine>;
+  fork(announce?: Announce): Steps<VersionedMachine>;
   /**
    * Makes the changes that `apply` has made on a fork. Returns false, and changes only the timers, if
    * they do not fit the state.

@@ -40,7 +40,7 @@ function runBatch(commands: readonly (string | Uint8Array)[], timerKeys: readonl
   const replica = new Replica(machine, { nodeId: 1, isDefined: true, monotonicMs: () => 0 });
   const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: 1 };
   replica.replicated.apply(versionSwitchEntry(versions, 1, 1000), 1, new EntryContext(1, 1));
-  const [tip, writer] = [runSteps(replica.copyTip(1)), new BatchWriter()];
+  const [tip, writer] = [runSteps(replica.copyTip(1, () => {})), new BatchWriter()];
   for (const each of commands)
     tip.run(writer, typeof each === "string" ? encodeValue(each) : each, null);
   for (const key of timerKeys) tip.run(writer, encodeValue("fail"), key);

@@ -7,19 +7,106 @@ import { SegmentedMap } from "./segmented-map.ts";
 import { STEP_WORK } from "./state-hash.ts";
 import { copyWithoutChildren, isObject, objectKindOf, type PlainObject } from "./values.ts";
 
+/** Receives the size of a large allocation that the next step makes at once. */
+export type Announce = (bytes: number) => void;
+
+/** The sizes of an item in V8: of an array, of a Map's table, and at most of a large object's. */
+const [ITEM_BYTES, ENTRY_BYTES, PROPERTY_BYTES] = [8, 28, 96];
+/** Copying this many bytes of a byte array counts as much work as copying one object. */
+const BYTES_PER_WORK = 64;
+
+/**
+ * Copies a state that does not change meanwhile. An index of all objects would take a third of the
+ * state's memory beside the two copies, so a first pass finds the few objects that need one.
+ */
+export function* copyFixedState(state: object, announce: Announce = () => {}): Steps<object> {
+  const { indexed, large } = yield* surveyState(state, announce);
+  const copier = new StateCopier(indexed, announce);
+  for (const [object, bytes] of large) {
+    announce(bytes);
+    yield;
+    copier.preserve(object);
+  }
+  return yield* copier.copy(state);
+}
+
+interface Survey {
+  /** Maps each shared or large object to itself. */
+  readonly indexed: SegmentedMap<object, object>;
+  /** The large arrays and plain objects, and the size of each one's shallow copy. */
+  readonly large: [object, number][];
+}
+
+/** Allocates little for each object, because V8 aborts a nearly full process that keeps collecting. */
+function* surveyState(state: object, announce: Announce): Steps<Survey> {
+  const survey: Survey = { indexed: new SegmentedMap(), large: [] };
+  const seen = new SegmentedMap<object, true>();
+  const pending: object[] = [state];
+  const iterators: Iterator<unknown, undefined>[] = [];
+  const addLarge = (object: object, bytes: number): void => {
+    survey.indexed.set(object, object);
+    survey.large.push([object, bytes]);
+  };
+  /** Returns the number of children that it has read. */
+  const visit = (object: object): number => {
+    const kind = objectKindOf(object);
+    if (kind === "date" || kind === "bytes") return 0;
+    if (kind === "map") iterators.push((object as Map<unknown, unknown>).keys());
+    if (kind === "object" || kind === "dictionary") {
+      let count = 0;
+      for (const key in object) {
+        const child = (object as PlainObject)[key];
+        if (isObject(child)) pending.push(child);
+        count += 1;
+      }
+      if (count >= STEP_WORK.value) addLarge(object, count * PROPERTY_BYTES);
+      return count;
+    }
+    const items = object as unknown[];
+    if (kind === "array" && items.length >= STEP_WORK.value)
+      addLarge(object, items.length * ITEM_BYTES);
+    if (kind !== "array" || items.length > 0) iterators.push(items.values());
+    return 0;
+  };
+  for (let work = 0; pending.length + iterators.length > 0; work += 1) {
+    if (work >= STEP_WORK.value) {
+      work = 0;
+      announce(ENTRY_BYTES * seen.predictGrowth(STEP_WORK.value));
+      yield;
+    }
+    let value: unknown = pending.pop();
+    if (value === undefined) {
+      const step = iterators.at(-1)!.next();
+      if (step.done === true) iterators.pop();
+      value = step.value;
+    }
+    if (!isObject(value)) continue;
+    if (seen.get(value) !== undefined) survey.indexed.set(value, value);
+    else {
+      seen.add(value, true);
+      work += visit(value);
+    }
+  }
+  return survey;
+}
+
 /** Copies the state as it was at the first step, while commands continue to change it. */
 export class StateCopier {
-  /** True as long as no object was reached twice. */
-  isTree = true;
-  readonly #copies: SegmentedMap<object, object> | null;
+  /** The copy of each indexed object, or that object itself until its copy has begun. */
+  readonly #copies: SegmentedMap<object, object>;
+  readonly #isFixed: boolean;
+  readonly #announce: Announce | undefined;
   /** The shallow copies of objects and arrays, which still refer to the original's children. */
   readonly #shallow: object[] = [];
-  /** The remaining work for maps, sets and long arrays. Each step adds one item. */
-  readonly #fills: Steps<void>[] = [];
+  /** The remaining work for large containers. Each item yields, with true to end the step. */
+  readonly #fills: Iterator<boolean>[] = [];
+  #work = 0;
 
-  /** @param isFixedTree true if the state neither shares objects nor changes, which halves the cost */
-  constructor(isFixedTree = false) {
-    this.#copies = isFixedTree ? null : new SegmentedMap();
+  /** @param indexed if the state does not change, the only objects that can be reached twice */
+  constructor(indexed?: SegmentedMap<object, object>, announce?: Announce) {
+    this.#copies = indexed ?? new SegmentedMap();
+    this.#isFixed = indexed !== undefined;
+    this.#announce = announce;
   }
 
   /** Must be called before an object of the state changes. */
@@ -35,37 +122,39 @@ export class StateCopier {
 
   /** Returns true when the copy is complete. */
   #step(): boolean {
-    for (let work = 0; work < STEP_WORK.value; work += 1) {
+    for (this.#work = 0; this.#work < STEP_WORK.value; this.#work += 1) {
       const copy = this.#shallow.pop();
-      if (copy !== undefined) work += this.#copyChildren(copy);
+      if (copy !== undefined) this.#copyChildren(copy as PlainObject);
       else if (this.#fills.length === 0) return true;
-      else if (this.#fills.at(-1)!.next().done === true) this.#fills.pop();
+      else {
+        const { done, value: endsStep } = this.#fills.at(-1)!.next();
+        if (done === true) this.#fills.pop();
+        else if (endsStep) break;
+      }
     }
     return false;
   }
 
-  /** Returns the number of children. */
-  #copyChildren(copy: object): number {
-    if (Array.isArray(copy)) {
-      for (let at = 0; at < copy.length; at += 1) copy[at] = this.#copyOf(copy[at]);
-      return copy.length;
-    }
-    const keys = Object.keys(copy);
-    for (const key of keys) {
-      const child = (copy as PlainObject)[key];
-      if (isObject(child)) (copy as PlainObject)[key] = this.#copyOf(child);
-    }
-    return keys.length;
+  #copyChildren(copy: PlainObject): void {
+    const keys = Array.isArray(copy) ? null : Object.keys(copy);
+    const count = keys?.length ?? (copy["length"] as number);
+    if (count >= STEP_WORK.value) return void this.#fills.push(this.#replace(copy, keys, count));
+    this.#work += count;
+    for (let at = 0; at < count; at += 1) this.#copyChild(copy, keys?.[at] ?? at);
+  }
+
+  #copyChild(copy: PlainObject, key: string | number): void {
+    const child = copy[key];
+    if (isObject(child)) copy[key] = this.#copyOf(child);
   }
 
   #copyOf(value: unknown): unknown {
     if (!isObject(value)) return value;
-    if (this.#copies === null) return this.#begin(value);
-    let copy = this.#copies.get(value);
-    if (copy === undefined) {
-      copy = this.#begin(value);
-      this.#copies.add(value, copy);
-    } else this.isTree = false;
+    const known = this.#copies.get(value);
+    if (known !== undefined && known !== value) return known;
+    const copy = this.#begin(value);
+    if (known !== undefined) this.#copies.set(value, copy);
+    else if (!this.#isFixed) this.#copies.add(value, copy);
     return copy;
   }
 
@@ -73,14 +162,16 @@ export class StateCopier {
   #begin(source: object): object {
     const kind = objectKindOf(source);
     if (kind === "object") return this.#schedule({ ...source });
-    if (Array.isArray(source) && source.length < STEP_WORK.value)
-      return this.#schedule(source.slice());
+    if (kind === "array") return this.#schedule((source as unknown[]).slice());
     const copy = copyWithoutChildren(source, kind);
     if (kind === "dictionary") return this.#schedule(Object.assign(copy, source));
+    if (kind === "bytes") this.#work += (source as Uint8Array).length / BYTES_PER_WORK;
     if (kind === "date" || kind === "bytes") return copy;
     const collection = source as Map<unknown, unknown>;
-    const keys = kind === "map" ? [...collection.keys()] : [];
-    this.#fills.push(this.#fill(copy, keys, [...collection.values()]));
+    const read = (items: IterableIterator<unknown>): IterableIterator<unknown> =>
+      this.#isFixed ? items : [...items].values();
+    const keys = kind === "map" ? read(collection.keys()) : null;
+    this.#fills.push(this.#fill(copy as Set<unknown>, keys, read(collection.values())));
     return copy;
   }
 
@@ -89,13 +180,26 @@ export class StateCopier {
     return copy;
   }
 
-  *#fill(copy: object, keys: unknown[], values: unknown[]): Steps<void> {
-    for (let at = 0; at < values.length; at += 1) {
-      const value = this.#copyOf(values[at]);
-      if (copy instanceof Map) copy.set(this.#copyOf(keys[at]), value);
-      else if (copy instanceof Set) copy.add(value);
-      else (copy as unknown[]).push(value);
-      yield;
+  *#replace(copy: PlainObject, keys: string[] | null, count: number): Generator<boolean> {
+    for (let at = 0; at < count; at += 1) {
+      this.#copyChild(copy, keys?.[at] ?? at);
+      yield false;
+    }
+  }
+
+  *#fill(
+    copy: Map<unknown, unknown> | Set<unknown>,
+    keys: Iterator<unknown> | null,
+    values: Iterable<unknown>,
+  ): Generator<boolean> {
+    for (const value of values) {
+      if (copy instanceof Set) copy.add(this.#copyOf(value));
+      else copy.set(this.#copyOf(keys!.next().value), this.#copyOf(value));
+      // V8 doubles a full table, whose capacity is a power of two.
+      const { size } = copy;
+      const grows = size >= STEP_WORK.value && (size & (size - 1)) === 0;
+      if (grows) this.#announce?.(2 * size * ENTRY_BYTES);
+      yield grows;
     }
   }
 }

@@ -25,6 +25,7 @@ export interface Poll {
   readonly count: number;
   readonly trialVersion: number;
   readonly switchObstacle: string;
+  readonly lacksRoom: boolean;
 }
 
 export interface Report {
@@ -42,6 +43,7 @@ export interface Report {
   readonly acknowledged: IndexRange | null;
   readonly isUnverifiable: boolean;
   readonly isAheadOfLog: boolean;
+  readonly roomBytes?: number | undefined;
 }
 
 export interface StateRequest {
@@ -79,7 +81,22 @@ export interface ReplicaPeer {
 /** A request to a peer fails after this long. */
 export const PEER_TIMEOUT_MS = 5000;
 
+/** The use of V8's heap, or of the memory of the whole process. It includes garbage. */
+export interface MemoryUse {
+  readonly kind: "heap" | "process";
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
+
+export interface MemoryGauge {
+  measure(): readonly MemoryUse[];
+  /** Calls `done` in a later turn, after a full garbage collection. */
+  collect(done: () => void): void;
+}
+
 export interface CoordinatorPorts {
+  /** Omitted if the memory has no limit. */
+  readonly memory?: MemoryGauge | undefined;
   /** The size of the chunks in which a repair transfers the state. */
   readonly stateChunkBytes: number;
   /** Returns the client of another member. It replies exactly once, and in a later turn. */
