@@ -111,8 +111,7 @@ export class CommandFeed {
           "were already gone; handle the answer faster, or raise limits.historyBytesMax",
       );
     }
-    const { verifier } = monitor.replica;
-    const { baseIndex } = verifier;
+    const { baseIndex } = monitor.replica;
     const method = StateMachineService.method.query;
     const message = { question, withCursor: true };
     const { answer, cursor } = yield* monitor.call<QueryResponse>(
@@ -122,7 +121,7 @@ export class CommandFeed {
       ),
       signal,
     );
-    if (verifier.baseIndex !== baseIndex) return null;
+    if (monitor.replica.baseIndex !== baseIndex) return null;
     this.#reloadCount += 1;
     this.#position = parseCursor(cursor)!;
     return { kind: "reloaded", position: this.#position, answer };
