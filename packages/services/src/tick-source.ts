@@ -55,6 +55,8 @@ export class TickSource {
    */
   #pendingWake: (() => void) | null = null;
   #intervalMs = 0;
+  /** The length of a tick in cluster time. A fast clock shortens it. */
+  #clusterTickUs: number;
   /** The monotonic time at which the first tick that has not been counted yet ends. */
   #dueAt = 0;
   /** The monotonic time at which the source will wake. */
@@ -67,6 +69,7 @@ export class TickSource {
 
   constructor(options: TickSourceOptions) {
     this.#options = options;
+    this.#clusterTickUs = options.tickMs * 1000;
   }
 
   /** The elapsed cluster time, rounded down to whole ticks. */
@@ -80,10 +83,12 @@ export class TickSource {
   }
 
   /**
-   * Sets the speed, where 1 is real time. The elapsed fraction of the current tick is preserved.
+   * Sets the cluster's speed, where 1 is real time, and the rate of this clock relative to cluster
+   * time. The elapsed fraction of the current tick is preserved.
    */
-  set(speed: number, frozen: boolean): void {
-    const intervalMs = frozen ? 0 : this.#options.tickMs / speed;
+  set(speed: number, frozen: boolean, rate = 1): void {
+    this.#clusterTickUs = (this.#options.tickMs * 1000) / rate;
+    const intervalMs = frozen ? 0 : this.#options.tickMs / (speed * rate);
     if (intervalMs === this.#intervalMs) return;
     this.catchUp();
     const now = this.#options.loop.nowMs();
@@ -137,13 +142,13 @@ export class TickSource {
    * time is frozen.
    */
   usUntil(ticks: number): number {
-    return Math.round((ticks - 1 + this.#tickFractionLeft) * this.#options.tickMs * 1000);
+    return Math.ceil((ticks - 1 + this.#tickFractionLeft - ROUNDING) * this.#clusterTickUs);
   }
 
   /** Advances frozen time by `us` microseconds of cluster time. */
   pass(us: number): void {
     if (this.#intervalMs > 0) return;
-    this.#tickFractionLeft -= us / 1000 / this.#options.tickMs;
+    this.#tickFractionLeft -= us / this.#clusterTickUs;
     for (; this.#tickFractionLeft <= ROUNDING; this.#tickFractionLeft += 1) {
       this.#count += 1;
       this.#report(1);

@@ -162,7 +162,12 @@ export class LinkGate {
     if (delayMs + jitterMs === 0 || isCut(fault)) return deliver();
     if (this.#relayed.length >= RELAYED_MAX) return;
     beforeReceive?.();
-    const due = this.#clock.nowUs() + (delayMs + jitterMs * random()) * 1000;
+    this.delay(delayMs + jitterMs * random(), deliver);
+  }
+
+  /** Calls `deliver` after a cluster time. Stepping treats it like a relayed request. */
+  delay(delayMs: number, deliver: () => void): void {
+    const due = this.#clock.nowUs() + delayMs * 1000;
     const before = this.#relayed.findLastIndex((other) => other.due <= due);
     this.#relayed.splice(before + 1, 0, { due, deliver });
     this.#arm();

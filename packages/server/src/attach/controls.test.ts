@@ -44,15 +44,15 @@ test("an attached controller's settings expire 10 seconds after it last sent the
   vi.advanceTimersByTime(9999);
   controls.configure(SLOW);
   vi.advanceTimersByTime(9999);
-  expect(setTicks).toHaveBeenLastCalledWith(0.5, false);
+  expect(setTicks).toHaveBeenLastCalledWith(0.5, false, 1);
   vi.advanceTimersByTime(1);
-  expect(setTicks).toHaveBeenLastCalledWith(1, false);
+  expect(setTicks).toHaveBeenLastCalledWith(1, false, 1);
 });
 
 test("a playground's settings do not expire", () => {
   const { setTicks } = startInSlowMotion(true);
   vi.advanceTimersByTime(60_000);
-  expect(setTicks).toHaveBeenCalledExactlyOnceWith(0.5, false);
+  expect(setTicks).toHaveBeenCalledExactlyOnceWith(0.5, false, 1);
 });
 
 test("a node that was suspended stays frozen for 2 seconds if the playground sends no settings", () => {
@@ -61,7 +61,7 @@ test("a node that was suspended stays frozen for 2 seconds if the playground sen
   controls.checkStall();
   clock.mockRestore();
   vi.advanceTimersByTime(1999);
-  expect(setTicks).toHaveBeenLastCalledWith(0.5, true);
+  expect(setTicks).toHaveBeenLastCalledWith(0.5, true, 1);
   vi.advanceTimersByTime(1);
-  expect(setTicks).toHaveBeenLastCalledWith(0.5, false);
+  expect(setTicks).toHaveBeenLastCalledWith(0.5, false, 1);
 });

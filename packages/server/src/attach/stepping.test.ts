@@ -42,7 +42,14 @@ function scripted(timeoutTicks: number, leaseReads = false) {
     onTickUs() {},
   });
   const gate = { step: () => true, pass() {}, deliverRelayed() {}, relayedLeftUs: null };
-  const stepping = new NodeStepper({ node, ticks, gate, leaseReads, isFrozen: () => true });
+  const stepping = new NodeStepper({
+    node,
+    ticks,
+    gate,
+    leaseReads,
+    isFrozen: () => true,
+    isDiskDelayed: () => false,
+  });
   const leftUs = () => {
     stepping.reportTimer(true);
     const last = observed.at(-1);

@@ -13,11 +13,11 @@ export interface NodeStepperOptions {
    */
   readonly leaseReads: boolean;
   readonly isFrozen: () => boolean;
+  /** Returns true while a slow disk holds back a write, which then needs a step of its own. */
+  readonly isDiskDelayed: () => boolean;
 }
 
-/**
- * The longest time that a step waits for its disk writes, in case the disk is broken or very slow.
- */
+/** The longest time that a step waits for its disk writes, in case the host's disk hangs. */
 const SETTLE_MS_MAX = 1000;
 
 export class NodeStepper {
@@ -38,11 +38,15 @@ export class NodeStepper {
    * timer.
    */
   fireTimer(): boolean {
-    const { node, leaseReads } = this.#options;
+    const { node, ticks, leaseReads } = this.#options;
     const { timerTicks } = node.waitsFor();
     if (timerTicks === null) return false;
     if (leaseReads && node.basicStatus().role !== "leader") node.campaign();
-    else for (let tick = 0; tick < timerTicks; tick += 1) node.tick();
+    else {
+      for (let tick = 1; tick < timerTicks; tick += 1) node.tick();
+      // The clock completes its current tick, or the next timer would be one tick short.
+      ticks.pass(ticks.usUntil(1));
+    }
     return true;
   }
 
@@ -61,12 +65,12 @@ export class NodeStepper {
 
   /** Resolves once the last step has taken effect and the node's timer has been reported. */
   async settled(): Promise<void> {
-    const { node } = this.#options;
+    const { node, isDiskDelayed } = this.#options;
     const untilMs = performance.now() + SETTLE_MS_MAX;
     do {
       // Yield to the event loop, so that the core learns of completed writes and messages are sent.
       await new Promise<void>((resolve) => setTimeout(resolve, 1));
-    } while (node.waitsFor().writes && performance.now() < untilMs);
+    } while (node.waitsFor().writes && !isDiskDelayed() && performance.now() < untilMs);
     this.reportTimer();
   }
 

@@ -1,6 +1,7 @@
 /** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
-import { FaultyDisk, NodeDisk, monitorLock, openDisk, type OpenedDisk } from "@raftarium/disk";
+import { FaultyDisk, NodeDisk, monitorLock, openDisk } from "@raftarium/disk";
+import type { DelayScheduler, OpenedDisk } from "@raftarium/disk";
 import type { RecoveredState } from "@raftarium/node";
 import { inspectStorage, openStorage } from "@raftarium/storage";
 import type { Disk, OpenedStorage, StorageError, StorageOptions } from "@raftarium/storage";
@@ -23,15 +24,14 @@ export interface DataDirectory {
 }
 
 /**
- * @param speed returns the cluster's speed, which scales injected disk delays; null disables fault
- *   injection
+ * @param delay schedules the fsyncs of a slow disk; null disables fault injection
  * @param onFatal receives the first failed write or fsync, or the loss of the directory; by default,
  *   the process exits
  */
 export async function openDataDirectory(
   config: NodeConfig,
   log: Log,
-  speed: (() => number) | null,
+  delay: DelayScheduler | null,
   onFatal: (error: Error) => void = (error) => fail(log, error.message),
 ): Promise<DataDirectory> {
   const opened = (await promisify(openDisk)(config.dataDir))!;
@@ -41,7 +41,7 @@ export async function openDataDirectory(
     opened.unlock();
     throw error;
   }
-  return openLockedDirectory(opened, config, log, speed, onFatal);
+  return openLockedDirectory(opened, config, log, delay, onFatal);
 }
 
 /** Returns the state that opening the directory would recover, and writes nothing. */
@@ -79,13 +79,10 @@ export async function openLockedDirectory(
   opened: OpenedDisk,
   config: NodeConfig,
   log: Log,
-  speed: (() => number) | null,
+  delay: DelayScheduler | null,
   onFatal: (error: Error) => void,
 ): Promise<DataDirectory> {
-  const faulty =
-    speed === null
-      ? null
-      : new FaultyDisk(opened.disk, (delayMs, task) => void setTimeout(task, delayMs / speed()));
+  const faulty = delay && new FaultyDisk(opened.disk, delay);
   const disk = faulty ?? opened.disk;
   let storage: OpenedStorage | undefined;
   let stopMonitor: (() => void) | undefined;
