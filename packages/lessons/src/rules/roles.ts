@@ -9,6 +9,8 @@ import {
   votersText,
   isMajority,
   isQuorum,
+  DEFAULT_TICK_MS,
+  isAttached,
   tickUsOf,
   type BodyOf,
   type ClusterNode,
@@ -113,17 +115,18 @@ function describeCampaign(situation: Situation, { role, term, why }: RoleChange)
 
 /** Lists the expired timeout beside those of the followers that are still waiting. */
 function formatTimeouts({ before, view }: Situation, ticks: number): string | undefined {
-  // A tick has no duration while the cluster is frozen, so the ticks are then compared instead.
-  const hasDuration = tickUsOf(view, before) > 0;
-  const lengthOf = (node: ClusterNode, count: number): number =>
-    hasDuration ? Math.round((count * tickUsOf(view, node) * view.speed) / 1000) : count;
+  // A frozen node does not report the length of its tick.
+  if (isAttached(before) && tickUsOf(view, before) === 0) return undefined;
+  const tickMsOf = (node: ClusterNode): number =>
+    (tickUsOf(view, node) * view.speed) / 1000 || DEFAULT_TICK_MS / node.clockRate;
+  const lengthOf = (node: ClusterNode, count: number): number => Math.round(count * tickMsOf(node));
   const others = view.nodes.flatMap((node) =>
     node.role === "follower" && node.health === "running" && node.timer !== null
       ? `${lengthOf(node, node.timer.timeoutTicks)} at node ${node.nodeId}`
       : [],
   );
   if (others.length === 0) return undefined;
-  return `The election timeout was ${lengthOf(before, ticks)} ${hasDuration ? "ms of cluster time" : "ticks"} at node ${before.nodeId}, against ${formatList(others)}.`;
+  return `The election timeout was ${lengthOf(before, ticks)} ms of cluster time at node ${before.nodeId}, against ${formatList(others)}.`;
 }
 
 function explainVictory(situation: Situation, { term, why }: RoleChange): RuleVerdict {

@@ -5,6 +5,9 @@ import type { ClusterView } from "../view.ts";
 /** The one-way delay, in cluster time, that is added to every link at speeds below 1. */
 export const SLOW_MOTION_DELAY_MS = 15;
 
+/** The length of a tick in playgrounds and simulations. An attached node may have another one. */
+export const DEFAULT_TICK_MS = 10;
+
 export const DEFAULT_TIMING: RaftTiming = {
   heartbeatMs: 50,
   electionTimeoutMinMs: 300,
