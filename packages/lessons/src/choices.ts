@@ -1,7 +1,8 @@
 /** Tracks the user's predictions, and fills in their texts. */
 import { capitalized, formatNodes } from "@raftarium/narration";
+import type { ClusterView } from "@raftarium/observer";
 import type { Prediction, PredictionAnswer, PredictionOption } from "./prediction.ts";
-import { isStepComplete, currentStepOf, type LessonProgress } from "./progress.ts";
+import { isStepComplete, currentStepOf, stepStartOf, type LessonProgress } from "./progress.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
 
 type Text = readonly LessonSpan[];
@@ -30,7 +31,7 @@ export function openPredictionOf(progress: LessonProgress): {
   return {
     question: fillTemplate(prediction.question, names, start),
     options: prediction.options.map(({ text }) => fillTemplate(text, names, start)),
-    nodeIds: (prediction.nodes ?? []).map(({ nodeId }) => nodeId),
+    nodeIds: (prediction.nodes?.(start) ?? []).map(({ nodeId }) => nodeId),
   };
 }
 
@@ -44,11 +45,12 @@ export interface PredictionChoice {
 
 /** Turns a selection of nodes into an option, which explains the last mistake in it. */
 function optionOf(
-  { options, nodes = [] }: Prediction,
+  { options, nodes }: Prediction,
   answer: PredictionAnswer,
+  start: ClusterView,
 ): PredictionOption | undefined {
   if (typeof answer === "number") return options[answer];
-  const mistake = nodes.findLast(
+  const mistake = nodes?.(start).findLast(
     ({ nodeId, isExpected }) => isExpected !== answer.includes(nodeId),
   );
   const text = answer.length === 0 ? "None." : `${capitalized(formatNodes(answer))}.`;
@@ -59,13 +61,15 @@ function optionOf(
 export function predictionChoiceOf(progress: LessonProgress): PredictionChoice | null {
   const { at, choices, results } = progress;
   const { prediction } = currentStepOf(progress);
-  const option = prediction && optionOf(prediction, choices[at] ?? -1);
+  const start = stepStartOf(progress);
+  const option = prediction && optionOf(prediction, choices[at] ?? -1, start);
   if (option === undefined) return null;
   // A skipped step has not shown the answer.
   const result = results[at]?.skipped === undefined ? results[at] : undefined;
   const { names, view } = result ?? { names: progress.names, view: progress.start };
   const text = fillTemplate(option.text, names, view);
-  if (result === undefined) return { text, isRight: null, misconception: [] };
+  if (result === undefined || prediction?.judgedIf?.({ names, view, start }) === null)
+    return { text, isRight: null, misconception: [] };
   const misconception = fillTemplate(option.misconception ?? "", names, view);
   return { text, isRight: option.misconception === null, misconception };
 }

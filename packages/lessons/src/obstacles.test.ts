@@ -182,3 +182,25 @@ test("a completed step does not check a Freeze that the user left out, and omits
   student.wait(10);
   expect([student.isDone, ...checksOf(student)]).toEqual([true, false, true, true, true]);
 });
+
+test("a put with Retry left on from an earlier step is explained by that option", () => {
+  const student = start("no-answer", 6);
+  const form = { operation: "put", key: "fruit", value: "pear", nodeId: 2 } as const;
+  const options = { serializable: false, once: true, requestId: "", timeoutMs: 5000 };
+  student.act({ kind: "request", request: { ...form, ...options } });
+  expect(student.obstacle).toContain("Your put opened a session, because Retry is on.");
+});
+
+test.each([
+  ["lets the first request succeed", [0], true],
+  ["asks again", [0, 1], false],
+])("the membership lesson's result fits a student who %s", (_, taskIndexes, isFirstRequest) => {
+  const student = start("new-members", 2);
+  const { names, lesson } = student.progress;
+  for (const index of taskIndexes)
+    for (const move of lesson.steps[2]!.tasks[index]!.moves!({ view: student.view, names }))
+      student.perform(move);
+  for (let second = 0; second < 30 && !student.isDone; second += 1) student.wait(1);
+  expect(student.result).toContain("append C-new");
+  expect(student.result.startsWith("Your first request")).toBe(isFirstRequest);
+});

@@ -218,6 +218,11 @@ export function stepsBefore({ lesson, at }: LessonProgress): number {
   return at === lesson.steps.length ? (lesson.question.from ?? at) : at;
 }
 
+/** Returns the view in which the current step starts, even if that step is complete. */
+export function stepStartOf(progress: LessonProgress): ClusterView {
+  return progress.results[stepsBefore(progress) - 1]?.view ?? progress.begun;
+}
+
 /** An obstacle that recurs this often probably has its cause in an earlier step. */
 const SAME_SETBACKS_MAX = 3;
 
@@ -226,9 +231,8 @@ const SAME_SETBACKS_MAX = 3;
  * `start`. If the step was already impossible then, or keeps failing alike, returns to the start of an earlier step.
  */
 export function restartStep(progress: LessonProgress): LessonProgress {
-  const { at, begun, results } = progress;
-  const count = stepsBefore(progress);
-  const start = results[count - 1]?.view ?? begun;
+  const { at, results } = progress;
+  const [count, start] = [stepsBefore(progress), stepStartOf(progress)];
   const setback =
     obstacleOf(progress)?.wayOut === "restart" ? progress.attempt.obstacle?.text : undefined;
   const setbacks = [...(progress.setbacks ?? []), ...(setback === undefined ? [] : [setback])];

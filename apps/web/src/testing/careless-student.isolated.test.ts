@@ -1,6 +1,6 @@
 /**
  * A careless student takes every lesson: with one bad habit in each step, and despite any warning.
- * Every result and headline must be true of the simulated run, only the student's own actions may tick
+ * Every result, headline and verdict on a prediction must be true of the simulated run, only the student's own actions may tick
  * a task, and the lesson must still reach its end.
  */
 import {
@@ -9,7 +9,10 @@ import {
   checklistOf,
   currentStepOf,
   isStepComplete,
+  choosePrediction,
   obstacleOf,
+  predictionChoiceOf,
+  stepStartOf,
   stepViewOf,
   stepsOf,
   type Lesson,
@@ -59,6 +62,8 @@ interface Habit {
   /** Reorders the indexes of the items, given those that are actions. */
   readonly order?: (items: number[], actions: readonly number[], rng: Rng) => readonly number[];
   readonly picksAnotherNode?: true;
+  /** If true, the student repeats the first action at once. */
+  readonly repeats?: true;
   /** If true, the student knows the next step, and does its items before pressing Next. */
   readonly isAhead?: true;
   /** Selects the tasks that the student leaves out. */
@@ -96,6 +101,7 @@ const HABITS: Readonly<Record<string, Habit>> = {
   "picks another node": { picksAnotherNode: true },
   "acts before pressing Next": { isAhead: true, speed: 1 },
   "skips the optional actions": { skips: isOptionalAction },
+  "does the first action twice": { repeats: true },
 };
 
 /** Redirects a move that names a node to the next one. */
@@ -110,6 +116,12 @@ function toAnotherNode(move: LessonMove, nodeCount: number): LessonMove {
   return "nodeId" in action
     ? { kind: "act", action: { ...action, nodeId: other(action.nodeId) } }
     : move;
+}
+
+function withNewRequestId(move: LessonMove): LessonMove {
+  if (move.kind !== "act" || move.action.kind !== "request") return move;
+  const request = { ...move.action.request, requestId: `${move.action.request.requestId}-again` };
+  return { kind: "act", action: { kind: "request", request } };
 }
 
 /** The kinds of the moves that the student has made since the previous step's result. */
@@ -175,6 +187,8 @@ async function doItems(
     const { view, progress } = page;
     const context = { view, names: progress.names, deliveries: progress.attempt.deliveries };
     const moves = tasks[index]!.moves?.(context);
+    const again = habit.repeats === true && index === actions[0] ? moves : undefined;
+    for (const move of again ?? []) await perform(page, withNewRequestId(move));
     for (const move of moves ?? (view.frozen ? [{ kind: "thaw" } as const] : [])) {
       if (isDone()) return;
       const isAstray = habit.picksAnotherNode === true && index === actions[0];
@@ -191,7 +205,25 @@ async function doItems(
   }
 }
 
-/** Returns the false statements of the result that the page has just shown, and of its marks. */
+/** Returns the answers that the page calls right, and its explanation for each node of a selection. */
+function listPredictionVerdicts(progress: LessonProgress): readonly string[] {
+  const { options = [], nodes } = currentStepOf(progress).prediction ?? {};
+  const asked = nodes?.(stepStartOf(progress)) ?? [];
+  const rightIds = asked.filter(({ isExpected }) => isExpected).map(({ nodeId }) => nodeId);
+  const mistakes = asked.map(({ nodeId, isExpected }) =>
+    isExpected ? rightIds.filter((id) => id !== nodeId) : [...rightIds, nodeId],
+  );
+  return [...options.keys(), ...mistakes].flatMap((answer) => {
+    const { text, isRight, misconception } = predictionChoiceOf(
+      choosePrediction(progress, answer),
+    )!;
+    // The explanation of a wrong option states a rule of Raft, and nothing about the run.
+    if (typeof answer === "number") return isRight === true ? `Right: ${spansToText(text)}` : [];
+    return spansToText(misconception);
+  });
+}
+
+/** Returns the false statements of the result that the page has just shown, its marks and its prediction. */
 function checkResult(page: LessonPage, progress: LessonProgress): readonly string[] {
   const { title, freezes, sketch } = currentStepOf(progress);
   if (sketch !== undefined) return [];
@@ -204,7 +236,10 @@ function checkResult(page: LessonPage, progress: LessonProgress): readonly strin
       mark.kind === "node" ? `Node ${mark.nodeId}: ${mark.text}, ${mark.detail}` : [],
     );
   const text = [spansToText(pieces), ...marks].join("\n");
-  return findFalseClaims(text, page.replay(moment)).map((claim) => `${title}: ${claim}`);
+  const run = page.replay(moment);
+  return [text, ...listPredictionVerdicts(progress)]
+    .flatMap((each) => findFalseClaims(each, run))
+    .map((claim) => `${title}: ${claim}`);
 }
 
 /** Takes a whole lesson, and returns its false statements and ticks. */

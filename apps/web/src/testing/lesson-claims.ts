@@ -294,14 +294,109 @@ const CLIENT_CLAIMS: readonly Claim[] = [
   ],
 ];
 
+const hasEntryOfLeader = (run: ReplayedRun, nodeId: number): boolean =>
+  run.termAt(nodeId, 11) === run.node(1).term;
+const isLedByQuorum = (run: ReplayedRun): boolean => !hasNoLeader(run) && run.live.length >= 3;
+const lastPutOf = (run: ReplayedRun) =>
+  run.actions.findLast(({ action }) => action.kind === "request" && action.request.value !== "")
+    ?.result;
+const tookMs = (run: ReplayedRun): number => (lastPutOf(run)?.tookUs ?? NaN) / 1000;
+
+/** The right answers to the predictions, and the explanations for the nodes of Figure 7. */
+const PREDICTION_CLAIMS: readonly Claim[] = [
+  [/Right: The pear, because the other two/gu, (run) => run.request()?.result?.value === "pear"],
+  [
+    /Right: All nodes store the same one/gu,
+    (run) => new Set(run.live.map(({ id }) => run.value("color", id))).size === 1,
+  ],
+  [/Right: When two followers have replied/gu, (run) => isCommitted(run, "pear")],
+  // Either outcome agrees with this answer, once there is a next leader.
+  [/Right: It is undecided/gu, isLedByQuorum],
+  [/Right: No, because they are only half/gu, (run) => !isCommitted(run, "plum")],
+  [/Right: One, because two nodes/gu, (run) => run.live.length === 2 && isCommitted(run, "fig")],
+  [
+    /Right: They notice that nothing|Right: Neither candidate|Right: No, because it has only two/gu,
+    hasNoLeader,
+  ],
+  [/Right: It follows node \d/gu, (run, id) => all(run, ({ leaderId }) => leaderId === id)],
+  [
+    /Right: Yes, if all three vote/gu,
+    (run) => run.live.length === 3 && all(run, ({ votedFor }) => votedFor === run.cluster.leaderId),
+  ],
+  [
+    /Right: One, because only one side/gu,
+    (run) => isCommitted(run, "pear") && !isCommitted(run, "tea"),
+  ],
+  [/Right: Only append it/gu, (run) => run.holders("fig").length === 1 && !isCommitted(run, "fig")],
+  [
+    /Right: It is replaced/gu,
+    (run) => {
+      const { index, term } = run.truth.entriesContaining("fig")[0]!;
+      return all(run, ({ id }) => run.termAt(id, index) !== term);
+    },
+  ],
+  [/Node \d overwrites entries/gu, hasEntryOfLeader],
+  [
+    /Node \d overwrites .* at index \d+ it has term \d+, not \d+/gu,
+    (run, id, index, _, term) => run.termAt(id, index) === term,
+  ],
+  [
+    /Node \d rejects .* no entry at prevLogIndex \d+/gu,
+    (run, id, index) => run.actions[0]!.statuses.get(id)!.lastIndex < index,
+  ],
+  [
+    /Node \d rejects .* At prevLogIndex \d+ it has term \d+, not \d+/gu,
+    (run, id, index, own, term) => run.termAt(id, index) === own && run.termAt(1, index) === term,
+  ],
+  [
+    /Node \d denies its vote\. Its last term is \d+, and the candidate's is \d+/gu,
+    (run, id, own, term) =>
+      run.node(id).votedFor !== 7 && run.node(id).lastTerm === own && run.node(7).lastTerm === term,
+  ],
+  [/Right: Three, because the logs/gu, (run) => run.termAt(7, 3) === 1 && run.termAt(7, 4) === 4],
+  [/Right: No, because each entry/gu, (run) => all(run, ({ id }) => run.termAt(id, 10) === 6)],
+  [/Right: No, because an earlier leader/gu, (run) => !isCommitted(run, "pear")],
+  [/Right: Yes, because node \d can still win/gu, (run, id) => run.leads(id)],
+  [
+    /Right: It steps down/gu,
+    (run) => [...run.truth.facts].some((fact) => /was deposed/u.test(fact)),
+  ],
+  [/Right: The pear, because it has seen/gu, (run) => run.request()?.result?.value === "pear"],
+  [/Right: Return nothing/gu, (run) => run.outcome() !== "ok"],
+  [
+    /Right: The leader sends its state/gu,
+    (run) => [...run.truth.lastSent.keys()].some((key) => key.endsWith("install-snapshot")),
+  ],
+  [
+    /Right: Both, because they count/gu,
+    (run) => run.live.filter(({ configuration }) => configuration.voters.length === 3).length === 2,
+  ],
+  [/Right: No, as they always share/gu, (run) => run.live.length === 6],
+  [/Right: None, because site A/gu, (run) => tookMs(run) < 40],
+  [
+    /Right: It commits, because three|Right: Yes, because together/gu,
+    (run) => isLedByQuorum(run) && run.live.length < 5,
+  ],
+  [/Right: (?:About|Roughly) \d+ ms/gu, (run, ms) => Math.abs(tookMs(run) - ms) < ms / 4],
+  [/Right: Yes, because the next leader has/gu, (run) => isCommitted(run, "pear")],
+  [/Right: Pear, because the retry/gu, (run) => run.value("fruit") === "pear"],
+  [/Right: The change that it missed/gu, (run) => isCommitted(run, "plum")],
+  [/Right: It succeeds, because a put/gu, (run) => run.value("report") === "old"],
+  [/Right: The store does/gu, (run) => run.value("report") === "new"],
+];
+
 /** Returns the statements of a text that are false of the run, or the text if it has no known one. */
 export function findFalseClaims(text: string, run: ReplayedRun): readonly string[] {
-  const verdicts = [...ELECTION_CLAIMS, ...LOG_CLAIMS, ...CLIENT_CLAIMS].flatMap(
-    ([pattern, check]) =>
-      [...text.matchAll(pattern)].map(([statement]) => ({
-        statement,
-        isTrue: check(run, ...(statement.match(/\d+/gu) ?? []).map(Number)),
-      })),
+  const verdicts = [
+    ...ELECTION_CLAIMS,
+    ...LOG_CLAIMS,
+    ...CLIENT_CLAIMS,
+    ...PREDICTION_CLAIMS,
+  ].flatMap(([pattern, check]) =>
+    [...text.matchAll(pattern)].map(([statement]) => ({
+      statement,
+      isTrue: check(run, ...(statement.match(/\d+/gu) ?? []).map(Number)),
+    })),
   );
   if (verdicts.length === 0) return [`No claim matches: ${text}`];
   return verdicts.filter(({ isTrue }) => !isTrue).map(({ statement }) => statement);

@@ -181,21 +181,24 @@ export const figure8Lesson: Lesson = {
       text:
         "Keep time frozen until the end of the list. Isolating the leader drops the no-op that " +
         "it has just sent.",
-      prediction: predict(
-        "Nodes {leader+a} will crash, and node {rival} will return. Can the pear still " +
-          "be lost?",
-        wrongOption(
-          "No, because every quorum includes a node with the pear.",
-          "Such a node takes part in the election, but it may vote for a candidate without the " +
-            "pear. It compares only the last entries of their logs.",
+      prediction: {
+        judgedIf: entryTruncated("rival", "pear"),
+        ...predict(
+          "Nodes {leader+a} will crash, and node {rival} will return. Can the pear still " +
+            "be lost?",
+          wrongOption(
+            "No, because every quorum includes a node with the pear.",
+            "Such a node takes part in the election, but it may vote for a candidate without the " +
+              "pear. It compares only the last entries of their logs.",
+          ),
+          wrongOption(
+            "Only if disks fail, because node {rival} cannot win.",
+            "A voter does not check that the candidate has all of its entries. A log that ends in " +
+              "a later term counts as more up to date.",
+          ),
+          rightOption("Yes, because node {rival} can still win."),
         ),
-        wrongOption(
-          "Only if disks fail, because node {rival} cannot win.",
-          "A voter does not check that the candidate has all of its entries. A log that ends in " +
-            "a later term counts as more up to date.",
-        ),
-        rightOption("Yes, because node {rival} can still win."),
-      ),
+      },
       view: {
         shows: "both",
         marks: [overwrites],

@@ -99,7 +99,7 @@ export const logMatchingLesson: Lesson = {
         "**prevLogIndex** is 10 and **prevLogTerm** is 6.",
       prediction: predictNodes(
         "Which followers will accept the no-op?",
-        { kind: "append-entries", logs: FIGURE_7 },
+        ({ nodes }) => ({ kind: "append-entries", leaderTerm: nodes[0]!.term, prevLogIndex: 10 }),
         ["appends", "overwrites"],
       ),
       view: {
@@ -191,11 +191,10 @@ export const logMatchingLesson: Lesson = {
     from: 0,
     title: "What if node 7 had timed out first?",
     text: "You are back at the start. Node {f} has more entries than nodes {leader+a+b+e}.",
-    prediction: predictNodes("Which of the other nodes will vote for node {f}?", {
+    prediction: predictNodes("Which of the other nodes will vote for node {f}?", () => ({
       kind: "request-vote",
-      logs: FIGURE_7,
       senderId: 7,
-    }),
+    })),
     view: { shows: "logs", cells: "terms", evidence: [refusals] },
     tasks: [timeOut("f", "node {f}"), stepUntil("the election is decided")],
     until: lostElection("f"),

@@ -1,5 +1,5 @@
 /** A lesson on membership changes, and on the two majorities that joint consensus prevents. */
-import { all, any, holds, not, type Condition } from "../condition.ts";
+import { all, any, holds, isBound, not, type Condition } from "../condition.ts";
 import {
   converged,
   cutOff,
@@ -10,7 +10,7 @@ import {
   hasVoterCount,
 } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
-import { fact, stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { fact, otherwise, stepRequirement, stillLeads, when, type Lesson } from "../lesson.ts";
 import { resolveNodeId, resolveNode, type LessonContext } from "../names.ts";
 import { putAppended } from "../conditions/logs.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
@@ -57,6 +57,17 @@ const promoteAgain: Task = {
   control: () => ({ kind: "lesson", name: PROMOTE }),
   isOrdered: true,
 };
+
+/** Holds if there is a second request, or if the first one has ended without changing the voters. */
+const needsSecondRequest = holds((context) => {
+  const count = context.view.pendingMembership?.length ?? 0;
+  return count > 1 || (count === 0 && !hasNewVoters("heir", context));
+});
+
+const CHANGE_FINISHED =
+  "This time, a quorum of each configuration stored the joint entry. Only then did node " +
+  "{heir} append C-new, with five voters. From then on, no quorum of the old voters can " +
+  "be unaware of the change.";
 
 const TEA_APPENDED = fact(
   putAppended("leader", "drink", "tea", "teaEntry"),
@@ -177,10 +188,13 @@ export const membershipLesson: Lesson = {
       },
       tasks: [healAll, promoteAgain, waitUntil("all five nodes vote")],
       until: all(hasVoterCount(5), converged, leader({ as: "heir" })),
-      result:
-        "This time, a quorum of each configuration stored the joint entry. Only then did node " +
-        "{heir} append C-new, with five voters. From then on, no quorum of the old voters can " +
-        "be unaware of the change.",
+      meanwhile: all(needsSecondRequest, leader({ as: "askedAgain" })),
+      result: [
+        when(isBound("askedAgain"), CHANGE_FINISHED),
+        otherwise(
+          `Your first request was still being retried, and it succeeded. ${CHANGE_FINISHED}`,
+        ),
+      ],
     },
   ],
   question: {

@@ -35,12 +35,14 @@ export class ReplayedRun {
   readonly truth = new GroundTruth();
   readonly cluster: SimulatedCluster;
   readonly actions: ReplayedAction[] = [];
+  readonly #startingLogs: Moment["run"]["logs"];
   #endUs = 0;
 
   constructor(moment: UnhashedMoment) {
     const options = clusterOptionsOf(moment.run, null);
     const sabotage = { ...options.sabotage, createRaft: this.truth.createRaft };
     this.cluster = new SimulatedCluster({ ...options, sabotage });
+    this.#startingLogs = moment.run.logs;
     this.#advanceTo(moment);
   }
 
@@ -74,6 +76,12 @@ export class ReplayedRun {
   /** Returns a node's latest status. A crashed node keeps its last one. */
   node(nodeId: number): RaftStatus {
     return this.truth.statuses.get(nodeId)!;
+  }
+
+  /** Returns the term of a node's entry, which may be one that the run began with. */
+  termAt(nodeId: number, index: number): number | undefined {
+    if (index > this.node(nodeId).lastIndex) return undefined;
+    return this.truth.termAt(nodeId, index) ?? this.#startingLogs?.[nodeId - 1]?.[index - 1];
   }
 
   /** The nodes that have a process. */
