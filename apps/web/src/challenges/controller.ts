@@ -21,7 +21,7 @@ import { uiStore } from "../state/ui.ts";
 import { wait } from "../base/wait.ts";
 import { recordSolved } from "./progress.ts";
 
-/** The source of the displayed actions: the learner, the built-in solution or a link. */
+/** The source of the displayed actions. A run is the learner's only if it has no replayed action. */
 export type RunAuthor = "learner" | "solution" | "link";
 
 export interface ChallengeWin {
@@ -130,18 +130,13 @@ export class ChallengeController {
     savePlaying();
     this.state.subscribe(savePlaying);
     let seen: GoalReached | null = null;
-    let wasLoading = true;
     simulation.state.subscribe(() => {
       const { goalReached, isLoading } = simulation.state.get();
-      // A run that reaches the goal while it loads was played before, perhaps by a replay.
-      const isByHand = !wasLoading;
-      wasLoading = isLoading;
       if (isLoading || goalReached === seen) return;
       seen = goalReached;
       const { replay, hasRule } = this.state.get();
       if (replay?.isRunning === true || hasRule) return;
       if (goalReached === null) return this.state.change(NO_RESULT);
-      if (isByHand) this.state.change({ author: "learner" });
       void simulation.commands.freeze();
       // Stop the automatic stepping of a held N key, as completing a lesson step does.
       lessonNavigation.change({ completedSteps: lessonNavigation.get().completedSteps + 1 });
@@ -221,8 +216,17 @@ export class ChallengeController {
   async #returnTo(end: RunWithEndTime, undone: ChallengeState["undone"]): Promise<void> {
     this.state.change(NO_RESULT);
     await this.#simulation.restart(end);
-    const isWon = this.#simulation.state.get().goalReached !== null;
-    this.state.change({ undone, ...(!isWon && { author: "learner" }) });
+    this.state.change({ undone });
+    this.#claimIfUntouched(end);
+  }
+
+  /** Makes the run the learner's again if none of a replay's actions remains in it. */
+  #claimIfUntouched({ run }: RunWithEndTime): void {
+    if (
+      run.actions.length === this.start.run.actions.length &&
+      this.#simulation.state.get().goalReached === null
+    )
+      this.state.change({ author: "learner" });
   }
 
   showSolution(): void {
@@ -236,7 +240,7 @@ export class ChallengeController {
     this.#replay({ ...NO_RESULT, author }, async (signal) => {
       await this.#play(this.start, await loadEnd(), signal);
       if (this.#simulation.state.get().goalReached !== null) await this.#recordWin();
-      else if (signal.aborted) this.state.change({ author: "learner" });
+      else if (signal.aborted) this.#claimIfUntouched(await this.#simulation.moment(null));
       else this.state.change({ problem: "These actions do not reach the goal." });
     });
   }

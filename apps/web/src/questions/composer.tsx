@@ -290,7 +290,8 @@ export function Composer() {
           <Button
             className="primary"
             aria-disabled={question === undefined}
-            onClick={() => void add().catch(showError)}
+            // The second click of a double click would add the question again.
+            onClick={({ detail }) => detail < 2 && void add().catch(showError)}
           >
             {editedAt === -1 ? "Add to the set" : `Save problem ${editedAt + 1}`}
           </Button>
