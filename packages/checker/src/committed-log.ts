@@ -66,9 +66,9 @@ export class CommittedLog {
     this.#reportViolation(
       facts.nodeId,
       "leader completeness",
-      `leads term ${facts.leaderTerm} ` +
-        `${found === -1 ? "without an entry" : `with term ${found}`} at index ${index}, ` +
-        `but an entry of term ${term} was committed there in term ${this.#committedInAt(index)}`,
+      `leads term ${facts.leaderTerm}, but lacks the entry that was committed at index ${index} ` +
+        `in term ${this.#committedInAt(index)}` +
+        (found === -1 ? "" : `: its own entry there has term ${found}, not ${term}`),
       {
         kind: "committed-missing",
         leaderTerm: facts.leaderTerm,

@@ -126,9 +126,10 @@ export function stripEtcdPrefix(text: string): string {
     .replace(/^(?:database space exceeded|re-configuration failed due to .*? members): /, "");
 }
 
-/** Formats the label of a value, so that an empty one is visible. */
+/** Formats the label of a value, so that an empty one is visible and differs from two quotes. */
 export function formatValueLabel(label: string): string {
-  return label === "" ? '""' : label;
+  if (label === "") return '""';
+  return label === '""' ? String.raw`\"\"` : label;
 }
 
 /** Formats the speed of cluster time, such as "real time" or "0.05×". */

@@ -127,6 +127,7 @@ function clusterClaims(title: string): SentenceChecks {
       },
     ],
     [/^It received and applied|^The next election timeout|^Elections now run/, noClaim],
+    [/^Node (\d+) bridges the partition$/, someFact((_, [id]) => ` committed .*\\b${id}\\b`)],
     [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
     [
       /^No candidate can get (\d+) votes$/,

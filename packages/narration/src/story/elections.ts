@@ -59,9 +59,10 @@ export class ElectionLines {
   readonly #campaigns = new Map<NodeId, Campaign>();
   /** The nodes that have campaigned in the open election, and whether each follows a leader again. */
   readonly #contenders = new Map<NodeId, boolean>();
-  /** The candidates of each term that has begun since the latest victory. */
+  /** The candidates of each term after `#settledTerm`. */
   readonly #candidates = new Map<Term, Set<NodeId>>();
-  #wonTerm = 0;
+  /** The latest term that had a leader, or in which a victory may have gone unobserved. */
+  #settledTerm = 0;
   /** The start of the open election. */
   #fromUs = Infinity;
   /** The number of campaigns that have failed in the open election. */
@@ -82,6 +83,11 @@ export class ElectionLines {
     { nodeId, timeUs, body }: Observation,
     viewBefore: () => ClusterView,
   ): StoryLine | null {
+    if (body.kind === "node-view" && this.#candidates.size > 0) {
+      // A state that no observed transition led to follows a gap in the observations.
+      const { role, term } = nodeById(viewBefore(), nodeId) ?? {};
+      if (role !== body.view.role || term !== body.view.term) this.#settle(body.view.term);
+    }
     if (body.kind !== "role-changed") return null;
     const view = viewBefore();
     const change = { nodeId, timeUs, body, view, node: nodeById(view, nodeId) };
@@ -102,7 +108,7 @@ export class ElectionLines {
       fromUs: round?.fromUs ?? timeUs,
     });
     this.#fromUs = Math.min(this.#fromUs, round?.fromUs ?? timeUs);
-    if (body.role === "candidate" && body.term > this.#wonTerm)
+    if (body.role === "candidate" && body.term > this.#settledTerm)
       this.#candidates.set(body.term, new Set(this.#candidates.get(body.term)).add(nodeId));
     const isNew = !this.#contenders.has(nodeId);
     this.#contenders.set(nodeId, false);
@@ -117,6 +123,7 @@ export class ElectionLines {
 
   #followed({ nodeId, timeUs, body, node }: Change): StoryLine | null {
     this.#campaigns.delete(nodeId);
+    if (body.leaderId !== null) this.#settle(body.term);
     if (body.leaderId === null || !this.#contenders.has(nodeId)) return null;
     if (this.#contenders.get(nodeId) === false) this.#failedCount += 1;
     this.#contenders.set(nodeId, true);
@@ -154,8 +161,7 @@ export class ElectionLines {
     const refusals = node?.election?.preVote === false ? formatRefusals(node.election) : [];
     const rivals = [...this.#contenders.keys()].filter((other) => other !== nodeId);
     const skipped = this.#formatSkippedTerms(term);
-    this.#candidates.clear();
-    this.#wonTerm = Math.max(this.#wonTerm, term);
+    this.#settle(term);
     return this.#close(nodeId, {
       ...this.#undecided(timeUs),
       title: victoryTitle(nodeId, term),
@@ -172,6 +178,11 @@ export class ElectionLines {
         isAlone && `It ${isOnlyVoter ? "needed" : "had"} only its own vote`,
       ),
     });
+  }
+
+  #settle(term: Term): void {
+    this.#settledTerm = Math.max(this.#settledTerm, term);
+    for (const each of this.#candidates.keys()) if (each <= term) this.#candidates.delete(each);
   }
 
   /** Explains why the winner's term does not directly follow that of the previous leader. */

@@ -13,6 +13,7 @@ import {
   entry,
   link,
   links,
+  nodeView,
   configured,
   killed,
   role,
@@ -139,6 +140,29 @@ test("a victory explains the term that a split vote used up, and names a late vo
     "Term 2 had no winner in time: nodes 2 and 3 split the vote. " +
       "It won with votes from nodes 2 and 3. Node 1 voted for it too.",
   );
+});
+
+test.each<[string, ObservationSpec]>([
+  ["a gap in the observations", [2, nodeView(2, { role: "follower", term: 3 })]],
+  ["a victory that only a follower reported", [3, role("follower", 3, { leaderId: 2 })]],
+])("a term is not said to have had no winner after %s", (_, evidence) => {
+  const { story, view } = storyOf(
+    [2, role("candidate", 3)],
+    evidence,
+    [1, role("candidate", 4)],
+    [1, role("candidate", 5)],
+    [1, role("leader", 5)],
+  );
+  expect(story.linesAt(view)[0]?.summary).toBe("Term 4 had no winner in time.");
+});
+
+test("a new node has a line if it bridges a partition, but not if it joins one side", () => {
+  const apartFrom = (nodeId: number, ...others: number[]) =>
+    others.flatMap((other) => [cut(nodeId, other), cut(other, nodeId)]);
+  const titleAfter = (...cuts: ReturnType<typeof cut>[]) =>
+    storyOf([0, links(...cuts)], [4, health("starting")], [4, health("running")]).titlesAt(-1)[0];
+  expect(titleAfter(...apartFrom(1, 2, 3))).toBe("Node 4 bridges the partition");
+  expect(titleAfter(...apartFrom(1, 2, 3, 4))).not.toContain("bridges");
 });
 
 test("nodes that join together have one line each, without the playground's rejected attempts", () => {
