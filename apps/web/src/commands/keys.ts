@@ -1,10 +1,10 @@
 /** Reads a key range from the local store of one live node, through the playground. */
 import { createClient, type Transport } from "@connectrpc/connect";
+import { STORE_TAB_REQUEST_ID } from "@raftarium/observer";
 import { KEYS_PER_PAGE_MAX, toKeyRow, keyRangeOf } from "@raftarium/protocol/key-page";
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "./types.ts";
-import { nextRequestId } from "./request-id.ts";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
 /** The call needs a timeout, because a paused node never responds. */
@@ -14,7 +14,7 @@ export function createKeyReader(transport: Transport): ClusterCommands["readKeys
   const kv = createClient(KV, transport);
   return async (nodeId, query, callerSignal) => {
     const signal = AbortSignal.any([callerSignal, AbortSignal.timeout(TIMEOUT_MS)]);
-    const headers = { [NODE_ID_HEADER]: String(nodeId), [REQUEST_ID_HEADER]: nextRequestId() };
+    const headers = { [NODE_ID_HEADER]: String(nodeId), [REQUEST_ID_HEADER]: STORE_TAB_REQUEST_ID };
     const range = {
       ...keyRangeOf(query),
       limit: BigInt(query.limit ?? KEYS_PER_PAGE_MAX),

@@ -4,7 +4,7 @@
  * receive requests and send responses.
  */
 import type { OnAccepted } from "@raftarium/node";
-import { STEADY_WRITER } from "@raftarium/observer";
+import { STEADY_WRITER, STORE_TAB_REQUEST_ID } from "@raftarium/observer";
 import type { BodyOf, ClientView, ObservationBody } from "@raftarium/observer";
 import type { NodeId, ProposalRefusal } from "@raftarium/raft";
 import { assert } from "@raftarium/raft/assert";
@@ -221,7 +221,8 @@ export abstract class OpenRequest<Failure> {
     if (requests.closed) return this.expire("stopped");
     const isNamed = this.#name !== null;
     if (!requests.host.observing() || (this.forwardedBy !== null && !isNamed)) return;
-    if (this.#name === STEADY_WRITER.requestId || !requests.host.showsRequest(isNamed)) return;
+    if (this.#name === STEADY_WRITER.requestId || this.#name === STORE_TAB_REQUEST_ID) return;
+    if (!requests.host.showsRequest(isNamed)) return;
     const requestId = this.#name ?? requests.nextId();
     this.observedId = requestId;
     if (this.forwardedBy !== null) return;

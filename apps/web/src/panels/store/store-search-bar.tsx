@@ -24,12 +24,12 @@ interface Props extends StoreSearch {
 }
 
 export function StoreSearchBar({ isTruncated, ...search }: Props) {
-  const { prefix, page, canFetch, find, turnPage, refresh } = search;
+  const { prefix, page, canFetch, find, turnPage, showAll } = search;
   return (
     <div className="store-find">
       <span role="status">{statusText(search, isTruncated)}</span>
       {(!isTruncated && page === null) || !canFetch ? null : page === null ? (
-        <TextButton onClick={refresh}>all keys</TextButton>
+        <TextButton onClick={showAll}>all keys</TextButton>
       ) : (
         <>
           <TextButton aria-disabled={page.cursor.before === 0} onClick={() => turnPage(-1)}>
@@ -37,9 +37,6 @@ export function StoreSearchBar({ isTruncated, ...search }: Props) {
           </TextButton>
           <TextButton aria-disabled={page.next === null} onClick={() => turnPage(1)}>
             next
-          </TextButton>
-          <TextButton title="Query each node again" onClick={refresh}>
-            refresh
           </TextButton>
         </>
       )}

@@ -1,6 +1,6 @@
 /**
  * Search and pagination state of the store table. Observations contain the first 100 keys. Further
- * keys are fetched once per page, so a fetched page does not update live.
+ * keys are fetched by the page, and again after the nodes have applied more entries.
  */
 import { bytesOf, labelStartsWith } from "@raftarium/bytes";
 import { customMachineOf, type ClusterView } from "@raftarium/observer";
@@ -10,6 +10,7 @@ import { FIRST_PAGE, fetchPage, type PageCursor, type StorePage } from "./store-
 
 /** Debounce delay for the search field. */
 const DEBOUNCE_MS = 250;
+const REFETCH_MS = 1000;
 
 export interface ShownPage extends StorePage {
   readonly cursor: PageCursor;
@@ -27,7 +28,7 @@ export interface StoreSearch {
   readonly canFetch: boolean;
   readonly find: (prefix: string) => void;
   readonly turnPage: (by: 1 | -1) => void;
-  readonly refresh: () => void;
+  readonly showAll: () => void;
 }
 
 interface Query {
@@ -45,7 +46,9 @@ const INITIAL_QUERY: Query = { prefix: "", cursors: [FIRST_PAGE] };
 export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSearch {
   const commands = useCommands();
   const [query, setQuery] = useState(INITIAL_QUERY);
-  const [found, setFound] = useState<{ query: Query; page: ShownPage } | null>(null);
+  const [found, setFound] = useState<{ query: Query; page: ShownPage; applied: string } | null>(
+    null,
+  );
   const { prefix, cursors } = query;
   const canFetch = commands.unavailable === null && customMachineOf(view) === undefined;
   // Only the nodes can match a prefix that reaches into the omitted part of a key.
@@ -55,20 +58,23 @@ export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSe
       rows.some(({ key }) => labelStartsWith(key, bytesOf(prefix)) === "perhaps"),
     );
   const usesObservedKeys = !(isTruncated || isUndecided) || !canFetch || query === INITIAL_QUERY;
+  const applied = view.nodes.map((node) => `${node.health} ${node.appliedIndex}`).join();
+  const isCurrent = found?.query === query && found.applied === applied;
   const load = useEffectEvent(async (requested: Query, signal: AbortSignal) => {
     const cursor = requested.cursors.at(-1) ?? FIRST_PAGE;
     const page = await fetchPage(view, commands, { prefix: requested.prefix, cursor }, signal);
-    if (!signal.aborted) setFound({ query: requested, page: { ...page, cursor } });
+    if (!signal.aborted) setFound({ query: requested, page: { ...page, cursor }, applied });
   });
   useEffect(() => {
-    if (usesObservedKeys) return undefined;
+    if (usesObservedKeys || isCurrent) return undefined;
     const stop = new AbortController();
-    const timer = setTimeout(() => void load(query, stop.signal), DEBOUNCE_MS);
+    const delayMs = found?.query === query ? REFETCH_MS : DEBOUNCE_MS;
+    const timer = setTimeout(() => void load(query, stop.signal), delayMs);
     return () => {
       clearTimeout(timer);
       stop.abort();
     };
-  }, [query, usesObservedKeys]);
+  }, [query, usesObservedKeys, isCurrent, found]);
   const page = usesObservedKeys ? null : (found?.page ?? null);
   return {
     prefix,
@@ -82,6 +88,6 @@ export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSe
       if (by === -1 && cursors.length > 1) setQuery({ prefix, cursors: cursors.slice(0, -1) });
       else if (by === 1 && next !== null) setQuery({ prefix, cursors: [...cursors, next] });
     },
-    refresh: () => setQuery({ prefix, cursors }),
+    showAll: () => setQuery({ prefix, cursors }),
   };
 }
