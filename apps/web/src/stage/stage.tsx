@@ -5,6 +5,7 @@
 import { cutBetween } from "@raftarium/faults";
 import type { StageSymbol } from "@raftarium/lessons";
 import {
+  findCornerWidth,
   isPowerButtonCrowded,
   voterGroupsOf,
   withCaptions,
@@ -97,7 +98,8 @@ function EmptyStage() {
   );
 }
 
-function stageAttributes({ size }: Layout, hammer: boolean, stale: boolean) {
+function stageAttributes(layout: Layout, hammer: boolean, stale: boolean) {
+  const { size } = layout;
   const { width, height } = size;
   const modifiers = [
     hammer ? "hammer" : "",
@@ -106,7 +108,10 @@ function stageAttributes({ size }: Layout, hammer: boolean, stale: boolean) {
   ];
   const className = ["stage", ...modifiers].join(" ");
   // print.css uses `--shape` to preserve the aspect ratio.
-  const style = { "--shape": height === 0 ? 1 : width / height } as CSSProperties;
+  const style = {
+    "--shape": height === 0 ? 1 : width / height,
+    "--corner": `${findCornerWidth(layout)}px`,
+  } as CSSProperties;
   return { className, style };
 }
 
