@@ -2,7 +2,7 @@
 import type { ReactNode } from "react";
 import { seekTo } from "../state/seek.ts";
 import { useServices } from "../state/hooks.ts";
-import { formatClock } from "../ui/format.ts";
+import { formatMoment } from "../ui/clock.ts";
 
 interface MomentLineProps {
   readonly atUs: number;
@@ -20,16 +20,16 @@ export function MomentButton({
   readonly atUs: number;
   readonly tabIndex?: -1 | undefined;
 }) {
-  const { timeline } = useServices();
+  const services = useServices();
   return (
     <time>
       <button
         type="button"
         tabIndex={tabIndex}
         title="Show this moment"
-        onClick={() => seekTo(timeline, atUs)}
+        onClick={() => seekTo(services.timeline, atUs)}
       >
-        {formatClock(atUs - timeline.recording().startUs())}
+        {formatMoment(services, atUs)}
       </button>
     </time>
   );

@@ -9,7 +9,7 @@ import {
   type ViolationView,
 } from "@raftarium/observer";
 import { invariantName, capitalized } from "@raftarium/narration";
-import { formatClock } from "../ui/format.ts";
+import { formatMoment } from "../ui/clock.ts";
 import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { seekTo } from "../state/seek.ts";
@@ -50,9 +50,9 @@ function nameOf(invariant: string): string {
 }
 
 function Violation({ violation }: { readonly violation: ViolationView }) {
-  const { timeline } = useServices();
+  const services = useServices();
   const { invariant, explanation, atUs } = violation;
-  const at = formatClock(atUs - timeline.recording().startUs());
+  const at = formatMoment(services, atUs);
   return (
     <li>
       <b className="broken">{nameOf(invariant)}</b>
@@ -61,7 +61,7 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
       <Button
         popoverTarget="invariants"
         popoverTargetAction="hide"
-        onClick={() => seekTo(timeline, atUs)}
+        onClick={() => seekTo(services.timeline, atUs)}
       >
         Show the moment, {at}
       </Button>

@@ -8,10 +8,10 @@ export function formatClockMinutes(minutes: number): string {
 }
 
 /** Formats elapsed time, such as "01:24.8" or "8:03:54.8". Negative values are shown as zero. */
-export function formatClock(us: number): string {
-  const tenths = Math.max(0, Math.floor(us / 100_000));
-  const minutes = Math.floor(tenths / 600);
-  const seconds = ((tenths % 600) / 10).toFixed(1).padStart(4, "0");
+export function formatClock(us: number, digitCount = 1): string {
+  const wholeUs = Math.max(0, us - (us % 10 ** (6 - digitCount)));
+  const minutes = Math.floor(wholeUs / 60e6);
+  const seconds = ((wholeUs % 60e6) / 1e6).toFixed(digitCount).padStart(digitCount + 3, "0");
   return `${formatClockMinutes(minutes)}:${seconds}`;
 }
 

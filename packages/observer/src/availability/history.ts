@@ -49,7 +49,7 @@ export class AvailabilityHistory {
   readonly #outages: Outage[] = [];
   readonly #faults: TimedFault[] = [];
   readonly #puts: TimedPut[] = [];
-  readonly #clock: ClockSegment[] = [];
+  #clock: ClockSegment[] = [];
   /** True if a manual step has made the duration of the writer's current put unknown. */
   #isPutStepped = false;
 
@@ -64,7 +64,10 @@ export class AvailabilityHistory {
         const { rate, virtualUs } = event;
         if (virtualUs === undefined && rate === this.#clock.at(-1)?.rate) return;
         const clusterMs = virtualUs === undefined ? now.clusterMs : virtualUs / 1000;
-        return append(this.#clock, { ...now, clusterMs, rate });
+        // Old moments keep an approximate time, which the web UI shows beside their events.
+        if (this.#clock.push({ ...now, clusterMs, rate }) <= POINTS_MAX) return;
+        this.#clock = this.#clock.filter((_, at) => at % 2 === 0 || at >= POINTS_MAX / 2);
+        return;
       }
       case "put":
         if (!this.#isPutStepped) append(this.#puts, { ...event, ...now });

@@ -3,7 +3,7 @@ import { differencesBetween, type ClusterView } from "@raftarium/observer";
 import type { Branch } from "@raftarium/simulator/cluster";
 import { useState } from "react";
 import { useServices, useTimeline } from "../../state/hooks.ts";
-import { formatClock } from "../../ui/format.ts";
+import { formatMoment } from "../../ui/clock.ts";
 import { divergedAtUs, formatDifference } from "./branches-model.ts";
 
 /** Maximum number of differences listed. */
@@ -21,9 +21,8 @@ export interface BranchComparisonProps {
 
 function DifferenceTable({ branches, hereId, other, names, otherView }: BranchComparisonProps) {
   const view = useTimeline((state) => state.view);
-  const startUs = useServices().timeline.recording().startUs();
   const differences = differencesBetween(view, otherView);
-  const divergedAt = formatClock(divergedAtUs(branches, hereId, other.id) - startUs);
+  const divergedAt = formatMoment(useServices(), divergedAtUs(branches, hereId, other.id));
   const more = differences.length - ROWS_MAX;
   return (
     <>

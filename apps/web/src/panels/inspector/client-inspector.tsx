@@ -9,7 +9,7 @@ import { seekTo } from "../../state/seek.ts";
 import { uiStore } from "../../state/ui.ts";
 import { Button, TextButton } from "../../ui/button.tsx";
 import { useDismiss } from "../../ui/escape.ts";
-import { formatClock } from "../../ui/format.ts";
+import { formatMoment } from "../../ui/clock.ts";
 import { MenuButton } from "../../ui/menu-button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -77,14 +77,14 @@ function Fact({ name, items }: { readonly name: string; readonly items: readonly
 }
 
 function Facts({ view, client }: ClientProps) {
-  const { timeline } = useServices();
+  const services = useServices();
   const isOwn = ({ clientId }: { readonly clientId: string }) => clientId === client.id;
   const outages = (view.outages ?? []).filter(isOwn).map((outage) => (
     <>
-      <TextButton title="Show this moment" onClick={() => seekTo(timeline, outage.fromUs)}>
-        {formatClock(outage.fromUs - timeline.recording().startUs())}
+      <TextButton title="Show this moment" onClick={() => seekTo(services.timeline, outage.fromUs)}>
+        {formatMoment(services, outage.fromUs)}
       </TextButton>{" "}
-      {formatOutage(outage, timeline.recording().availability)}
+      {formatOutage(outage, services.timeline.recording().availability)}
     </>
   ));
   const findings = (view.findings ?? []).filter(isOwn).map((finding) => (

@@ -4,7 +4,8 @@ import { capitalized, messageText } from "@raftarium/narration";
 import { formatDeliveryStatus } from "../../stage/delivery-status.ts";
 import { nodeName } from "../../state/node-names.ts";
 import type { EntryRef } from "../../state/ui.ts";
-import { formatClock } from "../../ui/format.ts";
+import type { AppServices } from "../../state/hooks.ts";
+import { formatMoment } from "../../ui/clock.ts";
 
 /** Returns three lines about a message: its route, its content and its delivery status. */
 export function describeFlight(flight: MessageFlight): readonly [string, string, string] {
@@ -16,13 +17,10 @@ export function describeFlight(flight: MessageFlight): readonly [string, string,
   ];
 }
 
-/**
- * Returns the notice for a search without a match.
- * @param retainedFromUs the time from which messages are retained, relative to the start of the recording.
- */
-export function noMatchText(retainedFromUs: number): string {
-  const since = formatClock(retainedFromUs);
-  if (since === formatClock(0)) return "No message matches the search.";
+/** Returns the notice for a search without a match among the messages since `retainedFromUs`. */
+export function noMatchText(services: AppServices, retainedFromUs: number): string {
+  const since = formatMoment(services, retainedFromUs);
+  if (since.startsWith("00:00.0")) return "No message matches the search.";
   return `No message since ${since} matches the search. Earlier ones are not kept.`;
 }
 

@@ -32,7 +32,8 @@ function useTimeView(
 ) {
   const chosenKey = useSelector(uiStore, (state) => state.markedMessage?.key ?? null);
   const currentAnnotations = useStore(messageAnnotationsStore);
-  const { timeline, loop } = useServices();
+  const services = useServices();
+  const { loop } = services;
   const palette = usePalette();
   const view = useRef<TimeView | null>(null);
   const [nodeIds, setNodeIds] = useState<readonly number[]>([]);
@@ -49,10 +50,10 @@ function useTimeView(
   const spanUs = currentAnnotations?.spanUs ?? null;
   useEffect(() => {
     if (field.current === null) return undefined;
-    const created = createTimeView(field.current, timeline, spanUs, loop.invalidate);
+    const created = createTimeView(field.current, services, spanUs, loop.invalidate);
     view.current = created;
     return () => created.stop();
-  }, [field, timeline, spanUs, loop]);
+  }, [field, services, spanUs, loop]);
   useFrame((frame) => {
     const moves = view.current?.draw(frame, options, palette) ?? false;
     const lanes = view.current?.diagram()?.lanes ?? [];

@@ -16,6 +16,7 @@ import {
 import { canvasContextOf, createCanvasPen } from "../../stage/canvas-pen.ts";
 import { renderedScaleOf } from "../../stage/measure.ts";
 import type { TimelineFrame, Timeline } from "../../state/timeline.ts";
+import type { AppServices } from "../../state/hooks.ts";
 import { positionByTime, writeAxis } from "./axis.ts";
 import { createDiagramCache, type VisibleData } from "./diagram-cache.ts";
 import type { MessageAnnotations } from "./annotations.ts";
@@ -115,7 +116,7 @@ type Parts = [
  */
 export function createTimeView(
   field: HTMLElement,
-  timeline: Timeline,
+  services: AppServices,
   spanUs: number | null,
   invalidate: () => void,
 ) {
@@ -123,6 +124,7 @@ export function createTimeView(
   const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
   const cache = createDiagramCache();
+  const { timeline } = services;
   const viewport = createViewport(field, spanUs ?? spanOf(timeline.recording().flightUs()));
   const follow = createFollower(timeline, viewport);
   const searchRunner = createSearchRunner(timeline);
@@ -193,7 +195,7 @@ export function createTimeView(
       const isWaiting = isLoading || isSearching;
       if (inputs.every((value, at) => value === lastInputs[at])) return isWaiting;
       lastInputs = inputs;
-      writeAxis(axis, window, size.width, recording.startUs());
+      writeAxis(axis, window, size.width, services);
       const nodeIds = nodeIdsOf(visible, frame);
       const { segments } = visible;
       const { bands } = recording.tape();

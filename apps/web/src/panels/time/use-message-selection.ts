@@ -25,7 +25,8 @@ export interface HoveredMessage {
 
 /** Returns the time diagram's event handlers and selection state for the given search query. */
 export function useMessageSelection(view: RefObject<TimeView | null>, query: string) {
-  const { timeline } = useServices();
+  const services = useServices();
+  const { timeline } = services;
   const [announcement, setAnnouncement] = useState("");
   const [searchPercent, setSearchPercent] = useState<number | null>(null);
   const [hovered, setHovered] = useState<HoveredMessage | null>(null);
@@ -82,8 +83,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
       setSearchPercent(done ? null : Math.round(value * 100));
       if (!done) return;
       const { flight, retainedFromUs } = value;
-      if (flight === null)
-        return showNotice(noMatchText(retainedFromUs - timeline.recording().startUs()));
+      if (flight === null) return showNotice(noMatchText(services, retainedFromUs));
       setAnnouncement(describeFlight(flight).join(". "));
       uiStore.change({ markedMessage: flight });
       seekTo(timeline, flight.sentAtUs);
