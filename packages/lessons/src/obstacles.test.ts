@@ -204,3 +204,14 @@ test.each([
   expect(student.result).toContain("append C-new");
   expect(student.result.startsWith("Your first request")).toBe(isFirstRequest);
 });
+
+test("a crash with heartbeats in flight says that they will reset the timers", () => {
+  const resultAfter = (stepCount: number): string => {
+    const student = start("a-crashed-leader");
+    for (let step = 0; step < stepCount; step += 1) student.perform({ kind: "time" });
+    student.doItForMe();
+    return student.result;
+  };
+  expect(resultAfter(0)).not.toContain("in flight");
+  expect(resultAfter(5)).toContain("in flight");
+});
