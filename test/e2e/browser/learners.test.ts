@@ -86,3 +86,29 @@ test("on a laptop, Outages shows the axis of its plot beside the clients", async
   );
   expect(plot!.y + plot!.height).toBeLessThanOrEqual(tab!.y + tab!.height);
 });
+
+test("a solution that is stopped and then run to its goal earns no credit", async () => {
+  await open("?challenge=double-voter");
+  await button("Show a solution").click();
+  await nodeButton(2, "candidate").waitFor();
+  await button("Stop the replay").click();
+  await advanceUntil(page.getByText("Goal reached"));
+  await page.getByText("earns no credit").waitFor();
+  expect(await page.evaluate("localStorage['raftarium.challenge.double-voter']")).toBeUndefined();
+});
+
+test("an exercise keeps the missing rule of its moment, and a double click adds a problem once", async () => {
+  await open(frozenUrl(3, [], { without: "confirm-reads", editor: "" }));
+  await page.getByLabel("Title").fill("Elect");
+  await page.getByLabel("Start from").selectOption("moment");
+  await page.getByRole("spinbutton", { name: "Node N" }).fill("3");
+  await button("Create the link").click();
+  const link = await page.getByRole("link", { name: "Try it" }).getAttribute("href");
+  expect(new URL(link!).searchParams.get("without")).toBe("confirm-reads");
+  await button("Add to the set").click();
+  await page.getByText("Exercise: Elect").waitFor();
+  await button("Add to the set").dblclick({ delay: 200 });
+  await page.getByLabel("Introduction").fill("Last");
+  await button("Add to the set").click();
+  await page.getByText("This question is now problem 3 of your set.").waitFor();
+});

@@ -3,6 +3,7 @@ import type { ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { button, page, story } from "./current-page.ts";
 import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil } from "./simulation-clock.ts";
 
 const open = useSimulatedPage();
 
@@ -42,4 +43,25 @@ test("a notice with a long file name stays inside the window", async () => {
   await (await fileChooser).setFiles(file);
   const { x, width } = (await button("Dismiss").boundingBox())!;
   expect(x + width).toBeLessThanOrEqual(page.viewportSize()!.width);
+});
+
+test.each(["1", "0.05"])("a link at speed %s has its sender's times and delay", async (speed) => {
+  const crashes = [1, 2].map((nodeId): ClusterAction => ({ kind: "crash", nodeId }));
+  await open(frozenUrl(3, crashes, { speed }));
+  await linesWith("Node 2 crashed").getByRole("button", { name: "Details" }).click();
+  await linesWith("Node 2 crashed").getByText("00:02.000").waitFor();
+  await page.getByRole("tab", { name: "Outages" }).click();
+  await page.getByText("include about 35 ms").waitFor();
+});
+
+test("a search beyond the first 100 keys drops a deleted key", async () => {
+  const puts = Array.from({ length: 101 }, (_, at) => request("put", `k${100 + at}`, "v"));
+  await open(frozenUrl(1, puts, { speed: "1" }));
+  await page.getByRole("tab", { name: "Store" }).click();
+  await page.getByRole("searchbox", { name: "Find keys" }).fill("k200");
+  await page.getByRole("rowheader", { name: "k200" }).waitFor();
+  await page.getByRole("textbox", { name: "Key" }).fill("k200");
+  await button("Delete").click();
+  await advanceUntil(linesWith(/Committed.*delete k200/));
+  await page.getByText("no such key").waitFor();
 });
