@@ -129,7 +129,7 @@ function measureRealNode({ settings }: Fault, frozen: boolean): Effects {
   vi.advanceTimersByTime(RUN_MS);
   const { stepping } = controls;
   // These are the steps that the playground takes.
-  while (frozen && steppedMs < RUN_MS) {
+  while (controls.frozen && steppedMs < RUN_MS) {
     stepping.reportTimer();
     const [message] = gate.waiting();
     const { relayedLeftUs } = stepping;
