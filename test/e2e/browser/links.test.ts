@@ -65,3 +65,20 @@ test("a search beyond the first 100 keys drops a deleted key", async () => {
   await advanceUntil(linesWith(/Committed.*delete k200/));
   await page.getByText("no such key").waitFor();
 });
+
+test("an empty value differs from two quotes", async () => {
+  await open(frozenUrl(1, [request("put", "a"), request("put", "b", '""')]));
+  for (const text of ['a = ""', String.raw`b = \"\"`]) await linesWith(text).waitFor();
+});
+
+test("the replay of a stepped election gives each timeout on its node's clock", async () => {
+  await open(frozenUrl(3, [{ kind: "clock", nodeId: 1, clock: { rate: 2 } }]));
+  await button("Crash the leader").click();
+  const election = linesWith(/^Node \d won term 2/);
+  while ((await election.count()) === 0) await button("Step").click();
+  await election.getByRole("button", { name: "Replay" }).click();
+  const note = await page.getByText(/^The election timeout was/).innerText();
+  const [ownMs, ...others] = note.match(/\d+(?= ms| at node)/g)!.map(Number);
+  expect(note).toContain("ms of cluster time at node 1");
+  expect(ownMs).toBeLessThan(Math.min(300, ...others));
+});
