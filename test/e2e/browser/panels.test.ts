@@ -171,7 +171,7 @@ describe("panels on a simulated cluster", () => {
     const backToLive = page.getByRole("button", { name: "Back to live" });
     const shown = () => slider.getAttribute("aria-valuetext");
     await slider.press("Home");
-    await expect.poll(shown).toMatch(/^00:\d\d\.\d, in the/);
+    await expect.poll(shown).toMatch(/^00:\d\d\.\d{3}, in the/);
     await backToLive.waitFor();
     await expect.poll(eventFeedText).not.toContain("crashed");
     await slider.press("End");
