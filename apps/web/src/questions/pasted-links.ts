@@ -1,5 +1,5 @@
 /** Finds the hand-in links in any text, or in the columns of a table that the lecturer has chosen. */
-import { dsvFormat, max, range } from "d3";
+import { csvFormatValue, dsvFormat, max, range } from "d3";
 import { unwrapLinks } from "./wrapped-links.ts";
 
 /** The place at which a link was found. */
@@ -43,10 +43,13 @@ export interface PastedTable extends PastedLinks {
   readonly headerChoices: readonly string[];
   /** A label for each column: its title, or else its first cell. */
   readonly columns: readonly string[];
+  /** The numbers of the rows in which two stray quotes may have made one cell of several rows. */
+  readonly ambiguousRows: readonly number[];
 }
 
 const HEADER_CHOICES_MAX = 20;
 const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
+const ADJOINING_LINK = /https?:\/\/(?<=[?&](?:set|answers)=[\w-]+:\/\/)/g;
 const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
 /** A redirect percent-encodes its target, and may itself be the target of another. */
 const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
@@ -56,7 +59,8 @@ const hasAnswers = (query: string): boolean => query.includes("&answers=");
 
 /** Returns the query of each link to a set. */
 function findQueries(text: string): string[] {
-  return (withAmpersands(text).match(LINK) ?? []).flatMap((link) => {
+  const links = withAmpersands(text).replaceAll(ADJOINING_LINK, " $&").match(LINK) ?? [];
+  return links.flatMap((link) => {
     const target = withAmpersands(
       link.replaceAll(ENCODED_PUNCTUATION, (_, code: string) => decodeURIComponent(`%${code}`)),
     )
@@ -82,13 +86,27 @@ export function readText(pasted: string): PastedLinks {
   return { handIns: links.filter(({ query }) => hasAnswers(query)), ignored, header: [] };
 }
 
+/**
+ * Escapes each cell that starts with a quote but is not a quoted cell, because the parser would read
+ * on into the next rows. Spreadsheets copy such cells unescaped, so no quote spans a tab.
+ */
+function escapeStrayQuotes(table: string, delimiter: string): string {
+  const [end, inner] = [`\\r\\n${delimiter}`, delimiter === "\t" ? '[^"\\t]*' : '[^"]*'];
+  const cells = new RegExp(
+    `(?<![^${end}])"(?:(${inner}(?:""${inner})*")(?![^${end}])|[^${end}]*)`,
+    "g",
+  );
+  return table.replaceAll(cells, (cell, isQuoted) => (isQuoted ? cell : csvFormatValue(cell)));
+}
+
 /** Gives each row below the header a hand-in, so that a student without a link is not overlooked. */
 export function readTable(pasted: string, delimiter: string, choices: TableChoices): PastedTable {
-  const rows = dsvFormat(delimiter).parseRows(pasted, (row, at) => {
+  const rows = dsvFormat(delimiter).parseRows(escapeStrayQuotes(pasted, delimiter), (row, at) => {
     const cells = row.map((cell) => cell.trim());
     const place: Place = { kind: "row", number: at + 1, text: joinWithoutLinks(cells) };
     const queries = cells.map((cell) => unwrapLinks(cell).flatMap(({ text }) => findQueries(text)));
-    return { cells, place, queries };
+    const isAmbiguous = row.some((cell) => /[\r\n]/.test(cell) && cell.includes(delimiter));
+    return { cells, place, queries, isAmbiguous };
   });
   const firstAnswerAt = rows.findIndex(({ queries }) => queries.flat().some(hasAnswers));
   const headerChoices = rows
@@ -109,5 +127,6 @@ export function readTable(pasted: string, delimiter: string, choices: TableChoic
   const columns = range(max(rows, ({ cells }) => cells.length) ?? 0).map(
     (at) => header[at] || (body.find(({ cells }) => cells[at])?.cells[at] ?? ""),
   );
-  return { handIns, ignored, header, headerChoices, columns };
+  const ambiguousRows = rows.filter((row) => row.isAmbiguous).map(({ place }) => place.number);
+  return { handIns, ignored, header, headerChoices, columns, ambiguousRows };
 }
