@@ -216,4 +216,9 @@ test("a lecturer composes a set, and a student's link restores and grades the an
     .click();
   await page.keyboard.press("Delete");
   await page.getByText("1 of 1 graded.").waitFor();
+
+  await page.getByLabel("Hand-in links").fill(`Bo,${handedIn}\nDi,${handedIn}\nEd,"hard\nFay,13"`);
+  await page.getByRole("combobox", { name: "Format" }).selectOption("Table as CSV with commas");
+  await page.getByRole("rowheader", { name: "Bo / Di" }).waitFor();
+  await page.getByRole("alert").getByText("a separator in row 3.").waitFor();
 });

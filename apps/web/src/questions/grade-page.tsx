@@ -78,7 +78,9 @@ function GradeTable({ rows, onShow }: ShowsLines & { readonly rows: readonly Gra
               <tr key={row}>
                 <th scope="row">
                   {name || "No name"}
-                  {name === "" ? <p className="explanation">{place.text}</p> : null}
+                  {name === "" || (place.kind === "row" && places.length > 1) ? (
+                    <p className="explanation">{places.map(({ text }) => text).join(" / ")}</p>
+                  ) : null}
                   {name.includes(linkName) ? null : (
                     <p className="explanation">Name in link: {linkName}</p>
                   )}
@@ -160,33 +162,32 @@ interface TableProps extends PastedTable, TableChoices {
   readonly onChoose: (change: Partial<TableChoices>) => void;
 }
 
-function TableFields({
-  headerChoices,
-  columns,
-  headerRow,
-  linkColumn,
-  nameColumns,
-  onChoose,
-}: TableProps) {
+function TableFields({ columns, nameColumns, ambiguousRows, onChoose, ...table }: TableProps) {
   const column = { kind: "Column", texts: columns } as const;
   return (
     <>
       {columns.length === 1 ? (
         <p role="alert">Expected several columns, but found one. Check the format.</p>
       ) : null}
+      {ambiguousRows.length === 0 ? null : (
+        <p role="alert">
+          A quoted cell has several lines and a separator in row {ambiguousRows.join(", row ")}.
+          Check that its quotes do not enclose another student’s row.
+        </p>
+      )}
       <PositionChoice
         label="Header row"
         none="None"
         kind="Row"
-        texts={headerChoices}
-        value={headerRow}
+        texts={table.headerChoices}
+        value={table.headerRow}
         onChoose={(at) => onChoose({ headerRow: at })}
       />
       <PositionChoice
         label="Links"
         none="In any column"
         {...column}
-        value={linkColumn}
+        value={table.linkColumn}
         onChoose={(at) => onChoose({ linkColumn: at })}
       />
       {nameColumns.map((value, part) => (
