@@ -9,6 +9,11 @@ const mutant = (bug: string, patch: Patch): Mutant => ({
 });
 
 export const EFFECTS_MUTANTS: readonly Mutant[] = [
+  mutant("a node that has run a slow command helps to depose the next leader that runs it", {
+    file: "replica/batches/slow-commands.ts",
+    from: "2 * (durationMs + electionMs)",
+    to: "0",
+  }),
   mutant("a batch is applied although its tip belongs to an earlier term", {
     file: "replica/batches/batch-applier.ts",
     from: "term !== entryTerm || ",
