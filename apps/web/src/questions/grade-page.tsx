@@ -164,6 +164,14 @@ interface TableProps extends PastedTable, TableChoices {
 
 function TableFields({ columns, nameColumns, ambiguousRows, onChoose, ...table }: TableProps) {
   const column = { kind: "Column", texts: columns } as const;
+  if (table.malformedRow !== null) {
+    return (
+      <p role="alert">
+        Expected a cell that starts with a quote to end with one, but found a stray quote in row{" "}
+        {table.malformedRow}. Delete that quote, or export the table as CSV.
+      </p>
+    );
+  }
   return (
     <>
       {columns.length === 1 ? (

@@ -1,5 +1,6 @@
 /** Finds the hand-in links in any text, or in the columns of a table that the lecturer has chosen. */
-import { csvFormatValue, dsvFormat, max, range } from "d3";
+import { max, range } from "d3";
+import Papa from "papaparse";
 import { unwrapLinks } from "./wrapped-links.ts";
 
 /** The place at which a link was found. */
@@ -43,6 +44,8 @@ export interface PastedTable extends PastedLinks {
   readonly headerChoices: readonly string[];
   /** A label for each column: its title, or else its first cell. */
   readonly columns: readonly string[];
+  /** The first row with a stray quote, or null. Nothing is graded then, because rows may have merged. */
+  readonly malformedRow: number | null;
   /** The numbers of the rows in which two stray quotes may have made one cell of several rows. */
   readonly ambiguousRows: readonly number[];
 }
@@ -86,26 +89,16 @@ export function readText(pasted: string): PastedLinks {
   return { handIns: links.filter(({ query }) => hasAnswers(query)), ignored, header: [] };
 }
 
-/**
- * Escapes each cell that starts with a quote but is not a quoted cell, because the parser would read
- * on into the next rows. Spreadsheets copy such cells unescaped, so no quote spans a tab.
- */
-function escapeStrayQuotes(table: string, delimiter: string): string {
-  const [end, inner] = [`\\r\\n${delimiter}`, delimiter === "\t" ? '[^"\\t]*' : '[^"]*'];
-  const cells = new RegExp(
-    `(?<![^${end}])"(?:(${inner}(?:""${inner})*")(?![^${end}])|[^${end}]*)`,
-    "g",
-  );
-  return table.replaceAll(cells, (cell, isQuoted) => (isQuoted ? cell : csvFormatValue(cell)));
-}
-
 /** Gives each row below the header a hand-in, so that a student without a link is not overlooked. */
 export function readTable(pasted: string, delimiter: string, choices: TableChoices): PastedTable {
-  const rows = dsvFormat(delimiter).parseRows(escapeStrayQuotes(pasted, delimiter), (row, at) => {
+  const lines = pasted.replaceAll(/\r\n?/g, "\n");
+  const { data, errors } = Papa.parse<string[]>(lines, { delimiter, newline: "\n" });
+  const malformedRow = errors[0] === undefined ? null : (errors[0].row ?? 0) + 1;
+  const rows = (malformedRow === null ? data : []).map((row, at) => {
     const cells = row.map((cell) => cell.trim());
     const place: Place = { kind: "row", number: at + 1, text: joinWithoutLinks(cells) };
     const queries = cells.map((cell) => unwrapLinks(cell).flatMap(({ text }) => findQueries(text)));
-    const isAmbiguous = row.some((cell) => /[\r\n]/.test(cell) && cell.includes(delimiter));
+    const isAmbiguous = row.some((cell) => cell.includes("\n") && cell.includes(delimiter));
     return { cells, place, queries, isAmbiguous };
   });
   const firstAnswerAt = rows.findIndex(({ queries }) => queries.flat().some(hasAnswers));
@@ -128,5 +121,5 @@ export function readTable(pasted: string, delimiter: string, choices: TableChoic
     (at) => header[at] || (body.find(({ cells }) => cells[at])?.cells[at] ?? ""),
   );
   const ambiguousRows = rows.filter((row) => row.isAmbiguous).map(({ place }) => place.number);
-  return { handIns, ignored, header, headerChoices, columns, ambiguousRows };
+  return { handIns, ignored, header, headerChoices, columns, malformedRow, ambiguousRows };
 }
