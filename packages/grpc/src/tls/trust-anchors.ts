@@ -8,7 +8,6 @@
  * purposes for which it is an anchor.
  */
 import { X509Certificate, type KeyObject } from "node:crypto";
-import type { DetailedPeerCertificate } from "node:tls";
 import { CLIENT_AUTH, SERVER_AUTH, allowsUsage } from "./key-usage.ts";
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
@@ -41,17 +40,17 @@ export function readAnchorKeys(pem: string): readonly KeyObject[] {
   });
 }
 
-/**
- * Returns true if signatures lead from a peer's certificate to one of the keys. Node.js links a
- * chain only by its names, which the peer chooses.
- */
-export function chainsTo(peer: DetailedPeerCertificate, keys: readonly KeyObject[]): boolean {
-  const certificate = new X509Certificate(peer.raw);
-  if (keys.some((key) => certificate.verify(key))) return true;
-  const next = peer.issuerCertificate as DetailedPeerCertificate | undefined;
-  if (next === undefined || next === peer) return false;
-  const issuer = new X509Certificate(next.raw);
-  return issuer.ca && certificate.verify(issuer.publicKey) && chainsTo(next, keys);
+/** Returns true if signatures lead from one of the keys to `leaf`, through `others` in any order. */
+export function chainsTo(
+  [leaf, ...others]: readonly X509Certificate[],
+  keys: readonly KeyObject[],
+): boolean {
+  const isSigned = (certificate: X509Certificate) => keys.some((key) => certificate.verify(key));
+  if (isSigned(leaf!)) return true;
+  const issuers = others.filter((each) => each.ca && isSigned(each));
+  const rest = others.filter((each) => !issuers.includes(each));
+  const issuerKeys = issuers.map(({ publicKey }) => publicKey);
+  return issuers.length > 0 && chainsTo([leaf!, ...rest], issuerKeys);
 }
 
 /**

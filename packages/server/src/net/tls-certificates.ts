@@ -1,6 +1,5 @@
 /** Loads and validates the node's TLS certificates: one for clients, and one for its peers. */
 import { X509Certificate } from "node:crypto";
-import { connect } from "node:tls";
 import { endpointsOf } from "@raftarium/node";
 import {
   CLIENT_AUTH,
@@ -151,11 +150,10 @@ export function clientFilesOf({ tls }: Pick<NodeConfig, "tls">): TlsFiles | unde
 
 /** Returns a function that connects to a node as its client, and not as its peer. */
 export function createClientSecurity(config: NodeConfig): PeerSecurity["secure"] {
-  const { context: secureContext } = new CertificateFiles(clientFilesOf(config) ?? {});
+  const files = new CertificateFiles(clientFilesOf(config) ?? {});
   return (target) =>
-    connect({
+    files.connect({
       ...target,
-      secureContext,
       checkServerIdentity: createIdentityCheck(target.host),
       ALPNProtocols: ["h2"],
     });
