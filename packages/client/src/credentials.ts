@@ -1,9 +1,12 @@
 /** User names and passwords as command-line tools take them: from flags, the environment or a prompt. */
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
+import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createTextDecoder } from "@raftarium/bytes/file-text";
 import { isLoopback, parseHost } from "@raftarium/grpc/tls";
+import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import type { ClientUser, LoginCredentials } from "./login.ts";
+import { copyAsFailed } from "./outcome.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -41,6 +44,17 @@ export function explainPlainText(endpoint: string, tlsOption: string): string {
 export function refusePlainText(endpoints: readonly string[], tlsOption: string): void {
   const endpoint = endpoints.find(isImplicitRemote);
   if (endpoint !== undefined) throw new CredentialsError(explainPlainText(endpoint, tlsOption));
+}
+
+/** Fails each call that has a password or a token of its own, such as `Auth.userAdd`. */
+export function refuseCredentials(endpoint: string, tlsOption: string): Interceptor {
+  return (next) => async (request) => {
+    const { password } = request.message as { readonly password?: string };
+    if (!password && !request.header.has(TOKEN_HEADER) && !request.header.has("authorization"))
+      return next(request);
+    const reason = explainPlainText(endpoint, tlsOption);
+    throw copyAsFailed(new ConnectError(reason, Code.InvalidArgument));
+  };
 }
 
 /** Returns the value of `RAFTARIUM_<suffix>`, or else of `ETCDCTL_<suffix>`. Empty values are ignored. */

@@ -1,8 +1,9 @@
-/** Tests which calls of the playground to a node have a time limit. */
+/** Tests which calls of the playground to a node have a time limit, and which are refused. */
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
-import { Code } from "@connectrpc/connect";
-import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
+import { Code, createClient } from "@connectrpc/connect";
+import { listenOnLoopback, refuseConnections } from "@raftarium/grpc/testing/servers";
+import { Auth } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { openNodeLink } from "./node-link.ts";
 
@@ -25,3 +26,17 @@ test("a control call to a silent node fails after 5 seconds, and the observation
   await call;
   expect(onError.mock.calls).toMatchObject([[{ code: Code.DeadlineExceeded }]]);
 });
+
+test.each([
+  { allowsPlainText: false, cause: "write http://192.0.2.1:1" },
+  { allowsPlainText: true, cause: "the test allows no connection" },
+])(
+  "a client's login is forwarded to another host only if allowed: $allowsPlainText",
+  async ({ cause, ...access }) => {
+    using _connect = refuseConnections();
+    const link = openNodeLink(1, "192.0.2.1:1", () => {}, { ...access, isObserved: false });
+    onTestFinished(() => link.close());
+    const login = createClient(Auth, link.transport).authenticate({ name: "ann", password: "a" });
+    await expect(login).rejects.toThrow(cause);
+  },
+);

@@ -4,6 +4,7 @@
  */
 import { createClient, type Interceptor } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
+import { isImplicitRemote, refuseCredentials } from "@raftarium/client/credentials";
 import { NodeConnection } from "@raftarium/client/node-connection";
 import type { Observation } from "@raftarium/observer";
 import { observationFromWire } from "@raftarium/protocol";
@@ -30,6 +31,8 @@ export interface LinkOptions {
   readonly login?: UserLogin | undefined;
   /** The TLS certificates. If omitted, the connection is plaintext. */
   readonly certificates?: CertificateFiles | undefined;
+  /** True if credentials may cross the network without TLS. */
+  readonly allowsPlainText?: boolean;
   /** False for an etcd member, which has no observation stream. */
   readonly isObserved?: boolean;
   /** An additional interceptor for every call to the node. */
@@ -51,6 +54,9 @@ export function openNodeLink(
   // process state.
   const sessionManager = new NodeConnection(baseUrl, { certificates });
   const common = [credentialsInterceptor(options), setUserAgent];
+  // The gateway also forwards its own clients' logins and tokens.
+  if (certificates === null && options?.allowsPlainText !== true && isImplicitRemote(address))
+    common.push(refuseCredentials(address, "--cacert"));
   const auth = createClient(
     Auth,
     createGrpcTransport({ baseUrl, sessionManager, interceptors: common }),
