@@ -1,7 +1,8 @@
-/** Tests a playground of real nodes that has lost a majority of their data directories. */
-import { mkdtempSync, rmSync } from "node:fs";
+/** Tests how a playground of real nodes is founded, and that a lost majority founds none. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { connectPlayground } from "@raftarium/client/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { parsePlaygroundOptions } from "../base/options.ts";
@@ -12,9 +13,9 @@ import { bundleNode } from "./bundle.ts";
 const ROOT = join(import.meta.dirname, "../../../..");
 const WAIT_OPTIONS = { timeout: 60_000 };
 
-async function start(dataDir: string) {
+async function start(dataDir: string, ...more: string[]) {
   const reports: string[] = [];
-  const flags = ["--nodes=3", "--port=0", "--speed=1", `--data-dir=${dataDir}`];
+  const flags = ["--nodes=3", "--port=0", "--speed=1", `--data-dir=${dataDir}`, ...more];
   const options = {
     ...parsePlaygroundOptions(flags),
     report: (text: string) => void reports.push(text),
@@ -47,4 +48,17 @@ test("two empty nodes found no cluster beside the third, until the playground st
   await ready;
   const { client } = connectPlayground(url);
   expect(await client.put({ key: "fruit" })).toMatchObject({ outcome: "ok" });
+}, 180_000);
+
+test("a new playground refuses an initial() that reads the clock", async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-founding-"));
+  const file = join(dataDir, "clock.mjs");
+  const library = pathToFileURL(join(ROOT, "packages/state-machine/src/index.ts")).href;
+  writeFileSync(
+    file,
+    `import { defineStateMachine } from "${library}";
+export default defineStateMachine({ name: "clock", initial: () => ({ at: Date.now() }), apply() {} });`,
+  );
+  const { ready } = await start(dataDir, `--state-machine=${file}`);
+  await expect(ready).rejects.toThrow("state.at depends on");
 }, 180_000);
