@@ -1,5 +1,5 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
-import { EDITED, leaderOf, nodeById, type ClusterView } from "@raftarium/observer";
+import { EDITED, leaderOf, nodeById, votersOf, type ClusterView } from "@raftarium/observer";
 import { unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
@@ -99,7 +99,7 @@ export async function prepareLocalNodes(
         .when((view) => lacksMajority(view, directory.nodes()))
         .then(() =>
           report(
-            `Half or more of the nodes have no data in ${directory.path}. If no leader is elected, recover ` +
+            `Half or more of the voters have no data in ${directory.path}. If no leader is elected, recover ` +
               "from a remaining node (docs/guides/backup.md), or start over with another --data-dir.",
           ),
         );
@@ -125,9 +125,12 @@ export async function prepareLocalNodes(
   };
 }
 
-/** Returns true if there is no leader, and half or more of the nodes have started without their data. */
-function lacksMajority(view: ClusterView, members: readonly StoredMember[]): boolean {
-  const nodes = members.filter(({ joining }) => !joining).map(({ id }) => nodeById(view, id));
+/** Returns true if there is no leader, and half or more of the voters have started without their data. */
+export function lacksMajority(view: ClusterView, members: readonly StoredMember[]): boolean {
+  const joiningIds = members.filter(({ joining }) => joining).map(({ id }) => id);
+  const nodes = votersOf(view)
+    .filter((id) => !joiningIds.includes(id))
+    .map((id) => nodeById(view, id));
   const empty = nodes.filter((node) => node?.known && node.configuration.voters.length === 0);
-  return 2 * empty.length >= nodes.length && leaderOf(view) === undefined;
+  return empty.length > 0 && 2 * empty.length >= nodes.length && leaderOf(view) === undefined;
 }
