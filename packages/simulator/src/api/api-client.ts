@@ -16,12 +16,12 @@ import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { sleep, waitFor } from "@raftarium/client-core";
 import type { AttemptError, Controller, Coroutine } from "@raftarium/client-core";
 import { NO_LINK_FAULT } from "@raftarium/faults";
-import { createController } from "../base/controller.ts";
-import { decodeAscii, encodeAscii } from "../base/text.ts";
-import type { OpenCall } from "../base/calls.ts";
+import { createController } from "../../../sim-environment/src/base/controller.ts";
+import { decodeAscii, encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import type { OpenCall } from "../../../sim-environment/src/base/calls.ts";
 import type { RunContext } from "../clients/run-context.ts";
-import { VirtualClient, onceAt, type Reply } from "../clients/virtual-client.ts";
-import { OPERATOR_KEY } from "../server/virtual-server.ts";
+import { VirtualClient, onceAt, type Reply } from "../../../sim-environment/src/clients/virtual-client.ts";
+import { OPERATOR_KEY } from "../../../sim-environment/src/server/virtual-server.ts";
 
 /** A fault may have kept the script from continuing. */
 export class Abandoned extends Error {}

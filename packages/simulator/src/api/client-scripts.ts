@@ -11,8 +11,8 @@ import {
   spawn,
   type Coroutine,
 } from "@raftarium/client-core";
-import { createController } from "../base/controller.ts";
-import { encodeAscii } from "../base/text.ts";
+import { createController } from "../../../sim-environment/src/base/controller.ts";
+import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
 import { Abandoned, watchOf, type ApiClient } from "./api-client.ts";
 
 /** Uses the library with its default settings. */

@@ -6,10 +6,10 @@ import { NO_LINK_FAULT, type LinkView } from "@raftarium/faults";
 import { Auth, Cluster, KV } from "@raftarium/protocol/etcd";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { waitFor, type Coroutine } from "@raftarium/client-core";
-import { encodeAscii } from "../base/text.ts";
-import { onceAt, type Reply } from "../clients/virtual-client.ts";
-import { addressOf, leaderOf } from "../environment/fleet.ts";
-import type { VirtualProcess } from "../environment/process.ts";
+import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { onceAt, type Reply } from "../../../sim-environment/src/clients/virtual-client.ts";
+import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
+import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { Abandoned, type ApiClient, type StepOptions } from "./api-client.ts";
 import { ExcludedClient, FORBIDDEN_URL, PROTECTED } from "./excluded-client.ts";
 

@@ -9,8 +9,8 @@ import type {
   RangeResponse,
 } from "@raftarium/kv";
 import { isDeleteAll, type ComparableResult } from "../checks/reference-model.ts";
-import { decodeAscii, encodeAscii } from "./text.ts";
-import { KEY_PREFIX, deleteAllOf } from "./workload-keys.ts";
+import { decodeAscii, encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { KEY_PREFIX, deleteAllOf } from "../../../sim-environment/src/base/workload-keys.ts";
 
 /** Returns the keys that a read-only action reads, or null if the action writes. */
 export function keysRead(action: Action): readonly string[] | null {

@@ -3,10 +3,10 @@
  * that also apply to real nodes use the types of packages/faults.
  */
 import type { LinkView } from "@raftarium/observer";
-import type { TrapTarget } from "../environment/disk-trap.ts";
-import type { Probe } from "./probes.ts";
-import type { FaultKind } from "./swarm-settings.ts";
-import type { VirtualHostFaultAction } from "./host-faults.ts";
+import type { TrapTarget } from "../../../sim-environment/src/environment/disk-trap.ts";
+import type { Probe } from "../../../sim-environment/src/base/probes.ts";
+import type { FaultKind } from "../../../sim-environment/src/base/swarm-settings.ts";
+import type { VirtualHostFaultAction } from "../../../sim-environment/src/base/host-faults.ts";
 
 /**
  * One action of the nemesis: an action that any cluster accepts, or one that needs control over the

@@ -5,7 +5,7 @@
 import type { Effect, Message, NodeId, RaftOptions } from "@raftarium/raft";
 import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
-import type { NodeCauseMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
 
 type VoteRequest = Extract<Message, { readonly type: "request-vote" }>;
 type VoteResponse = Extract<Message, { readonly type: "request-vote-response" }>;

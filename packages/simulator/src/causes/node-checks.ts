@@ -3,9 +3,9 @@
  * and the index of each read against the commits that preceded it.
  */
 import type { NodeApi, ProposalOutcome } from "@raftarium/node";
-import { fingerprintOf } from "../base/trace-hash.ts";
-import type { NodeCauseMonitor } from "./monitor.ts";
-import type { LogPosition } from "./proposal-ledger.ts";
+import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
+import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
+import type { LogPosition } from "../../../sim-environment/src/checks/proposal-ledger.ts";
 
 /** Replaces the node's methods in place, so that the commands it proposes itself are checked too. */
 export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMonitor): void {

@@ -3,9 +3,9 @@ import { createInvariantChecker } from "@raftarium/checker";
 import { createKv, decodeResult, encodePut, encodeResult } from "@raftarium/kv";
 import { loggedCommand, encodeOpenSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { createAgreementChecker } from "./state-machine-agreement.ts";
+import { createAgreementChecker } from "../../../sim-environment/src/checks/state-machine-agreement.ts";
 import { diffSnapshots } from "./state-diff.ts";
-import { encodeAscii } from "../base/text.ts";
+import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
 
 const put = (key: string, value: string): Uint8Array =>
   encodePut(encodeAscii(key), encodeAscii(value));

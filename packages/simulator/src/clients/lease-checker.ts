@@ -5,9 +5,9 @@
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
-import type { Fleet } from "../environment/fleet.ts";
-import type { LeadingLessor, Revoker, TickCount } from "../base/environment.ts";
-import { fingerprintOf } from "../base/trace-hash.ts";
+import type { Fleet } from "../../../sim-environment/src/environment/fleet.ts";
+import type { LeadingLessor, Revoker, TickCount } from "../../../sim-environment/src/base/environment.ts";
+import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
 
 type Revocation = Revoker & { readonly atTicks: number };
 

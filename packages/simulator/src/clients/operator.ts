@@ -4,8 +4,8 @@
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import type { MembershipRequest } from "../base/faults.ts";
-import { addressOf, leaderOf } from "../environment/fleet.ts";
-import type { MembershipChangeResult } from "../environment/process.ts";
+import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
+import type { MembershipChangeResult } from "../../../sim-environment/src/environment/process.ts";
 import type { RunContext } from "./run-context.ts";
 
 interface Task {

@@ -1,10 +1,10 @@
 /** Defines the context of a simulation run that workloads and the nemesis use. */
-import type { Rng } from "../base/rng.ts";
-import type { Fleet } from "../environment/fleet.ts";
-import type { Network } from "../environment/network.ts";
+import type { Rng } from "../../../sim-environment/src/base/rng.ts";
+import type { Fleet } from "../../../sim-environment/src/environment/fleet.ts";
+import type { Network } from "../../../sim-environment/src/environment/network.ts";
 import type { ResponseChecker } from "../checks/response-checker.ts";
-import type { Swarm } from "../base/swarm-settings.ts";
-import type { Environment } from "../base/environment.ts";
+import type { Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
+import type { Environment } from "../../../sim-environment/src/base/environment.ts";
 
 export interface RunContext extends Environment {
   readonly swarm: Swarm;

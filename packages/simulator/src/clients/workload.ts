@@ -3,8 +3,8 @@
  * identifies the write that it observed.
  */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
-import type { Rng } from "../base/rng.ts";
-import { KEY_PREFIX } from "../base/workload-keys.ts";
+import type { Rng } from "../../../sim-environment/src/base/rng.ts";
+import { KEY_PREFIX } from "../../../sim-environment/src/base/workload-keys.ts";
 
 export interface KvWorkloadSettings {
   readonly keyCount: number;

@@ -4,11 +4,11 @@
  */
 import { sleep, type Coroutine } from "@raftarium/client-core";
 import type { ConflictingLogAction } from "../base/faults.ts";
-import { encodeAscii } from "../base/text.ts";
-import { onceAt, VirtualClient } from "../clients/virtual-client.ts";
+import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { onceAt, VirtualClient } from "../../../sim-environment/src/clients/virtual-client.ts";
 import type { RunContext } from "../clients/run-context.ts";
-import { leaderOf } from "../environment/fleet.ts";
-import type { VirtualProcess } from "../environment/process.ts";
+import { leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
+import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { electionTimeoutUsOf, US_PER_MS } from "./focus.ts";
 
 /** The isolation ends after this many election timeouts, even if no successor has compacted its log. */

@@ -1,8 +1,8 @@
 /** Describes a process's state for comparisons and violation reports. */
 import { concatenateBytes } from "@raftarium/bytes";
-import { fingerprintOf } from "../base/trace-hash.ts";
-import type { VirtualProcess } from "../environment/process.ts";
-import type { RunningNode } from "../environment/process-ports.ts";
+import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
+import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
+import type { RunningNode } from "../../../sim-environment/src/environment/process-ports.ts";
 
 /** Returns the size and hash of the state machine's snapshot, which must be equal on every node. */
 export function snapshotFingerprintOf(running: RunningNode | null | undefined): string {

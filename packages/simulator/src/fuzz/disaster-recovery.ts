@@ -6,7 +6,7 @@
 import { loggedState, recoverAlone } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";
-import type { VirtualProcess } from "../environment/process.ts";
+import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { describeProcess, snapshotFingerprintOf } from "./describe-process.ts";
 
 /** The time for the whole procedure, in maximum election timeouts. */

@@ -2,9 +2,9 @@
  * A focus biases a seed's settings toward the rare states of one part of the system. It replaces
  * only the settings that those states depend on, so all others stay random.
  */
-import type { Probe } from "../base/probes.ts";
-import type { Rng } from "../base/rng.ts";
-import type { FaultKind, FaultPlan, FaultTrigger, Swarm } from "../base/swarm-settings.ts";
+import type { Probe } from "../../../sim-environment/src/base/probes.ts";
+import type { Rng } from "../../../sim-environment/src/base/rng.ts";
+import type { FaultKind, FaultPlan, FaultTrigger, Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
 
 export const US_PER_MS = 1000;
 

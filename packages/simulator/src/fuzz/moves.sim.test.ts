@@ -2,8 +2,8 @@
 import { CUT, NO_DISK_FAULT } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import type { FaultAction, InjectedFault } from "../base/faults.ts";
-import { RELIABLE_NETWORK } from "../base/swarm-settings.ts";
-import { DEFAULT_NODE_SETTINGS } from "../interactive/settings.ts";
+import { RELIABLE_NETWORK } from "../../../sim-environment/src/base/swarm-settings.ts";
+import { DEFAULT_NODE_SETTINGS } from "../../../sim-cluster/src/settings.ts";
 import { simulate } from "./simulation.ts";
 
 function during(fromSeconds: number, untilSeconds: number, deed: FaultAction): InjectedFault {

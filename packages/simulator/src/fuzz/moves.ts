@@ -5,7 +5,7 @@
 import { quorumValue, votersOf, type Configuration } from "@raftarium/raft";
 import type { FaultAction, FileEdit } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
-import type { VirtualProcess } from "../environment/process.ts";
+import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { containsVoterMajority, requiredConfigurations } from "./healing.ts";
 
 type Cluster = Pick<RunContext, "fleet" | "chain" | "counts">;

@@ -14,9 +14,9 @@ import {
 } from "@raftarium/services/pod-membership";
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";
-import { addressOf, leaderOf } from "../environment/fleet.ts";
-import { loadFounders, NO_FOUNDING_FILES } from "../environment/founding-files.ts";
-import type { VirtualProcess } from "../environment/process.ts";
+import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
+import { loadFounders, NO_FOUNDING_FILES } from "../../../sim-environment/src/environment/founding-files.ts";
+import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 
 type Peers = PodSettings["peers"];
 

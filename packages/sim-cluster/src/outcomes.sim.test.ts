@@ -1,0 +1,93 @@
+/** Tests which statements the stage makes about each node in typical situations. */
+import { CUT } from "@raftarium/faults";
+import { describeOutcome, nodeOutcomesOf } from "@raftarium/narration";
+import { expect, test } from "vitest";
+import { ObservedCluster, PUT_REQUEST } from "./testing/observed-cluster.ts";
+
+function start() {
+  const sim = new ObservedCluster(1, 3).run(1);
+  const { leaderId } = sim;
+  const [a = 0, b = 0] = [1, 2, 3].filter((id) => id !== leaderId);
+  const put = (value: string, key = "fruit", seconds = 0.2): void => {
+    sim.cluster.ask(
+      { ...PUT_REQUEST, key, value, requestId: key + value, nodeId: sim.leaderId },
+      () => {},
+    );
+    sim.run(seconds);
+  };
+  const said = (nodeId: number, key?: string): string =>
+    describeOutcome(nodeOutcomesOf(sim.view, key)[nodeId - 1]!);
+  put("pear");
+  return { sim, leaderId, a, b, put, said };
+}
+
+test("a crashed node shows its stale value and the write that it missed", () => {
+  const { sim, leaderId, a, b, put, said } = start();
+  sim.act({ kind: "crash", nodeId: b });
+  expect(said(b)).toBe("fruit = pear");
+  put("plum");
+  expect(said(leaderId)).toBe("fruit = plum; plum committed, acknowledged by 2 nodes");
+  expect(said(a)).toBe("fruit = plum; applied plum");
+  expect(said(b)).toBe("fruit = pear (stale); missed plum; 1 entry behind");
+});
+
+test("a node that has a value does not say that it missed that value", () => {
+  const { sim, leaderId, b, said } = start();
+  sim.act({ kind: "crash", nodeId: b });
+  sim.ask(PUT_REQUEST);
+  expect(said(b)).toBe(
+    `fruit = pear; missed entry ${sim.node(leaderId).lastIndex}; 1 entry behind`,
+  );
+});
+
+test("a mark has a shorter form only if it would repeat the node's value", () => {
+  const { sim, leaderId, a, put } = start();
+  const shorten = (nodeId: number) => nodeOutcomesOf(sim.view)[nodeId - 1]!.mark?.belowValue?.[0];
+  expect([leaderId, a].map(shorten)).toEqual(["committed, acknowledged by 3 nodes", "applied"]);
+  put("7");
+  expect([leaderId, a].map(shorten)).toEqual([undefined, undefined]);
+});
+
+test("a follower tells an entry that is only in its log from an applied value", () => {
+  const { sim, leaderId, a, b, put, said } = start();
+  sim.act({ kind: "links", links: [a, b].map((source) => ({ ...CUT, source, target: leaderId })) });
+  put("red", "color", 0.05);
+  expect(said(a)).toContain("color: not set; red in log, not applied yet");
+  put("plum", "fruit", 0.05);
+  expect(said(a)).toContain("fruit = pear; plum in log, not applied yet");
+});
+
+test("an isolated leader shows what its write needs, and the other side shows its election", () => {
+  const { sim, leaderId, a, b, put, said } = start();
+  sim.act({ kind: "partition", groups: [[leaderId], [a, b]] });
+  put("fig");
+  expect(said(leaderId)).toContain("fruit = pear; fig in log, acknowledged by 1 node, needs 2");
+  expect(said(a)).toContain(`no heartbeat from ${leaderId}`);
+  const winnerId = sim.run(2).leaderId;
+  expect(said(winnerId)).toBe(`fruit = pear; elected by ${a} and ${b}`);
+  expect(said(a + b - winnerId)).toBe(`fruit = pear; voted for ${winnerId}`);
+  expect(said(leaderId)).toContain("1 PreVote, needs 2; 1 entry behind");
+});
+
+test("a voter says why it refused a candidate", () => {
+  const { sim, leaderId, a, b, said } = start();
+  sim.act({ kind: "links", links: [{ ...CUT, source: leaderId, target: b }] });
+  sim.run(0.7);
+  expect(said(a)).toBe(`fruit = pear; refused ${b}: still had a leader`);
+});
+
+test("the page's key precedes the latest write, and a value beyond the reported rows is omitted", () => {
+  const { a, put, said } = start();
+  put("red", "color");
+  expect(said(a)).toBe("color = red; applied red");
+  expect(said(a, "fruit")).toBe("fruit = pear; applied pear");
+  for (let at = 0; at < 100; at += 1) put("x", `a${at}`, at === 99 ? 0.2 : 0);
+  expect(said(a, "fruit")).toBe("applied pear");
+});
+
+test("in a stream of writes, the stage follows the latest one that is committed", () => {
+  const { sim, leaderId, said } = start();
+  sim.act({ kind: "load", requestsPerSecond: 200 });
+  sim.run(0.5);
+  expect(said(leaderId)).toContain("committed, acknowledged by 2 nodes");
+});

@@ -1,0 +1,87 @@
+/** Compares what a frozen session shows at each step with what happens in its cluster. */
+import { NO_DISK_FAULT, sitesAction, type ClusterAction } from "@raftarium/faults";
+import { messageKey, pendingEventsOf, type Observation, type NodeView } from "@raftarium/observer";
+import { expect, test } from "vitest";
+import { PUT_REQUEST } from "./testing/observed-cluster.ts";
+import { SessionDriver } from "./testing/session-driver.ts";
+
+const REAL_TIME = { speed: 1, frozen: false };
+
+const load = (requestsPerSecond: number): ClusterAction => ({ kind: "load", requestsPerSecond });
+const slowDisk = (nodeId: number): ClusterAction => ({
+  kind: "disk",
+  nodeId,
+  disk: { ...NO_DISK_FAULT, delayMs: 100 },
+});
+
+const listDeliveries = (observations: readonly Observation[]): string[] =>
+  observations.flatMap(({ body }) => (body.kind === "message-received" ? messageKey(body.id) : []));
+
+const describeLog = (node: Pick<NodeView, "lastIndex" | "durableIndex" | "commitIndex">): string =>
+  `last ${node.lastIndex}, durable ${node.durableIndex}, committed ${node.commitIndex}`;
+
+/** Runs a cluster in real time after the given actions, and then freezes it. */
+function freezeAfter(nodeCount: number, actions: readonly ClusterAction[]) {
+  const driver = new SessionDriver();
+  const unsampled: Observation[] = [];
+  driver.session.observeBranch = () => (observation) => void unsampled.push(observation);
+  driver.begin({ seed: 42, nodeCount, actions: [] }, "leader", REAL_TIME);
+  const act = (action: ClusterAction) => driver.send({ kind: "act", id: 1, action });
+  for (const action of actions) act(action).wait(0.5);
+  driver.wait(0.5).send({ kind: "speed", speed: { ...REAL_TIME, frozen: true } });
+
+  /** Presses Step, and checks the shown deliveries and logs. */
+  function step(): void {
+    const listed = pendingEventsOf(driver.view).map(
+      (due) => due.kind === "message" && due.flight.key,
+    );
+    unsampled.length = 0;
+    driver.received.length = 0;
+    act({ kind: "step", step: { what: "next" } }).wait(0.1);
+    const shown = driver.received.flatMap((each) =>
+      each.kind === "observations" ? each.observations : [],
+    );
+    const deliveries = listDeliveries(unsampled);
+    expect(listDeliveries(shown)).toEqual(deliveries);
+    for (const key of deliveries) expect(listed).toContain(key);
+    const shownLogs = driver.view.nodes.map(describeLog);
+    const states = driver.session.cluster!.present();
+    expect(shownLogs).toEqual(
+      states.map(({ body }) => body.kind === "node-view" && describeLog(body.view)),
+    );
+  }
+  return { driver, act, step };
+}
+
+test.each([
+  ["nine idle nodes", 9, []],
+  ["10 writes a second", 5, [load(10)]],
+  ["100 writes a second", 5, [load(100)]],
+  ["2,000 writes a second", 3, [load(2000)]],
+  ["slow disks", 3, [slowDisk(1), slowDisk(2), slowDisk(3)]],
+  [
+    "two sites and a slow disk",
+    5,
+    [sitesAction([1, 2, 3, 4, 5], [3, 2], 80), slowDisk(5), load(10)],
+  ],
+])("with %s, Step delivers only listed messages and shows their effects", (_, count, actions) => {
+  const { driver, act, step } = freezeAfter(count, actions);
+  act({ kind: "request", request: PUT_REQUEST });
+  for (let press = 0; press < 150; press += 1) step();
+  expect(driver.view.requests.get("put")?.outcome).toBe("ok");
+});
+
+test("an InstallSnapshot is listed before Step delivers it, whenever its receiver restarts", () => {
+  for (let laterMs = 0; laterMs < 50; laterMs += 10) {
+    const { driver, act, step } = freezeAfter(3, [
+      { kind: "crash", nodeId: 3 },
+      load(5000),
+      load(0),
+    ]);
+    const cluster = driver.session.cluster!;
+    cluster.run(cluster.nowUs + laterMs * 1000);
+    act({ kind: "restart", nodeId: 3 });
+    for (let press = 0; press < 30; press += 1) step();
+    expect(driver.view.nodes[2]!.snapshotIndex).toBeGreaterThan(0);
+  }
+});
