@@ -13,7 +13,7 @@ import {
   SLOW_MOTION_DELAY_MS,
 } from "@raftarium/observer";
 import type { BodyOf, LinkView, Observation, ObservationKind } from "@raftarium/observer";
-import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/simulator/testing";
+import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/sim-cluster/testing";
 import type { Disk, DiskFile } from "@raftarium/storage";
 import { LinkGate } from "@raftarium/transport";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { COMMAND_COUNTER_NAMES } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES } from "@raftarium/machine-testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { RETURNED_PROMISE } from "./invariant.ts";
 import { parseSimulateOptions } from "./options.ts";

@@ -1,6 +1,7 @@
 /** Formats the end of the text output, which gives the answer without the need to scroll. */
 import { escapeControlCharacters, pluralize } from "@raftarium/bytes";
-import { COMMAND_COUNTER_NAMES, countsWithPrefix } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES } from "@raftarium/machine-testing";
+import { countsWithPrefix } from "@raftarium/simulator";
 import { addCounts } from "./counts.ts";
 import type { Inspection } from "./inspect.ts";
 import { RETURNED_PROMISE } from "./invariant.ts";

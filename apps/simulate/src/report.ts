@@ -1,6 +1,7 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
 import { escapeControlCharacters } from "@raftarium/bytes";
-import { COMMAND_COUNTER_NAMES, PROBES, countsWithPrefix, listFaults } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES } from "@raftarium/machine-testing";
+import { PROBES, countsWithPrefix, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudgetSeed } from "./budget.ts";
 import { labelOfCount } from "./count-labels.ts";

@@ -2,7 +2,8 @@
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine, type SeededRandom } from "@raftarium/state-machine";
-import { COMMAND_COUNTER_NAMES, countsWithPrefix, simulate } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES } from "@raftarium/machine-testing";
+import { countsWithPrefix, simulate } from "@raftarium/simulator";
 import type { SimulationResult } from "@raftarium/simulator";
 import { adaptModule } from "./state-machine.ts";
 import { installVirtualHost } from "./virtual-host.ts";

@@ -1,6 +1,6 @@
 /** Keeps generated commands out of the state that a user's machine has stored on disk. */
 import { parentPort } from "node:worker_threads";
-import type { SimulatedStateMachine } from "@raftarium/simulator";
+import type { SimulatedStateMachine } from "@raftarium/machine-testing";
 import { UsageError } from "@raftarium/system/command-line";
 
 /** A thread's last message, which says that a new replica was not empty. */

@@ -3,11 +3,11 @@ import { expect, test } from "vitest";
 import { defineStateMachine, type StateMachineSpec } from "@raftarium/state-machine";
 import {
   COMMAND_COUNTER_NAMES,
-  clusterSequenceOf,
-  simulate,
+  generateSequence,
+  replaySequence,
   type SimulatedStateMachine,
-} from "@raftarium/simulator";
-import { generateSequence, replaySequence } from "@raftarium/simulator/sequence";
+} from "@raftarium/machine-testing";
+import { clusterSequenceOf, simulate } from "@raftarium/simulator";
 import { adaptModule } from "./state-machine.ts";
 import { firstFailure, reduceFailure } from "./testing/sequences.ts";
 import { installVirtualHost } from "./virtual-host.ts";

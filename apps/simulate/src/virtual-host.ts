@@ -4,7 +4,7 @@
  * that depend on the time zone or the locale are reported, but return their usual results.
  */
 import { createTemporalClock } from "@raftarium/state-machine";
-import type { VirtualHost } from "@raftarium/simulator";
+import type { VirtualHost } from "@raftarium/machine-testing";
 import { interceptCalls } from "@raftarium/system/intercept";
 
 let current: VirtualHost | null = null;

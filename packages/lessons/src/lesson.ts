@@ -3,7 +3,7 @@
  * The package README explains how to write a lesson.
  */
 import type { ClusterAction } from "@raftarium/faults";
-import type { StartingLogs } from "@raftarium/simulator/cluster";
+import type { StartingLogs } from "@raftarium/sim-cluster";
 import { always, any, type Condition } from "./condition.ts";
 import { cutOff, leader, noNewTerm } from "./conditions/nodes.ts";
 import type { Prediction } from "./prediction.ts";

@@ -1,7 +1,7 @@
 /** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
 import type { LeasesView } from "@raftarium/observer";
-import { PUT_REQUEST } from "@raftarium/simulator/testing";
+import { PUT_REQUEST } from "@raftarium/sim-cluster/testing";
 import { hasLock } from "./conditions/clients.ts";
 import { leader } from "./conditions/nodes.ts";
 import { requestSucceeded } from "./conditions/requests.ts";

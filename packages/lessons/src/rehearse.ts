@@ -7,7 +7,7 @@ import {
   needsLeader,
 } from "@raftarium/faults/node-mapping";
 import { capitalized } from "@raftarium/narration";
-import { createClusterForRun, type SimulatedRun } from "@raftarium/simulator/cluster";
+import { createClusterForRun, type SimulatedRun } from "@raftarium/sim-cluster";
 
 /** The delay before the first action, so that the simulated cluster can elect a leader. */
 const BEFORE_US = 1_500_000;

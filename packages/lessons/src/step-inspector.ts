@@ -2,7 +2,7 @@
  * Checks a lesson's step inside the simulation, after every instant. The page learns of events only
  * in batches, so on its own it would miss brief states and freeze time too late.
  */
-import type { ViewInspector } from "@raftarium/simulator/cluster";
+import type { ViewInspector } from "@raftarium/sim-cluster";
 import type { Lesson } from "./lesson.ts";
 import { LESSONS } from "./lessons/index.ts";
 import { isStepComplete, stepsOf, type LessonProgress } from "./progress.ts";

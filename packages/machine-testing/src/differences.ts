@@ -1,6 +1,6 @@
 /** Describes how two replicas of a user's state machine differ. */
 import type { StateRow } from "@raftarium/node";
-import { fingerprintOf } from "../../sim-environment/src/base/trace-hash.ts";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
 import type { MachineError, SimulatedStateMachine } from "./machine.ts";
 import type { ObservedState } from "./observed-machine.ts";
 

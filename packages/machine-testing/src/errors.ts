@@ -24,7 +24,7 @@ const CAUSES_MAX = 5;
 
 /** Matches the stack frames of Node.js, of dependencies, and of Raftarium in a checkout. */
 const FOREIGN_FRAME =
-  /[ (]node:|\bnode_modules\b|\/(?:packages\/(?:node|simulator|state-machine|bytes)|apps\/simulate)\/src\//;
+  /[ (]node:|\bnode_modules\b|\/(?:packages\/(?:node|machine-testing|sim-environment|simulator|state-machine|bytes)|apps\/simulate)\/src\//;
 /** Omits the folder and the module's instance, so that a replay on any host has the same report. */
 const FRAME = /^ +at .*[/\\]([^/\\?]+)(?:\?.*)?(:\d+):\d+\)?$/;
 

@@ -5,11 +5,11 @@
 import type { ClientEvent, ClientFault } from "@raftarium/observer";
 import type { WatchRequest } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import type { Fleet } from "../../sim-environment/src/environment/fleet.ts";
-import type { VirtualProcess } from "../../sim-environment/src/environment/process.ts";
-import type { Task, Timeline } from "../../sim-environment/src/base/timeline.ts";
-import type { CallListener, Dial, OpenCall } from "../../sim-environment/src/base/calls.ts";
-import { connectionLost, dialerOf } from "../../sim-environment/src/server/dial.ts";
+import type { Fleet } from "@raftarium/sim-environment/environment/fleet";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import type { Task, Timeline } from "@raftarium/sim-environment/base/timeline";
+import type { CallListener, Dial, OpenCall } from "@raftarium/sim-environment/base/calls";
+import { connectionLost, dialerOf } from "@raftarium/sim-environment/server/dial";
 import { CallReporter } from "./call-reporter.ts";
 
 export interface ClientGatePorts {

@@ -5,9 +5,13 @@ import type { KeyCommand } from "@raftarium/kv";
 import { STEADY_WRITER } from "@raftarium/observer";
 import { KV } from "@raftarium/protocol/etcd";
 import { OPERATOR_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import { VirtualClient, onceAt, type VirtualClientPorts } from "../../sim-environment/src/clients/virtual-client.ts";
-import { leaderOf } from "../../sim-environment/src/environment/fleet.ts";
-import { OPERATOR_KEY, startServer } from "../../sim-environment/src/server/virtual-server.ts";
+import {
+  VirtualClient,
+  onceAt,
+  type VirtualClientPorts,
+} from "@raftarium/sim-environment/clients/virtual-client";
+import { leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import { OPERATOR_KEY, startServer } from "@raftarium/sim-environment/server/virtual-server";
 import { InteractiveClient } from "./client.ts";
 import { LongLivedClients, type LongLivedClientPorts } from "./long-lived-clients.ts";
 import { ACTION_SUCCEEDED, type ActionResultCallback } from "./membership.ts";

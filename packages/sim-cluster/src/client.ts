@@ -7,11 +7,15 @@ import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { SessionService } from "@raftarium/protocol/machine";
 import { formatCallFailure, sessionHeadersOf } from "@raftarium/client-core";
 import type { Controller, Signal } from "@raftarium/client-core";
-import { createController } from "../../sim-environment/src/base/controller.ts";
-import { leaderOf, type Fleet } from "../../sim-environment/src/environment/fleet.ts";
-import { VirtualClient } from "../../sim-environment/src/clients/virtual-client.ts";
-import type { VirtualClientPorts, CallPlan, Reply } from "../../sim-environment/src/clients/virtual-client.ts";
-import type { KvRequest } from "../../sim-environment/src/clients/kv-requests.ts";
+import { createController } from "@raftarium/sim-environment/base/controller";
+import { leaderOf, type Fleet } from "@raftarium/sim-environment/environment/fleet";
+import { VirtualClient } from "@raftarium/sim-environment/clients/virtual-client";
+import type {
+  VirtualClientPorts,
+  CallPlan,
+  Reply,
+} from "@raftarium/sim-environment/clients/virtual-client";
+import type { KvRequest } from "@raftarium/sim-environment/clients/kv-requests";
 
 export interface RequestResult {
   readonly outcome: RequestOutcome;

@@ -21,22 +21,25 @@ import {
 } from "@raftarium/faults";
 import type { RaftTimes } from "@raftarium/node";
 import type { Observation, ObservationBody } from "@raftarium/observer";
-import { createAgreementChecker } from "../../sim-environment/src/checks/state-machine-agreement.ts";
-import { createRng, type Rng } from "../../sim-environment/src/base/rng.ts";
-import { FaultCounts } from "../../sim-environment/src/base/fault-counts.ts";
+import { createAgreementChecker } from "@raftarium/sim-environment/checks/state-machine-agreement";
+import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
+import { FaultCounts } from "@raftarium/sim-environment/base/fault-counts";
 import {
   breakConnections,
   Fleet,
   leaderOf,
   emitMessageObservation,
   bootstrapConfiguration,
-} from "../../sim-environment/src/environment/fleet.ts";
-import { Network } from "../../sim-environment/src/environment/network.ts";
-import type { ProcessHealth } from "../../sim-environment/src/base/environment.ts";
-import type { VirtualProcess } from "../../sim-environment/src/environment/process.ts";
-import { encodeAscii, canonicalJson } from "../../sim-environment/src/base/text.ts";
-import { Timeline } from "../../sim-environment/src/base/timeline.ts";
-import { TraceHash, fingerprintOf } from "../../sim-environment/src/base/trace-hash.ts";
+} from "@raftarium/sim-environment/environment/fleet";
+import { Network } from "@raftarium/sim-environment/environment/network";
+import type { ProcessHealth } from "@raftarium/sim-environment/base/environment";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import { encodeAscii, canonicalJson } from "@raftarium/sim-environment/base/text";
+import { Timeline } from "@raftarium/sim-environment/base/timeline";
+import { TraceHash, fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
+import { injectHostFault } from "@raftarium/sim-environment/base/host-faults";
+import { createInvariantChecker } from "@raftarium/checker";
+import { ConfigurationChain } from "@raftarium/sim-environment/checks/configuration-chain";
 import type { RequestResult } from "./client.ts";
 import {
   COPY_RESTORED_US,
@@ -49,7 +52,6 @@ import {
   type ClusterCopy,
 } from "./copy.ts";
 import { createLoad } from "./load.ts";
-import { injectHostFault } from "../../sim-environment/src/base/host-faults.ts";
 import {
   ACTION_SUCCEEDED,
   MembershipChanger,
@@ -60,8 +62,6 @@ import { createProcessActions } from "./processes.ts";
 import type { ClusterOptions } from "./options.ts";
 import { DEFAULT_NODE_SETTINGS, networkRulesOf, raftTimesOf } from "./settings.ts";
 import { startWithLog } from "./starting-logs.ts";
-import { createInvariantChecker } from "@raftarium/checker";
-import { ConfigurationChain } from "../../sim-environment/src/checks/configuration-chain.ts";
 import { createKeyReader } from "./key-reader.ts";
 import type { ClientSide, ClientSideFactory } from "./client-side.ts";
 

@@ -1,7 +1,7 @@
 /** Tests that a copied cluster has the same state as the original and continues from it. */
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
-import { createRng } from "../../sim-environment/src/base/rng.ts";
+import { createRng } from "@raftarium/sim-environment/base/rng";
 import { SessionDriver } from "./testing/session-driver.ts";
 import { SimulatedCluster } from "./index.ts";
 import { clusterOptionsOf } from "./branch.ts";

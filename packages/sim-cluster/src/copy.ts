@@ -7,13 +7,13 @@ import type { Envelope, NodeImage } from "@raftarium/node";
 import type { NodeView } from "@raftarium/observer";
 import { NO_HOST_FAULTS, SLOW_MOTION_DELAY_MS, type HostFaults } from "@raftarium/observer";
 import type { CopiedSettings } from "@raftarium/protocol/cluster-copy";
-import type { ConfigurationAt } from "../../sim-environment/src/checks/configuration-chain.ts";
-import type { Fleet } from "../../sim-environment/src/environment/fleet.ts";
-import type { ProcessOptions } from "../../sim-environment/src/environment/process-ports.ts";
-import type { Network } from "../../sim-environment/src/environment/network.ts";
-import type { NodeSettings } from "../../sim-environment/src/base/swarm-settings.ts";
-import type { Timeline } from "../../sim-environment/src/base/timeline.ts";
-import type { DiskFile } from "../../sim-environment/src/environment/virtual-disk.ts";
+import type { ConfigurationAt } from "@raftarium/sim-environment/checks/configuration-chain";
+import type { Fleet } from "@raftarium/sim-environment/environment/fleet";
+import type { ProcessOptions } from "@raftarium/sim-environment/environment/process-ports";
+import type { Network } from "@raftarium/sim-environment/environment/network";
+import type { NodeSettings } from "@raftarium/sim-environment/base/swarm-settings";
+import type { Timeline } from "@raftarium/sim-environment/base/timeline";
+import type { DiskFile } from "@raftarium/sim-environment/environment/virtual-disk";
 import { DEFAULT_NODE_SETTINGS } from "./settings.ts";
 
 export interface CopiedNode extends HostFaults {

@@ -10,7 +10,7 @@ import {
   leaderOf,
   type FailoverConditions,
 } from "@raftarium/observer";
-import { createRng } from "../../sim-environment/src/base/rng.ts";
+import { createRng } from "@raftarium/sim-environment/base/rng";
 import type { SimulatedRun } from "./messages.ts";
 import { createClusterForRun } from "./simulated-cluster.ts";
 

@@ -6,8 +6,6 @@
  *     cluster.act({ kind: "crash", nodeId: 1 });
  *     cluster.run(4_000_000);
  *     cluster.traceHash; // the same for the same seed, nodes and actions
- *
- * This entry point does not load the code that only fuzzing needs.
  */
 export { createClientSide, type ClientSideFactory } from "./client-side.ts";
 export { SimulatedCluster, createClusterForRun, momentOf } from "./simulated-cluster.ts";
@@ -25,7 +23,7 @@ export type {
   SessionResponse,
 } from "./messages.ts";
 export type { SimulatedRun, PlaybackSpeed, MessageToSession } from "./messages.ts";
-export type { Sabotage } from "../../sim-environment/src/base/environment.ts";
+export type { Sabotage } from "@raftarium/sim-environment/base/environment";
 export type { StartingLogs } from "./starting-logs.ts";
 export { runFailoverTrial, type FailoverExperiment, type FailoverTrial } from "./failover-trial.ts";
 export { TimeScale } from "./time-scale.ts";

@@ -1,7 +1,7 @@
 /** Lists the keys of a node for the web UI. */
 import { toKeyRow, keyRangeOf, KEYS_PER_PAGE_MAX } from "@raftarium/protocol/key-page";
 import type { KeyPage, KeyPageRequest } from "@raftarium/protocol/key-page";
-import type { Fleet } from "../../sim-environment/src/environment/fleet.ts";
+import type { Fleet } from "@raftarium/sim-environment/environment/fleet";
 
 /**
  * Returns a function that reads a node's local store without side effects or observations. The

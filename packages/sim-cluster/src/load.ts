@@ -4,8 +4,8 @@
  */
 import { createLoadMeter, loadKey } from "@raftarium/faults";
 import { bytesOf, encodePut } from "@raftarium/kv";
-import { leaderOf } from "../../sim-environment/src/environment/fleet.ts";
-import type { VirtualProcess } from "../../sim-environment/src/environment/process.ts";
+import { leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { ClusterServices } from "./options.ts";
 
 const INTERVAL_US = 10_000;

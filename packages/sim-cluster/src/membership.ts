@@ -11,7 +11,7 @@ import {
 } from "@raftarium/faults";
 import { wipeReportOf } from "@raftarium/observer";
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
-import { addressOf, leaderOf } from "../../sim-environment/src/environment/fleet.ts";
+import { addressOf, leaderOf } from "@raftarium/sim-environment/environment/fleet";
 import type { ClusterServices } from "./options.ts";
 
 export interface ActionResult {

@@ -1,8 +1,8 @@
 /** Defines the options of an interactive cluster and the services that its components share. */
 import type { Observation, ObservationBody } from "@raftarium/observer";
-import type { Fleet } from "../../sim-environment/src/environment/fleet.ts";
-import type { Sabotage } from "../../sim-environment/src/base/environment.ts";
-import type { Timeline } from "../../sim-environment/src/base/timeline.ts";
+import type { Fleet } from "@raftarium/sim-environment/environment/fleet";
+import type { Sabotage } from "@raftarium/sim-environment/base/environment";
+import type { Timeline } from "@raftarium/sim-environment/base/timeline";
 import type { ClusterCopy } from "./copy.ts";
 import type { StartingLogs } from "./starting-logs.ts";
 

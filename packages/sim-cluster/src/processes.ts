@@ -2,9 +2,9 @@
  * Applies process actions, such as crash and pause, with the same errors as the real supervisor.
  */
 import { endedTermOf, type Health, type ObservationBody } from "@raftarium/observer";
-import { addressOf, type Fleet } from "../../sim-environment/src/environment/fleet.ts";
-import type { ProcessHealth } from "../../sim-environment/src/base/environment.ts";
-import type { VirtualProcess } from "../../sim-environment/src/environment/process.ts";
+import { addressOf, type Fleet } from "@raftarium/sim-environment/environment/fleet";
+import type { ProcessHealth } from "@raftarium/sim-environment/base/environment";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import { ACTION_SUCCEEDED, rejectAction, type ActionResultCallback } from "./membership.ts";
 import type { ClusterServices } from "./options.ts";
 

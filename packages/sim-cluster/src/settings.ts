@@ -1,8 +1,8 @@
 /** Default settings of an interactive cluster, which mirror the defaults of real nodes. */
 import type { RaftTiming } from "@raftarium/faults";
 import { RETRY_MS, type RaftTimes } from "@raftarium/node";
-import type { NetworkRules } from "../../sim-environment/src/environment/network.ts";
-import type { NodeSettings } from "../../sim-environment/src/base/swarm-settings.ts";
+import type { NetworkRules } from "@raftarium/sim-environment/environment/network";
+import type { NodeSettings } from "@raftarium/sim-environment/base/swarm-settings";
 
 const MS = 1000;
 

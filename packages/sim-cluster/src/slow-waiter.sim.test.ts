@@ -4,7 +4,7 @@ import { Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { REQUIRE_LEADER } from "@raftarium/client-core";
 import { expect, test } from "vitest";
-import { VirtualClient, onceAt } from "../../sim-environment/src/clients/virtual-client.ts";
+import { VirtualClient, onceAt } from "@raftarium/sim-environment/clients/virtual-client";
 import { GET_REQUEST } from "./testing/observed-cluster.ts";
 import { createClientSide } from "./client-side.ts";
 import { InteractiveCluster } from "./cluster.ts";

@@ -5,7 +5,7 @@
 import { bytesOf, encodePut } from "@raftarium/kv";
 import { loggedCommand } from "@raftarium/node";
 import type { Entry } from "@raftarium/raft";
-import type { VirtualProcess } from "../../sim-environment/src/environment/process.ts";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 
 /** For each node in the order of their ids, the term of each entry of its log. */
 export type StartingLogs = readonly (readonly number[])[];

@@ -8,7 +8,7 @@
 import { loggedCommand, readCommand, withSessions } from "@raftarium/node";
 import { createRaft, type Effect, type Input, type Raft } from "@raftarium/raft";
 import { Core } from "@raftarium/raft/core";
-import type { Sabotage } from "../../sim-environment/src/base/environment.ts";
+import type { Sabotage } from "@raftarium/sim-environment/base/environment";
 import { VARIANTS, type RemovableRule } from "./variants.ts";
 
 type Overrides = Partial<Core> & ThisType<Core>;

@@ -1,13 +1,13 @@
 /** Tests that lease reads and sessions pass simulation when correct and are caught when broken. */
 import { describe, expect, test } from "vitest";
 import { NO_LINK_FAULT } from "@raftarium/faults";
-import { createRng } from "../../sim-environment/src/base/rng.ts";
-import type { Sabotage } from "../../sim-environment/src/base/environment.ts";
+import { createRng } from "@raftarium/sim-environment/base/rng";
+import type { Sabotage } from "@raftarium/sim-environment/base/environment";
+import type { FaultKind, FaultPlan, Swarm } from "@raftarium/sim-environment/base/swarm-settings";
+import { RELIABLE_NETWORK } from "@raftarium/sim-environment/base/swarm-settings";
 import type { FaultAction } from "./base/faults.ts";
 import { simulate } from "./fuzz/simulation.ts";
 import { sampleSwarm, withOverrides } from "./fuzz/swarm.ts";
-import type { FaultKind, FaultPlan, Swarm } from "../../sim-environment/src/base/swarm-settings.ts";
-import { RELIABLE_NETWORK } from "../../sim-environment/src/base/swarm-settings.ts";
 
 const SECONDS = 8;
 const MS = 1000;

@@ -4,8 +4,8 @@ import { CUT } from "@raftarium/faults";
 import { createFeed, spansToText } from "@raftarium/narration";
 import { alignWithLeader, createFold, type Observation } from "@raftarium/observer";
 import { createRng } from "@raftarium/simulator";
-import { SessionDriver } from "@raftarium/simulator/testing";
-import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/variants";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
+import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/sim-cluster/variants";
 import {
   CHALLENGES,
   challengeViewOf,

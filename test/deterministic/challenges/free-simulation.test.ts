@@ -1,8 +1,8 @@
 /** Tests that a simulation without a goal reports every violation that a challenge reports. */
 import { invariantName } from "@raftarium/narration";
 import { EMPTY_VIEW } from "@raftarium/observer";
-import { SessionDriver } from "@raftarium/simulator/testing";
-import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/variants";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
+import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/sim-cluster/variants";
 import { expect, test } from "vitest";
 import { checkResponses } from "../../../packages/lessons/src/challenges/goal-tracker.ts";
 import {

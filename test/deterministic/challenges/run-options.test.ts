@@ -1,6 +1,6 @@
 /** Tests the options of an interactive run: a missing rule and starting logs. */
 import { expect, test } from "vitest";
-import { SessionDriver } from "@raftarium/simulator/testing";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
 
 const RUN = { seed: 1, nodeCount: 3, actions: [], basicElections: true };
 

@@ -3,7 +3,7 @@
  * that shows the same thing on both would teach nothing about the rule.
  */
 import { leaderOf, nodeById } from "@raftarium/observer";
-import type { RemovableRule } from "@raftarium/simulator/variants";
+import type { RemovableRule } from "@raftarium/sim-cluster/variants";
 import { expect, test } from "vitest";
 import {
   autoplayStep,

@@ -1,5 +1,5 @@
 /** The URL of the simulation that a first visitor sees. */
-import { NEW_RUN_PARAMETERS } from "@raftarium/simulator/link-switches";
+import { NEW_RUN_PARAMETERS } from "@raftarium/sim-cluster/link-switches";
 
 /**
  * Returns the query of a new run, which has seed 42 and behaves like today's real nodes. With

@@ -5,7 +5,7 @@
  */
 import type { TimedAction } from "@raftarium/faults";
 import { simulate } from "@raftarium/simulator";
-import { momentOf } from "@raftarium/simulator/cluster";
+import { momentOf } from "@raftarium/sim-cluster";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -27,7 +27,7 @@ beforeAll(async () => {
     build({
       stdin: {
         contents: `import { simulate } from "@raftarium/simulator";
-          import { momentOf } from "@raftarium/simulator/cluster";
+          import { momentOf } from "@raftarium/sim-cluster";
           globalThis.momentOf = momentOf;
           globalThis.traceOf = (config) => {
             const { traceHash, eventCount } = simulate(config);

@@ -3,7 +3,7 @@ import { DEFAULT_TIMING, NO_LINK_FAULT } from "@raftarium/faults";
 import type { ClusterAction, LinkFault, RaftTiming } from "@raftarium/faults";
 import { createRaft, type NodeId, type Raft } from "@raftarium/raft";
 import { createRng, type Rng } from "@raftarium/simulator";
-import { SimulatedCluster } from "@raftarium/simulator/cluster";
+import { SimulatedCluster } from "@raftarium/sim-cluster";
 
 /** `paper` has neither PreVote nor CheckQuorum. `no tie-break` has both. */
 export type ElectionRules = "paper" | "no tie-break" | "default";

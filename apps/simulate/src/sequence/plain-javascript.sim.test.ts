@@ -4,7 +4,7 @@ import { randomInt } from "node:crypto";
 import { types } from "node:util";
 import { expect, test } from "vitest";
 import { defineStateMachine, type ApplyContext } from "@raftarium/state-machine";
-import { compareWithPlain, generateSequence } from "@raftarium/simulator/sequence";
+import { compareWithPlain, generateSequence } from "@raftarium/machine-testing";
 import { adaptModule } from "../state-machine.ts";
 import { installVirtualHost, runOnVirtualHost } from "../virtual-host.ts";
 

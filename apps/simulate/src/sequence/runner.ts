@@ -3,7 +3,7 @@
  * of its imports, and a sequence that has to be stopped must not affect the clusters' runs. Each thread
  * has its own temporary directory, so that it does not touch the files of those runs.
  */
-import { commandCountOf, type Reduction } from "@raftarium/simulator/sequence";
+import { commandCountOf, type Reduction } from "@raftarium/machine-testing";
 import { SEQUENCE_WATCHDOG_SECONDS } from "../budget.ts";
 import type { SimulateCommandOptions } from "../options.ts";
 import type { SeedResult } from "../run-seed.ts";

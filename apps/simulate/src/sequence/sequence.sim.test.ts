@@ -4,12 +4,13 @@ import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine, type ApplyContext, type SeededRandom } from "@raftarium/state-machine";
 import type { DefinedReplica } from "@raftarium/state-machine";
 import {
-  clusterSequenceOf,
-  simulate,
   COMMAND_COUNTER_NAMES,
+  commandCountOf,
+  generateSequence,
+  replaySequence,
   type SimulatedStateMachine,
-} from "@raftarium/simulator";
-import { commandCountOf, generateSequence, replaySequence } from "@raftarium/simulator/sequence";
+} from "@raftarium/machine-testing";
+import { clusterSequenceOf, simulate } from "@raftarium/simulator";
 import { adaptModule } from "../state-machine.ts";
 import { firstFailure, reduceFailure } from "../testing/sequences.ts";
 import { installVirtualHost } from "../virtual-host.ts";

@@ -1,13 +1,13 @@
 /** Finds and reduces failing sequences in tests. */
-import type { SimulatedStateMachine } from "@raftarium/simulator";
 import {
   reduceSequence,
   replaySequence,
+  type SimulatedStateMachine,
   type Reduction,
   type SequenceFailure,
   type SequenceOutcome,
   type Transcript,
-} from "@raftarium/simulator/sequence";
+} from "@raftarium/machine-testing";
 
 export function firstFailure(
   runSeed: (seed: number) => SequenceOutcome | SequenceFailure | null,

@@ -1,6 +1,6 @@
 /** Opens the challenge or the exercise that the page's URL names. */
 import { CHALLENGES } from "@raftarium/lessons/challenges";
-import type { SavedSession } from "@raftarium/simulator/cluster";
+import type { SavedSession } from "@raftarium/sim-cluster";
 import { messageOf } from "../commands/types.ts";
 import { openSet } from "./problem-sets.ts";
 import type { SharedRun } from "../sources/simulation-url.ts";

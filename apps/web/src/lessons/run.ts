@@ -1,5 +1,5 @@
 /** Builds the initial simulation run for a lesson. */
-import type { SavedSession } from "@raftarium/simulator/cluster";
+import type { SavedSession } from "@raftarium/sim-cluster";
 import type { SharedRun } from "../sources/simulation-url.ts";
 
 /**

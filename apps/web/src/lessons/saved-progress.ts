@@ -11,7 +11,7 @@ import {
   type StepResult,
 } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import type { SavedSession } from "@raftarium/simulator/cluster";
+import type { SavedSession } from "@raftarium/sim-cluster";
 import { IS_IN_IFRAME } from "../state/framed.ts";
 import { isCurrentAddress, isReload, saveRun } from "../sources/saved-run.ts";
 import { whenReady } from "../sources/simulation.ts";

@@ -4,7 +4,7 @@
  */
 import { RAFT_RULES, type RuleDecision, type RuleName } from "@raftarium/lessons/rules";
 import { messageText } from "@raftarium/narration";
-import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
+import { isRemovableRule, type RemovableRule } from "@raftarium/sim-cluster/variants";
 import { useEffect, useRef, useState } from "react";
 import "./rules.css";
 import { FULL_RAFT_NAME } from "../base/edited-core.ts";

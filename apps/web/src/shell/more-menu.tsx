@@ -1,5 +1,5 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
-import { NEW_RUN_PARAMETERS } from "@raftarium/simulator/link-switches";
+import { NEW_RUN_PARAMETERS } from "@raftarium/sim-cluster/link-switches";
 import { useSelector, useServices, useStore } from "../state/hooks.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { openHelp, toggleHammer, uiStore } from "../state/ui.ts";

@@ -3,8 +3,8 @@
  * set.
  */
 import { parseStartingLogs } from "@raftarium/lessons/challenges";
-import type { SimulatedRun } from "@raftarium/simulator/cluster";
-import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";
+import type { SimulatedRun } from "@raftarium/sim-cluster";
+import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/sim-cluster/variants";
 
 const BATCH_MAX = 4096;
 

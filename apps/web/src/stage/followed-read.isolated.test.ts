@@ -2,7 +2,7 @@
 import { DEFAULT_TIMING, type ClientRequest, type ClusterAction } from "@raftarium/faults";
 import type { StageView } from "@raftarium/lessons";
 import type { Observation } from "@raftarium/observer";
-import { GroundTruth, ObservedCluster, PUT_REQUEST } from "@raftarium/simulator/testing";
+import { GroundTruth, ObservedCluster, PUT_REQUEST } from "@raftarium/sim-cluster/testing";
 import { afterEach, expect, test, vi } from "vitest";
 import { directionStore } from "../state/direction.ts";
 import { pageRequests, type TrackedRequest } from "../state/page-requests.ts";

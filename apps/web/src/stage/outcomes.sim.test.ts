@@ -2,7 +2,7 @@
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import { describeOutcome, muteOldMarks, nodeOutcomesOf } from "@raftarium/narration";
 import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
-import { ObservedCluster, PUT_REQUEST } from "@raftarium/simulator/testing";
+import { ObservedCluster, PUT_REQUEST } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { createUiRecording } from "../state/recording.ts";
 

@@ -1,5 +1,5 @@
 /** Tests which observations of a simulated cluster keep the animation at its full frame rate. */
-import { SessionDriver } from "@raftarium/simulator/testing";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { createTimeline } from "./timeline.ts";
 

@@ -13,8 +13,8 @@ import {
 } from "@raftarium/narration";
 import { leaderOf, measureOutage, type Observation, type Outage } from "@raftarium/observer";
 import { createRecording } from "@raftarium/recording";
-import { SimulatedCluster, type SavedSession } from "@raftarium/simulator/cluster";
-import { GroundTruth, SessionDriver, type RaftStatus } from "@raftarium/simulator/testing";
+import { SimulatedCluster, type SavedSession } from "@raftarium/sim-cluster";
+import { GroundTruth, SessionDriver, type RaftStatus } from "@raftarium/sim-cluster/testing";
 import { describe, expect, test } from "vitest";
 import { createUiRecording, type UiRecording } from "./recording.ts";
 

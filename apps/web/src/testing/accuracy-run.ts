@@ -27,7 +27,7 @@ import {
   GroundTruth,
   createRng,
   type RaftStatus,
-} from "@raftarium/simulator/testing";
+} from "@raftarium/sim-cluster/testing";
 import { REQUEST_DEFAULTS, type ClientResponse } from "../commands/types.ts";
 import { nodeSentences } from "../panels/inspector/node-sentences.ts";
 import { EVENT_CLAIMS, INSPECTOR_CLAIMS, SUMMARY_CLAIMS, checkSentence } from "./claims.ts";

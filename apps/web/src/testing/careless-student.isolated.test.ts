@@ -21,7 +21,7 @@ import {
   type Task,
 } from "@raftarium/lessons";
 import { spansToText } from "@raftarium/narration";
-import { createRng } from "@raftarium/simulator/testing";
+import { createRng } from "@raftarium/sim-cluster/testing";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { findFalseClaims } from "./lesson-claims.ts";
 import { LessonPage } from "./lesson-page.ts";

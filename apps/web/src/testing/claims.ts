@@ -4,7 +4,7 @@
  * so a new kind of claim cannot go unchecked.
  */
 import type { ClientRequest } from "@raftarium/faults";
-import type { RaftStatus, GroundTruth } from "@raftarium/simulator/testing";
+import type { RaftStatus, GroundTruth } from "@raftarium/sim-cluster/testing";
 
 /** A request that the test sent, and its response once it has arrived. */
 export interface SentRequest {

@@ -2,7 +2,7 @@
  * Checks the results of the lessons against the simulator's own state. It reads the displayed text, and
  * shares no condition with the lessons.
  */
-import type { RaftStatus, ReplayedRun } from "@raftarium/simulator/testing";
+import type { RaftStatus, ReplayedRun } from "@raftarium/sim-cluster/testing";
 
 /** A pattern of a result or a mark, and its check, which receives the numbers in the match. */
 type Claim = readonly [RegExp, (run: ReplayedRun, ...numbers: number[]) => boolean];

@@ -10,8 +10,8 @@ import {
   type LessonProgress,
 } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import { Session, createClientSide, type SavedSession } from "@raftarium/simulator/cluster";
-import { ReplayedRun, findMoment, type UnhashedMoment } from "@raftarium/simulator/testing";
+import { Session, createClientSide, type SavedSession } from "@raftarium/sim-cluster";
+import { ReplayedRun, findMoment, type UnhashedMoment } from "@raftarium/sim-cluster/testing";
 import { vi } from "vitest";
 import { LessonController } from "../lessons/controller.ts";
 import type { MessageFromWorker, MessageToWorker } from "../sources/simulation-worker.ts";

@@ -2,7 +2,7 @@
 import { DEFAULT_TIMING, NODES_MAX } from "@raftarium/faults";
 import type { ClientRequest, ClusterAction, LongLivedClient } from "@raftarium/faults";
 import { locksOf } from "@raftarium/observer";
-import { ObservedCluster, PUT_REQUEST } from "@raftarium/simulator/testing";
+import { ObservedCluster, PUT_REQUEST } from "@raftarium/sim-cluster/testing";
 import { LEADER_ID, type Setting } from "./offered-settings.ts";
 
 /** Runs the cluster until the condition holds. Returns false if that takes more than 10 s. */

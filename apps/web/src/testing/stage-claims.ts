@@ -1,7 +1,7 @@
 /** Checks each node's value, lag and mark on the stage against the truth. */
 import { nodeOutcomesOf, type FollowedRead } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
-import type { RaftStatus } from "@raftarium/simulator/testing";
+import type { RaftStatus } from "@raftarium/sim-cluster/testing";
 import {
   checkSentence,
   numbersIn,

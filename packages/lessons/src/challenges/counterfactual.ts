@@ -8,7 +8,7 @@ import {
   type MessageSummary,
   type Observation,
 } from "@raftarium/observer";
-import type { RemovableRule } from "@raftarium/simulator/variants";
+import type { RemovableRule } from "@raftarium/sim-cluster/variants";
 import type { RuleDecision } from "../rules/decision.ts";
 import { RuleTracer } from "../rules/tracer.ts";
 import { GoalTracker } from "./goal-tracker.ts";

@@ -17,7 +17,7 @@ import {
   type KeyWrite,
   type Observation,
 } from "@raftarium/observer";
-import type { Session } from "@raftarium/simulator/cluster";
+import type { Session } from "@raftarium/sim-cluster";
 import { formatLogs } from "../questions/logs.ts";
 import { formatWrite, RetryDetector } from "../rules/retries.ts";
 import { nodeMark, type StageMark } from "../view/stage-view.ts";

@@ -11,7 +11,7 @@ import {
   type Moment,
   type SimulatedCluster,
   type SimulatedRun,
-} from "@raftarium/simulator/cluster";
+} from "@raftarium/sim-cluster";
 
 /** A simulated run, and the virtual time at which it ends. */
 export type RunWithEndTime = Pick<Moment, "run" | "atUs">;

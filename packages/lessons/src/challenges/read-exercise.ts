@@ -2,7 +2,7 @@
  * Validates exercises that a lecturer writes or that a link contains. Error messages are written
  * for the user.
  */
-import type { StartingLogs } from "@raftarium/simulator/cluster";
+import type { StartingLogs } from "@raftarium/sim-cluster";
 import { fail, formatLogs, LOG_LIMITS, parseLogs } from "../questions/logs.ts";
 import { checkLogs } from "../questions/possible-logs.ts";
 import { GOALS, type Goal, type GoalKind } from "./goals.ts";

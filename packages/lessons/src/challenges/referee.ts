@@ -1,5 +1,5 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
-import { createClusterForRun } from "@raftarium/simulator/cluster";
+import { createClusterForRun } from "@raftarium/sim-cluster";
 import { demonstrate } from "../questions/demonstrate.ts";
 import { rehearse } from "../rehearse.ts";
 import type { RuleDecision } from "../rules/decision.ts";

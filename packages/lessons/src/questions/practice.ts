@@ -1,5 +1,5 @@
 /** Generates practice questions from a seed. */
-import { createRng, type Rng } from "@raftarium/simulator/rng";
+import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
 import {
   canWin,
   compareLogs,

@@ -1,5 +1,5 @@
 /** Defines questions about logs, reads them from the parameters of a link, and grades answers. */
-import type { SimulatedRun } from "@raftarium/simulator/cluster";
+import type { SimulatedRun } from "@raftarium/sim-cluster";
 import type { StageMark } from "../view/stage-view.ts";
 import {
   fail,

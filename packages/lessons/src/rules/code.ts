@@ -1,6 +1,6 @@
 /** Relates the rules of Raft to the source code that implements them. */
 import type { ClusterView } from "@raftarium/observer";
-import { REMOVABLE_RULES, VARIANTS } from "@raftarium/simulator/variants";
+import { REMOVABLE_RULES, VARIANTS } from "@raftarium/sim-cluster/variants";
 import type { RuleName } from "./rules.ts";
 
 /** A line of code, or a whole comment. */

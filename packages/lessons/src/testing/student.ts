@@ -4,8 +4,8 @@
  */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
-import { SessionDriver } from "@raftarium/simulator/testing";
-import type { RemovableRule } from "@raftarium/simulator/variants";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
+import type { RemovableRule } from "@raftarium/sim-cluster/variants";
 import { autoplayStep, type AutoplayMove } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {

@@ -9,8 +9,8 @@ import {
   type ClusterView,
   type Observation,
 } from "@raftarium/observer";
-import type { SimulatedRun } from "@raftarium/simulator/cluster";
-import { SessionDriver, createRng } from "@raftarium/simulator/testing";
+import type { SimulatedRun } from "@raftarium/sim-cluster";
+import { SessionDriver, createRng } from "@raftarium/sim-cluster/testing";
 import { WalkthroughBuilder, type Walkthrough } from "../walkthrough/index.ts";
 import { WalkthroughTruth } from "./walkthrough-truth.ts";
 

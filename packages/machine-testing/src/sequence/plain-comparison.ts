@@ -5,7 +5,7 @@
 import { runSteps, type EntryContext } from "@raftarium/node";
 import { decodeOutcome, findDifference, formatValue } from "@raftarium/state-machine";
 import type { DefinedReplica } from "@raftarium/state-machine";
-import { createRng } from "../../../sim-environment/src/base/rng.ts";
+import { createRng } from "@raftarium/sim-environment/base/rng";
 import type { SimulatedStateMachine } from "../machine.ts";
 import { ObservedMachine } from "../observed-machine.ts";
 import type { SequenceOutcome } from "./run.ts";

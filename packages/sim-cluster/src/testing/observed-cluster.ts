@@ -2,10 +2,10 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { createFold, leaderOf, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
+import type { Sabotage } from "@raftarium/sim-environment/base/environment";
 import type { RequestResult } from "../client.ts";
 import { SimulatedCluster } from "../index.ts";
 import type { ActionResult } from "../membership.ts";
-import type { Sabotage } from "../../../sim-environment/src/base/environment.ts";
 import type { ClusterOptions } from "../options.ts";
 
 const SECOND = 1_000_000;

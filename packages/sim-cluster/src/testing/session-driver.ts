@@ -1,11 +1,6 @@
 /** Drives a simulation session in tests as the web UI does, and collects its output. */
 import { createFold, type ClusterView } from "@raftarium/observer";
-import type {
-  MessageFromSession,
-  Moment,
-  SimulatedRun,
-  MessageToSession,
-} from "../messages.ts";
+import type { MessageFromSession, Moment, SimulatedRun, MessageToSession } from "../messages.ts";
 import { createClientSide, Session } from "../index.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };

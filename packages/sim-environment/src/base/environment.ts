@@ -84,7 +84,7 @@ export interface Environment {
   readonly stateMachineObserver: StateMachineObserver;
   readonly sabotage: Sabotage;
   /**
-   * Counts coverage points and runs the cause checks (see causes/monitor.ts). It must observe the
+   * Counts coverage points and runs the cause checks (see checks/monitor.ts). It must observe the
    * cluster from its first start.
    */
   readonly monitor?: CauseMonitor;

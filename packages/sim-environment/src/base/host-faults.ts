@@ -52,7 +52,7 @@ export const HOST_FAULT_KINDS = [
 const disk = (fault: Partial<VirtualDiskFault>) =>
   ({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }) as const;
 
-/** The rows of these kinds in fuzz/fault-kinds.ts. */
+/** The rows of these kinds in the fuzzer's fault-kinds.ts. */
 export const HOST_FAULT_KIND_DESCRIPTORS = {
   "slow disk": {
     sample: (rng: Rng) => disk({ delayMs: rng.integer(1, rng.pick([20, 200, 1000])) }),

@@ -16,12 +16,16 @@ import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { sleep, waitFor } from "@raftarium/client-core";
 import type { AttemptError, Controller, Coroutine } from "@raftarium/client-core";
 import { NO_LINK_FAULT } from "@raftarium/faults";
-import { createController } from "../../../sim-environment/src/base/controller.ts";
-import { decodeAscii, encodeAscii } from "../../../sim-environment/src/base/text.ts";
-import type { OpenCall } from "../../../sim-environment/src/base/calls.ts";
+import { createController } from "@raftarium/sim-environment/base/controller";
+import { decodeAscii, encodeAscii } from "@raftarium/sim-environment/base/text";
+import type { OpenCall } from "@raftarium/sim-environment/base/calls";
+import {
+  VirtualClient,
+  onceAt,
+  type Reply,
+} from "@raftarium/sim-environment/clients/virtual-client";
+import { OPERATOR_KEY } from "@raftarium/sim-environment/server/virtual-server";
 import type { RunContext } from "../clients/run-context.ts";
-import { VirtualClient, onceAt, type Reply } from "../../../sim-environment/src/clients/virtual-client.ts";
-import { OPERATOR_KEY } from "../../../sim-environment/src/server/virtual-server.ts";
 
 /** A fault may have kept the script from continuing. */
 export class Abandoned extends Error {}

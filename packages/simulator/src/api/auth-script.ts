@@ -23,7 +23,7 @@ import {
 } from "@raftarium/protocol/machine";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
 import { REQUIRE_LEADER, sessionHeadersOf, type Coroutine } from "@raftarium/client-core";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
 import { under, watchOf, type ApiClient, type StepOptions } from "./api-client.ts";
 
 const KEYS = ["p0", "p1", "p2", "p3", "p4"].map(encodeAscii);

@@ -11,8 +11,8 @@ import {
   spawn,
   type Coroutine,
 } from "@raftarium/client-core";
-import { createController } from "../../../sim-environment/src/base/controller.ts";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { createController } from "@raftarium/sim-environment/base/controller";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
 import { Abandoned, watchOf, type ApiClient } from "./api-client.ts";
 
 /** Uses the library with its default settings. */

@@ -5,9 +5,9 @@ import type { ResponseHeader } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
 import { spawn, type Coroutine } from "@raftarium/client-core";
-import type { OpenCall } from "../../../sim-environment/src/base/calls.ts";
-import { VirtualClient } from "../../../sim-environment/src/clients/virtual-client.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
+import type { OpenCall } from "@raftarium/sim-environment/base/calls";
+import { VirtualClient } from "@raftarium/sim-environment/clients/virtual-client";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import { under, watchOf, type ApiClient } from "./api-client.ts";
 
 /** The keys that the client tries to read and write. */

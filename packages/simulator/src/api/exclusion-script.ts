@@ -6,10 +6,10 @@ import { NO_LINK_FAULT, type LinkView } from "@raftarium/faults";
 import { Auth, Cluster, KV } from "@raftarium/protocol/etcd";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { waitFor, type Coroutine } from "@raftarium/client-core";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
-import { onceAt, type Reply } from "../../../sim-environment/src/clients/virtual-client.ts";
-import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
+import { onceAt, type Reply } from "@raftarium/sim-environment/clients/virtual-client";
+import { addressOf, leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import { Abandoned, type ApiClient, type StepOptions } from "./api-client.ts";
 import { ExcludedClient, FORBIDDEN_URL, PROTECTED } from "./excluded-client.ts";
 

@@ -5,7 +5,7 @@ import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { handOverLeadership } from "@raftarium/services";
 import { spawn, waitFor, type Coroutine } from "@raftarium/client-core";
-import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
+import { addressOf, leaderOf } from "@raftarium/sim-environment/environment/fleet";
 import { Abandoned, type ApiClient, type StepOptions } from "./api-client.ts";
 
 const { method: cluster } = Cluster;

@@ -18,9 +18,9 @@ import { toTxnRequest } from "@raftarium/protocol/kv-client";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import { sessionHeadersOf, REQUIRE_LEADER, outcomeOfAttempt } from "@raftarium/client-core";
 import type { Coroutine, AttemptError } from "@raftarium/client-core";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
+import { KEY_PREFIX } from "@raftarium/sim-environment/base/workload-keys";
 import { ApiClient, under, watchOf } from "./api-client.ts";
-import { KEY_PREFIX } from "../../../sim-environment/src/base/workload-keys.ts";
 
 /** The limits of a run with API scripts, which are low enough to reach. */
 export const SCRIPT_LIMITS = {

@@ -3,9 +3,9 @@ import { KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { REQUIRE_LEADER, acquireLock, sleep, spawn } from "@raftarium/client-core";
 import type { AcquiredLock, Coroutine, Outcome } from "@raftarium/client-core";
-import { createController } from "../../../sim-environment/src/base/controller.ts";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
-import { leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
+import { createController } from "@raftarium/sim-environment/base/controller";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
+import { leaderOf } from "@raftarium/sim-environment/environment/fleet";
 import { Abandoned, under, type ApiClient, type ScriptedStream } from "./api-client.ts";
 import { waitForQueue } from "./lease-scripts.ts";
 

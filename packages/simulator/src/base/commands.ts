@@ -8,9 +8,9 @@ import type {
   RangeRequest,
   RangeResponse,
 } from "@raftarium/kv";
+import { decodeAscii, encodeAscii } from "@raftarium/sim-environment/base/text";
+import { KEY_PREFIX, deleteAllOf } from "@raftarium/sim-environment/base/workload-keys";
 import { isDeleteAll, type ComparableResult } from "../checks/reference-model.ts";
-import { decodeAscii, encodeAscii } from "../../../sim-environment/src/base/text.ts";
-import { KEY_PREFIX, deleteAllOf } from "../../../sim-environment/src/base/workload-keys.ts";
 
 /** Returns the keys that a read-only action reads, or null if the action writes. */
 export function keysRead(action: Action): readonly string[] | null {

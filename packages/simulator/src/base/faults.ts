@@ -3,10 +3,10 @@
  * that also apply to real nodes use the types of packages/faults.
  */
 import type { LinkView } from "@raftarium/observer";
-import type { TrapTarget } from "../../../sim-environment/src/environment/disk-trap.ts";
-import type { Probe } from "../../../sim-environment/src/base/probes.ts";
-import type { FaultKind } from "../../../sim-environment/src/base/swarm-settings.ts";
-import type { VirtualHostFaultAction } from "../../../sim-environment/src/base/host-faults.ts";
+import type { TrapTarget } from "@raftarium/sim-environment/environment/disk-trap";
+import type { Probe } from "@raftarium/sim-environment/base/probes";
+import type { FaultKind } from "@raftarium/sim-environment/base/swarm-settings";
+import type { VirtualHostFaultAction } from "@raftarium/sim-environment/base/host-faults";
 
 /**
  * One action of the nemesis: an action that any cluster accepts, or one that needs control over the

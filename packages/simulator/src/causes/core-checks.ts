@@ -1,11 +1,11 @@
 /** Passes each step of a Raft core to its internal invariants and to the cause checks. */
 import type { Input as NodeInput } from "@raftarium/node";
 import type { Effect, Input, Raft, RaftOptions } from "@raftarium/raft";
-import { serverIdOf } from "../../../sim-environment/src/base/server-identity.ts";
+import { serverIdOf } from "@raftarium/sim-environment/base/server-identity";
+import type { NodeCauseMonitor } from "@raftarium/sim-environment/checks/monitor";
 import { CoreInvariants, CoreStep } from "../core-invariants/index.ts";
 import type { CoreHost, CoreView } from "../core-invariants/index.ts";
 import { ElectionChecks } from "./election-checks.ts";
-import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
 import { ReadChecks } from "./read-checks.ts";
 import { ReplicationChecks } from "./replication-checks.ts";
 

@@ -3,9 +3,9 @@
  * timer, and the voter's side of a leader lease (thesis, sections 4.2.3 and 6.4.1).
  */
 import type { Effect, Message, NodeId, RaftOptions } from "@raftarium/raft";
+import type { NodeCauseMonitor } from "@raftarium/sim-environment/checks/monitor";
 import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
-import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
 
 type VoteRequest = Extract<Message, { readonly type: "request-vote" }>;
 type VoteResponse = Extract<Message, { readonly type: "request-vote-response" }>;

@@ -3,9 +3,9 @@
  * and the index of each read against the commits that preceded it.
  */
 import type { NodeApi, ProposalOutcome } from "@raftarium/node";
-import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
-import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
-import type { LogPosition } from "../../../sim-environment/src/checks/proposal-ledger.ts";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
+import type { NodeCauseMonitor } from "@raftarium/sim-environment/checks/monitor";
+import type { LogPosition } from "@raftarium/sim-environment/checks/proposal-ledger";
 
 /** Replaces the node's methods in place, so that the commands it proposes itself are checked too. */
 export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMonitor): void {

@@ -3,9 +3,9 @@
  * lease (thesis, section 6.4.1), and the uniqueness of ReadIndex request ids across restarts.
  */
 import type { Configuration, Effect, Message, NodeId, RaftOptions } from "@raftarium/raft";
+import type { NodeCauseMonitor } from "@raftarium/sim-environment/checks/monitor";
 import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
-import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
 
 export class ReadChecks {
   readonly #core: CoreView;

@@ -2,8 +2,8 @@
 import type { RaftOptions } from "@raftarium/raft";
 import { append, appendResponse } from "@raftarium/raft/testing";
 import { expect, test } from "vitest";
+import type { NodeCauseMonitor } from "@raftarium/sim-environment/checks/monitor";
 import { CoreStep, type CoreView } from "../core-invariants/core-step.ts";
-import type { NodeCauseMonitor } from "../../../sim-environment/src/checks/monitor.ts";
 import { ReplicationChecks } from "./replication-checks.ts";
 
 test.each([

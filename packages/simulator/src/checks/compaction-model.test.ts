@@ -1,7 +1,7 @@
 /** Tests the reference model of MVCC compaction. */
 import { expect, test } from "vitest";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
 import { encodeCompaction, CompactionModel } from "./compaction-model.ts";
-import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
 
 test("an MVCC compaction takes effect at its log index, unless its revision is already compacted or in the future", () => {
   const compactions = new CompactionModel();

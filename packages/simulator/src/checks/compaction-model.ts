@@ -1,7 +1,7 @@
 /** A reference model of MVCC compaction, derived from the committed log. */
 import { encodeCommand } from "@raftarium/kv";
 import { loggedCommand } from "@raftarium/node";
-import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
 
 export function encodeCompaction(revision: number): Uint8Array {
   return loggedCommand(encodeCommand({ kind: "compact", revision }), null);

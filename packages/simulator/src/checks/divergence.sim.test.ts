@@ -3,9 +3,9 @@ import { createInvariantChecker } from "@raftarium/checker";
 import { createKv, decodeResult, encodePut, encodeResult } from "@raftarium/kv";
 import { loggedCommand, encodeOpenSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { createAgreementChecker } from "../../../sim-environment/src/checks/state-machine-agreement.ts";
+import { createAgreementChecker } from "@raftarium/sim-environment/checks/state-machine-agreement";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
 import { diffSnapshots } from "./state-diff.ts";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
 
 const put = (key: string, value: string): Uint8Array =>
   encodePut(encodeAscii(key), encodeAscii(value));

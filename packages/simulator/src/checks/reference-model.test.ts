@@ -3,7 +3,7 @@ import { bytesOf } from "@raftarium/bytes";
 import { abandonEntry, createKv, encodeCommand } from "@raftarium/kv";
 import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
-import { createRng } from "../../../sim-environment/src/base/rng.ts";
+import { createRng } from "@raftarium/sim-environment/base/rng";
 import { toActionResult, operationOf } from "../base/commands.ts";
 import { ReferenceModel } from "./reference-model.ts";
 import { sampleAction } from "../clients/workload.ts";

@@ -3,7 +3,7 @@
  * predict deduplication and session eviction, and shares no code with the implementation.
  */
 import type { SessionPosition } from "@raftarium/node";
-import type { NodeSettings } from "../../../sim-environment/src/base/swarm-settings.ts";
+import type { NodeSettings } from "@raftarium/sim-environment/base/swarm-settings";
 
 export type SessionModelLimits = Pick<
   NodeSettings,

@@ -6,7 +6,7 @@ import { decodeCommand } from "@raftarium/kv";
 import type { KeyCommand, KvResult, Operation, RangeRequest, TxnRequest } from "@raftarium/kv";
 import { ReferenceModel as FullModel } from "@raftarium/kv/testing";
 import { readCommand } from "@raftarium/node";
-import { decodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { decodeAscii } from "@raftarium/sim-environment/base/text";
 import type { ModelWrite } from "./reference-model.ts";
 
 export class StoreModel {

@@ -1,9 +1,9 @@
 /** A client that watches a future revision, and then writes past it in a burst. */
 import { KV } from "@raftarium/protocol/etcd";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
+import { VirtualClient, onceAt } from "@raftarium/sim-environment/clients/virtual-client";
+import { WatchClient, type OnWatchResponse } from "@raftarium/sim-environment/clients/watch-client";
 import type { RunContext } from "./run-context.ts";
-import { VirtualClient, onceAt } from "../../../sim-environment/src/clients/virtual-client.ts";
-import { WatchClient, type OnWatchResponse } from "../../../sim-environment/src/clients/watch-client.ts";
 
 const INTERVAL_US = 1_500_000;
 const BURST_WRITES = 6;

@@ -1,8 +1,8 @@
 /**
  * A simulated client that reads historical revisions from any node and occasionally compacts them.
  */
+import { VirtualClient, onceAt } from "@raftarium/sim-environment/clients/virtual-client";
 import type { RunContext } from "./run-context.ts";
-import { VirtualClient, onceAt } from "../../../sim-environment/src/clients/virtual-client.ts";
 
 const COMPACTION_SHARE = 0.1;
 /** Fraction of compactions at the current revision, which also discard the latest tombstones. */

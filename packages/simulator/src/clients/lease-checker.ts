@@ -5,9 +5,13 @@
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
-import type { Fleet } from "../../../sim-environment/src/environment/fleet.ts";
-import type { LeadingLessor, Revoker, TickCount } from "../../../sim-environment/src/base/environment.ts";
-import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
+import type { Fleet } from "@raftarium/sim-environment/environment/fleet";
+import type {
+  LeadingLessor,
+  Revoker,
+  TickCount,
+} from "@raftarium/sim-environment/base/environment";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
 
 type Revocation = Revoker & { readonly atTicks: number };
 

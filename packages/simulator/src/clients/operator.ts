@@ -3,9 +3,9 @@
  * each change completes. Concurrent requests are processed round-robin.
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
+import { addressOf, leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import type { MembershipChangeResult } from "@raftarium/sim-environment/environment/process";
 import type { MembershipRequest } from "../base/faults.ts";
-import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
-import type { MembershipChangeResult } from "../../../sim-environment/src/environment/process.ts";
 import type { RunContext } from "./run-context.ts";
 
 interface Task {

@@ -1,9 +1,9 @@
 /** Checks that a node's local reads and new watches reflect a write that the same node has acknowledged. */
 import { KV, Watch, type ResponseHeader } from "@raftarium/protocol/etcd";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
-import type { RunningNode } from "../../../sim-environment/src/environment/process-ports.ts";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
+import type { RunningNode } from "@raftarium/sim-environment/environment/process-ports";
+import type { VirtualClient } from "@raftarium/sim-environment/clients/virtual-client";
 import type { RunContext } from "./run-context.ts";
-import type { VirtualClient } from "../../../sim-environment/src/clients/virtual-client.ts";
 
 export interface AcknowledgedWrite {
   readonly nodeId: number;

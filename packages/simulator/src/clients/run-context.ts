@@ -1,10 +1,10 @@
 /** Defines the context of a simulation run that workloads and the nemesis use. */
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
-import type { Fleet } from "../../../sim-environment/src/environment/fleet.ts";
-import type { Network } from "../../../sim-environment/src/environment/network.ts";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
+import type { Fleet } from "@raftarium/sim-environment/environment/fleet";
+import type { Network } from "@raftarium/sim-environment/environment/network";
+import type { Swarm } from "@raftarium/sim-environment/base/swarm-settings";
+import type { Environment } from "@raftarium/sim-environment/base/environment";
 import type { ResponseChecker } from "../checks/response-checker.ts";
-import type { Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
-import type { Environment } from "../../../sim-environment/src/base/environment.ts";
 
 export interface RunContext extends Environment {
   readonly swarm: Swarm;

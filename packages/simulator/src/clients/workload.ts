@@ -3,8 +3,8 @@
  * identifies the write that it observed.
  */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
-import { KEY_PREFIX } from "../../../sim-environment/src/base/workload-keys.ts";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
+import { KEY_PREFIX } from "@raftarium/sim-environment/base/workload-keys";
 
 export interface KvWorkloadSettings {
   readonly keyCount: number;

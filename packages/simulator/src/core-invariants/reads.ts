@@ -4,7 +4,7 @@
  * follower's by their id.
  */
 import type { Effect, LogIndex, Message, NodeId } from "@raftarium/raft";
-import { formatConfiguration } from "../../../sim-environment/src/checks/configuration-chain.ts";
+import { formatConfiguration } from "@raftarium/sim-environment/checks/configuration-chain";
 import { isQuorum, formatNodeIds } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView, ReadView } from "./core-step.ts";
 

@@ -4,7 +4,7 @@
  * follower may acknowledge only entries that its leader has sent and that are on its disk.
  */
 import type { Effect, LogIndex, Message, NodeId } from "@raftarium/raft";
-import { formatConfiguration } from "../../../sim-environment/src/checks/configuration-chain.ts";
+import { formatConfiguration } from "@raftarium/sim-environment/checks/configuration-chain";
 import { isQuorum, formatNodeIds } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
 

@@ -1,6 +1,6 @@
 /** Every vote that a node counts was cast in that term, and a quorum of them precedes each new role. */
 import type { NodeId } from "@raftarium/raft";
-import { formatConfiguration } from "../../../sim-environment/src/checks/configuration-chain.ts";
+import { formatConfiguration } from "@raftarium/sim-environment/checks/configuration-chain";
 import { isQuorum, formatNodeIds } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
 

@@ -1,7 +1,7 @@
 /** Disturbs a leader's batches, and counts the rare situations that they get into. */
 import { readReplicaEntry, type Replica, type ReplicaNode } from "@raftarium/state-machine/replica";
-import type { CustomMachineHost } from "../../../sim-environment/src/base/environment.ts";
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
+import type { CustomMachineHost } from "@raftarium/sim-environment/base/environment";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
 import type { RunContext } from "../clients/run-context.ts";
 
 /** A late refusal lets the leader append further batches behind the missing one. */

@@ -9,10 +9,14 @@ import {
   type QueryResponse,
 } from "@raftarium/protocol/machine";
 import { WriteNumbers } from "@raftarium/client-core";
+import {
+  VirtualClient,
+  onceAt,
+  type CallPlan,
+} from "@raftarium/sim-environment/clients/virtual-client";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import { formatThrownValue } from "@raftarium/machine-testing";
 import type { RunContext } from "../clients/run-context.ts";
-import { VirtualClient, onceAt, type CallPlan } from "../../../sim-environment/src/clients/virtual-client.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
-import { formatThrownValue } from "../../../machine-testing/src/machine.ts";
 import type { MachineScenario, ReplicaHosts } from "./hosted-machine.ts";
 import { EmbeddedClients, type LocalOutcome } from "./embedded-clients.ts";
 

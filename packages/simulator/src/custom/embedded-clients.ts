@@ -1,10 +1,10 @@
 /** Makes requests as a program that embeds a node does, with the real embedded client. */
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { LocalClient, type LocalRequest, type RaftError } from "@raftarium/services";
-import { createController } from "../../../sim-environment/src/base/controller.ts";
+import { createController } from "@raftarium/sim-environment/base/controller";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import type { RunningNode } from "@raftarium/sim-environment/environment/process-ports";
 import type { RunContext } from "../clients/run-context.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
-import type { RunningNode } from "../../../sim-environment/src/environment/process-ports.ts";
 
 export type LocalOutcome<Value> =
   | { readonly outcome: "ok"; readonly value: Value }

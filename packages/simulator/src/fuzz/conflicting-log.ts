@@ -3,12 +3,12 @@
  * the successor has compacted the first conflicting entry, so a snapshot must replace its log.
  */
 import { sleep, type Coroutine } from "@raftarium/client-core";
+import { encodeAscii } from "@raftarium/sim-environment/base/text";
+import { onceAt, VirtualClient } from "@raftarium/sim-environment/clients/virtual-client";
+import { leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { ConflictingLogAction } from "../base/faults.ts";
-import { encodeAscii } from "../../../sim-environment/src/base/text.ts";
-import { onceAt, VirtualClient } from "../../../sim-environment/src/clients/virtual-client.ts";
 import type { RunContext } from "../clients/run-context.ts";
-import { leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { electionTimeoutUsOf, US_PER_MS } from "./focus.ts";
 
 /** The isolation ends after this many election timeouts, even if no successor has compacted its log. */

@@ -1,8 +1,8 @@
 /** Describes a process's state for comparisons and violation reports. */
 import { concatenateBytes } from "@raftarium/bytes";
-import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
-import type { RunningNode } from "../../../sim-environment/src/environment/process-ports.ts";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import type { RunningNode } from "@raftarium/sim-environment/environment/process-ports";
 
 /** Returns the size and hash of the state machine's snapshot, which must be equal on every node. */
 export function snapshotFingerprintOf(running: RunningNode | null | undefined): string {

@@ -5,8 +5,8 @@
  */
 import { loggedState, recoverAlone } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { RunContext } from "../clients/run-context.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { describeProcess, snapshotFingerprintOf } from "./describe-process.ts";
 
 /** The time for the whole procedure, in maximum election timeouts. */

@@ -1,5 +1,5 @@
 /** The settings of runs whose nodes stay far apart while their progress is checked. */
-import type { Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
+import type { Swarm } from "@raftarium/sim-environment/base/swarm-settings";
 
 const ROUND_TRIPS_MS = [200, 160, 200];
 

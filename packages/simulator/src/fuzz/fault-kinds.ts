@@ -1,13 +1,13 @@
 /** Describes each kind of fault that a seed can enable, and how its action and targets are sampled. */
 import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
+import type { TrapTarget } from "@raftarium/sim-environment/environment/disk-trap";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import type { FaultKind } from "@raftarium/sim-environment/base/swarm-settings";
+import { HOST_FAULT_KIND_DESCRIPTORS } from "@raftarium/sim-environment/base/host-faults";
 import type { FaultTargets } from "../clients/operator.ts";
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
 import type { FaultAction } from "../base/faults.ts";
-import type { TrapTarget } from "../../../sim-environment/src/environment/disk-trap.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { chooseLostDirectory, chooseMove } from "./choose-identity-fault.ts";
-import type { FaultKind } from "../../../sim-environment/src/base/swarm-settings.ts";
-import { HOST_FAULT_KIND_DESCRIPTORS } from "../../../sim-environment/src/base/host-faults.ts";
 
 const RESTART_US_MAX = 20_000;
 /** Fraction of crashes before which the node ends its pending requests, as it does on SIGTERM. */

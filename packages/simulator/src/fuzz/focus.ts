@@ -2,9 +2,14 @@
  * A focus biases a seed's settings toward the rare states of one part of the system. It replaces
  * only the settings that those states depend on, so all others stay random.
  */
-import type { Probe } from "../../../sim-environment/src/base/probes.ts";
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
-import type { FaultKind, FaultPlan, FaultTrigger, Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
+import type { Probe } from "@raftarium/sim-environment/base/probes";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
+import type {
+  FaultKind,
+  FaultPlan,
+  FaultTrigger,
+  Swarm,
+} from "@raftarium/sim-environment/base/swarm-settings";
 
 export const US_PER_MS = 1000;
 

@@ -1,9 +1,9 @@
 /** Tests the remedies that the simulated operator applies to a move that does not finish. */
 import { CUT, NO_DISK_FAULT } from "@raftarium/faults";
 import { expect, test } from "vitest";
+import { RELIABLE_NETWORK } from "@raftarium/sim-environment/base/swarm-settings";
+import { DEFAULT_NODE_SETTINGS } from "@raftarium/sim-cluster/settings";
 import type { FaultAction, InjectedFault } from "../base/faults.ts";
-import { RELIABLE_NETWORK } from "../../../sim-environment/src/base/swarm-settings.ts";
-import { DEFAULT_NODE_SETTINGS } from "../../../sim-cluster/src/settings.ts";
 import { simulate } from "./simulation.ts";
 
 function during(fromSeconds: number, untilSeconds: number, deed: FaultAction): InjectedFault {

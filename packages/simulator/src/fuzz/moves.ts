@@ -3,9 +3,9 @@
  * what the membership guide requires. Other entries in the files stay stale or missing.
  */
 import { quorumValue, votersOf, type Configuration } from "@raftarium/raft";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { FaultAction, FileEdit } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { containsVoterMajority, requiredConfigurations } from "./healing.ts";
 
 type Cluster = Pick<RunContext, "fleet" | "chain" | "counts">;

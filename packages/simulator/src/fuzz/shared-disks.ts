@@ -3,8 +3,8 @@
  * takes space on a minority of them and returns it. Their nodes must recover without an operator.
  */
 import { NO_DISK_FAULT } from "@raftarium/faults";
-import { RELIABLE_NETWORK, type Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
+import { RELIABLE_NETWORK, type Swarm } from "@raftarium/sim-environment/base/swarm-settings";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import { describeProcess } from "./describe-process.ts";
 import { PROGRESS_BOUND_ELECTIONS, type LivenessPorts } from "./liveness.ts";
 

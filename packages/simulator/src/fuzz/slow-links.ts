@@ -5,11 +5,11 @@
  */
 import { CUT, type LinkView } from "@raftarium/faults";
 import { LINK_BYTES_PER_SECOND_MIN } from "@raftarium/node";
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
-import type { FaultKind, Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
-import { leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
-import { PAYLOAD_SCALE } from "../../../sim-environment/src/environment/slow-link.ts";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
+import type { FaultKind, Swarm } from "@raftarium/sim-environment/base/swarm-settings";
+import { leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
+import { PAYLOAD_SCALE } from "@raftarium/sim-environment/environment/slow-link";
 import { describeProcess } from "./describe-process.ts";
 import type { LivenessPhase, LivenessPorts } from "./liveness.ts";
 

@@ -5,8 +5,8 @@
  */
 import { bytesOf, crc32c } from "@raftarium/bytes";
 import { listKnobs, type KnobValues } from "@raftarium/knobs";
-import { COMMON_PROBES, PROBES_BY_AREA } from "../../../sim-environment/src/base/probes.ts";
-import { createRng, type Rng } from "../../../sim-environment/src/base/rng.ts";
+import { COMMON_PROBES, PROBES_BY_AREA } from "@raftarium/sim-environment/base/probes";
+import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
 import {
   FAULT_KINDS,
   type FaultKind,
@@ -14,7 +14,7 @@ import {
   type FaultTrigger,
   type NetworkSettings,
   type Swarm,
-} from "../../../sim-environment/src/base/swarm-settings.ts";
+} from "@raftarium/sim-environment/base/swarm-settings";
 import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans, type Focus } from "./focus.ts";
 import { FAULT_KIND_DESCRIPTORS } from "./fault-kinds.ts";
 

@@ -4,9 +4,9 @@
  */
 import { membershipOf } from "@raftarium/node";
 import { membersOf } from "@raftarium/raft";
-import type { FaultKind, Swarm } from "../../../sim-environment/src/base/swarm-settings.ts";
+import type { FaultKind, Swarm } from "@raftarium/sim-environment/base/swarm-settings";
+import { addressOf, NODE_ID_LIMIT } from "@raftarium/sim-environment/environment/fleet";
 import type { RunContext } from "../clients/run-context.ts";
-import { addressOf, NODE_ID_LIMIT } from "../../../sim-environment/src/environment/fleet.ts";
 import { containsVoterMajority, requiredConfigurations } from "../fuzz/healing.ts";
 import { VirtualPod } from "./virtual-pod.ts";
 import { FAULT_KIND_DESCRIPTORS } from "../fuzz/fault-kinds.ts";

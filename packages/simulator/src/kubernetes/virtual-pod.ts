@@ -13,10 +13,13 @@ import {
   type StatefulSet,
 } from "@raftarium/services/pod-membership";
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
+import { addressOf, leaderOf } from "@raftarium/sim-environment/environment/fleet";
+import {
+  loadFounders,
+  NO_FOUNDING_FILES,
+} from "@raftarium/sim-environment/environment/founding-files";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { RunContext } from "../clients/run-context.ts";
-import { addressOf, leaderOf } from "../../../sim-environment/src/environment/fleet.ts";
-import { loadFounders, NO_FOUNDING_FILES } from "../../../sim-environment/src/environment/founding-files.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 
 type Peers = PodSettings["peers"];
 

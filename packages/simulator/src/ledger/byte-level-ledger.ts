@@ -1,6 +1,6 @@
 /** Presents the ledger as a byte-level state machine, which may also store its own state. */
 import type { StateMachine } from "@raftarium/node";
-import type { Rng } from "../../../sim-environment/src/base/rng.ts";
+import type { Rng } from "@raftarium/sim-environment/base/rng";
 
 /** The file of a state machine on disk. It outlives the process. */
 export interface LedgerFile {

@@ -4,9 +4,9 @@ import { readReplicaEntry } from "@raftarium/state-machine/replica";
 import type { IndexRange, Replica, VersionedMachine } from "@raftarium/state-machine/replica";
 import { runSteps, type Steps, type StateMachine } from "@raftarium/node";
 import { decodeOutcome, decodeValue } from "@raftarium/state-machine";
-import { fingerprintOf } from "../../../sim-environment/src/base/trace-hash.ts";
+import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
+import { Executions } from "@raftarium/machine-testing";
 import type { RunContext } from "../clients/run-context.ts";
-import { Executions } from "../../../machine-testing/src/executions.ts";
 import type { ReplicaProcess, ClientChecks } from "../custom/hosted-machine.ts";
 import { ledgerText, readLedger, type LedgerCommand, type Ledger } from "./ledger.ts";
 

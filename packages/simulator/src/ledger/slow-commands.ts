@@ -5,10 +5,10 @@
 import { decodeValue, encodeValue } from "@raftarium/state-machine";
 import type { Replica } from "@raftarium/state-machine/replica";
 import { StateMachineService } from "@raftarium/protocol/machine";
-import type { CustomMachineHost } from "../../../sim-environment/src/base/environment.ts";
-import { createRng, type Rng } from "../../../sim-environment/src/base/rng.ts";
+import type { CustomMachineHost } from "@raftarium/sim-environment/base/environment";
+import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
+import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { RunContext } from "../clients/run-context.ts";
-import type { VirtualProcess } from "../../../sim-environment/src/environment/process.ts";
 import { EmbeddedClients } from "../custom/embedded-clients.ts";
 import type { HealedMembers } from "../custom/hosted-machine.ts";
 import type { ReminderCommand } from "./ledger-reminders.ts";

@@ -1,8 +1,13 @@
 /** Converts a cluster's failing run to a sequence, which may reproduce the failure without a cluster. */
 import type { ApplyContext, EntryContext } from "@raftarium/node";
-import { EPOCH_MS, type SimulatedStateMachine } from "../../../machine-testing/src/machine.ts";
+import {
+  EPOCH_MS,
+  type SimulatedStateMachine,
+  type SequenceFailure,
+  type SequenceStep,
+  type StepContext,
+} from "@raftarium/machine-testing";
 import { simulateWithSteps, type SimulationOptions } from "../fuzz/simulation.ts";
-import type { SequenceFailure, SequenceStep, StepContext } from "../../../machine-testing/src/sequence/steps.ts";
 
 /** Runs a seed, and returns the commands that it applied, or null if it has no violation. */
 export function clusterSequenceOf(options: SimulationOptions): SequenceFailure | null {

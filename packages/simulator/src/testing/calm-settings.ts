@@ -1,5 +1,5 @@
 /** Settings without faults, in which every API script runs to its end. */
-import { RELIABLE_NETWORK } from "../../../sim-environment/src/base/swarm-settings.ts";
+import { RELIABLE_NETWORK } from "@raftarium/sim-environment/base/swarm-settings";
 
 export const CALM = {
   faults: [],

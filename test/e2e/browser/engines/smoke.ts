@@ -1,6 +1,6 @@
 /** The smoke test of the built web UI. It uses every part that the simulation worker loads lazily. */
 import { deflateRawSync } from "node:zlib";
-import { momentOf } from "@raftarium/simulator/cluster";
+import { momentOf } from "@raftarium/sim-cluster";
 import { expect, onTestFinished } from "vitest";
 import type { TestDefiner } from "../../../support/requirements.ts";
 import { startPlayground } from "../../processes/playground.ts";

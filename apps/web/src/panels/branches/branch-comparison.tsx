@@ -1,6 +1,6 @@
 /** A popover that compares another simulation branch with the displayed one. */
 import { differencesBetween, type ClusterView } from "@raftarium/observer";
-import type { Branch } from "@raftarium/simulator/cluster";
+import type { Branch } from "@raftarium/sim-cluster";
 import { useState } from "react";
 import { useServices, useTimeline } from "../../state/hooks.ts";
 import { formatMoment } from "../../ui/clock.ts";

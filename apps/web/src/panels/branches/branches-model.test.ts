@@ -1,5 +1,5 @@
 /** Tests for the comparison of simulation branches. */
-import type { Branch } from "@raftarium/simulator/cluster";
+import type { Branch } from "@raftarium/sim-cluster";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { divergedAtUs, formatDifference } from "./branches-model.ts";

@@ -2,7 +2,7 @@
 import { agree, sanitizeForDisplay } from "@raftarium/bytes";
 import type { ViewDifference } from "@raftarium/observer";
 import { formatNodes, formatValueLabel } from "@raftarium/narration";
-import type { Branch } from "@raftarium/simulator/cluster";
+import type { Branch } from "@raftarium/sim-cluster";
 
 /** Returns the time at which two simulation branches diverge. */
 export function divergedAtUs(branches: readonly Branch[], hereId: number, otherId: number): number {

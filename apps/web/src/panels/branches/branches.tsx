@@ -5,7 +5,7 @@
  */
 import { formatAction } from "@raftarium/faults";
 import { clusterSummaryOf } from "@raftarium/narration";
-import type { Branch } from "@raftarium/simulator/cluster";
+import type { Branch } from "@raftarium/sim-cluster";
 import type { CSSProperties } from "react";
 import { RichText } from "../../ui/rich-text.tsx";
 import type { Simulation, SimulationState } from "../../state/simulation.ts";

@@ -1,7 +1,7 @@
 /** Tests the duration that a result shows, with and without sites. */
 import { sitesAction } from "@raftarium/faults";
 import { leaderOf } from "@raftarium/observer";
-import { SessionDriver } from "@raftarium/simulator/testing";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { NO_RESPONSE, REQUEST_DEFAULTS } from "../../commands/types.ts";
 import { formatObservedDuration, formatResponseDetails } from "./client-model.ts";

@@ -1,6 +1,6 @@
 /** Tests that the offered repair ends the wait of a write. */
 import type { ClusterAction } from "@raftarium/faults";
-import { ObservedCluster } from "@raftarium/simulator/testing";
+import { ObservedCluster } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { REQUEST_DEFAULTS } from "../../commands/types.ts";
 import { remedyFor } from "./remedy.ts";

@@ -1,7 +1,7 @@
 /** Tests on a simulated cluster that setting or undoing one fault leaves every other fault alone. */
 import { DEFAULT_TIMING, NO_DISK_FAULT, cutBetween, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, linkKey, nodeById, type ClusterView } from "@raftarium/observer";
-import { ObservedCluster } from "@raftarium/simulator/testing";
+import { ObservedCluster } from "@raftarium/sim-cluster/testing";
 import { randomLcg } from "d3";
 import { expect, test } from "vitest";
 import { reconnectAction, resetActions } from "../../commands/reset-faults.ts";

@@ -1,6 +1,6 @@
 /** Runs the simulated leader crashes in a worker. They continue while another tab is shown. */
 import { spansToText } from "@raftarium/narration";
-import type { FailoverExperiment, FailoverTrial } from "@raftarium/simulator/cluster";
+import type { FailoverExperiment, FailoverTrial } from "@raftarium/sim-cluster";
 import { ascending } from "d3";
 import { createStore } from "../../base/store.ts";
 import type { MessageToWorker } from "../../sources/simulation-worker.ts";

@@ -1,6 +1,6 @@
 /** Tests the announcements of the steps of a simulated cluster. */
 import type { ClusterAction } from "@raftarium/faults";
-import { SessionDriver } from "@raftarium/simulator/testing";
+import { SessionDriver } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { createUiRecording } from "../../state/recording.ts";
 import { describeEventsSince } from "./step-text.ts";

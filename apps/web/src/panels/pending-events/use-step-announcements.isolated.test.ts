@@ -1,5 +1,5 @@
 /** Tests that a step is announced only after the page has rendered its effects. */
-import { ObservedCluster } from "@raftarium/simulator/testing";
+import { ObservedCluster } from "@raftarium/sim-cluster/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { announcementStore } from "../../state/announcements.ts";
 import { createTimeline } from "../../state/timeline.ts";

@@ -1,7 +1,7 @@
 /** Tests for the paginated key search of the store table. */
 import type { KeyPage } from "@raftarium/protocol/key-page";
 import { createFold } from "@raftarium/observer";
-import { SimulatedCluster } from "@raftarium/simulator/cluster";
+import { SimulatedCluster } from "@raftarium/sim-cluster";
 import { expect, test } from "vitest";
 import { REQUEST_DEFAULTS } from "../../commands/types.ts";
 import { clusterOf } from "@raftarium/observer/testing";
