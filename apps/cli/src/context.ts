@@ -77,9 +77,11 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
   const asJson = options.output === "json";
   const format = asJson ? formatBytes : createBytesFormatter(io);
   const readCredentials = createAuthenticator(options, io);
+  const requireSafeEndpoints = (): void => {
+    if (tlsOf(options) === undefined) refusePlainText(options.endpoints, "--cacert");
+  };
   const authenticate = async (): Promise<ClientCredentials> => {
-    if ((options.user ?? options.authJwtToken) !== undefined && tlsOf(options) === undefined)
-      refusePlainText(options.endpoints, "--cacert");
+    if ((options.user ?? options.authJwtToken) !== undefined) requireSafeEndpoints();
     return readCredentials();
   };
   // Reading `io.signal` installs a SIGINT handler, so it is read only when a request begins.
@@ -137,6 +139,8 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     failure,
     withClient,
     authenticate,
+    /** Throws a CredentialsError unless every endpoint may receive a password or a token. */
+    requireSafeEndpoints,
     /** Formats a key or a value. With JSON output, that text is discarded, and needs no warning. */
     format,
     /** Prints a single value and a line break. A pipe gets the value's bytes unchanged. */

@@ -50,10 +50,18 @@ test("a node with attach.token lists its commands only with that token", async (
     attach: { token: TOKEN },
   });
   await cluster.node(1).propose("hidden");
-  const run = (env: Record<string, string>) =>
-    runCli(["--endpoints", cluster.endpoints[0]!, "commands"], { env });
+  const run = (env: Record<string, string>, endpoint = cluster.endpoints[0]!) =>
+    runCli(["--endpoints", endpoint, "commands"], { env });
   const refused = { exitCode: 1, output: "", stderr: expect.stringContaining("requires a token") };
   expect(await run({})).toMatchObject(refused);
   expect(await run({ RAFTARIUM_TOKEN: `${TOKEN}x` })).toMatchObject(refused);
   expect((await run({ RAFTARIUM_TOKEN: TOKEN })).output).toContain('"hidden" -> 6');
+
+  // This address reaches the same node, but is no loopback address.
+  const remote = cluster.endpoints[0]!.replace("127.0.0.1", "0.0.0.0");
+  expect(await run({ RAFTARIUM_TOKEN: TOKEN }, remote)).toMatchObject({
+    output: "",
+    stderr: expect.stringContaining("expected TLS for sending a password or a token"),
+  });
+  expect((await run({ RAFTARIUM_TOKEN: TOKEN }, `http://${remote}`)).output).toContain("hidden");
 });
