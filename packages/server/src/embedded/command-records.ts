@@ -53,7 +53,12 @@ export function followCommands(
   }, options.signal);
 }
 
-function findOptionsProblem({ after = null, reload }: CommandsOptions): string | null {
+function findOptionsProblem(options: CommandsOptions): string | null {
+  const { after = null, reload } = options;
+  // A misnamed cursor would make the feed repeat every retained command.
+  const unknown = Object.keys(options).find((key) => !["after", "reload", "signal"].includes(key));
+  if (unknown !== undefined)
+    return `expected only the options after, reload and signal, got ${formatValue(unknown)}`;
   if (after !== null && typeof after !== "string")
     return `expected after to be a record's cursor, got ${formatValue(after)}`;
   const isReloadValid =

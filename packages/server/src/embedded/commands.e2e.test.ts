@@ -204,6 +204,9 @@ test("invalid options are refused, but a malformed cursor only causes a reload",
     expect(() => node.commands({ reload: given } as never)).toThrow(
       "expected reload to be { query }",
     );
+  expect(() => node.commands({ cursor: "1-1" } as never)).toThrow(
+    'expected only the options after, reload and signal, got "cursor"',
+  );
   expect(await take(node.commands({ after: "7", reload }))).toMatchObject({ kind: "reloaded" });
   await using store = await startAlone({ stateMachine: "kv" });
   expect(() => store.commands()).toThrow("expected the result of defineStateMachine");
