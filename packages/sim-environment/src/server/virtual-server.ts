@@ -110,7 +110,7 @@ function hostedOf(
 function hostOf(parts: ServerParts, settings: ServiceSettings, tickListeners: Set<() => void>) {
   const {
     process,
-    running: { storage, custom },
+    running: { storage },
     ports: { swarm, observer },
   } = parts;
   return {
