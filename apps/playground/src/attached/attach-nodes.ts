@@ -71,6 +71,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
     stream,
     speed: 1,
     leaseReads: false,
+    report: options.report,
     attached: {
       processes: (onChange) =>
         (processes = new AttachedProcesses(onChange, { ...options, certificates })),

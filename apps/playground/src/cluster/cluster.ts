@@ -14,6 +14,7 @@ import type { TimeOptions } from "./time-settings.ts";
 
 export interface ClusterOptions extends TimeOptions {
   readonly nodes: readonly NodeSpec[];
+  readonly report: (text: string) => void;
   /** Called at each change of a process. Returns its known bug or `EDITED`, if it has either. */
   readonly bugOf?: (process: ProcessView) => string | undefined;
   /** Set if the nodes are attached. By default the playground starts them itself. */

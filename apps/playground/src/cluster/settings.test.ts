@@ -1,11 +1,14 @@
 /** Tests how settings are sent to nodes. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { NO_DISK_FAULT } from "@raftarium/faults";
+import { EMPTY_VIEW, type Observation } from "@raftarium/observer";
 import type { Supervisor } from "@raftarium/supervisor";
 import { expect, test } from "vitest";
 import type { NodeConnections } from "./connections.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { createClusterSettings } from "./settings.ts";
+
+const OPTIONS = { speed: 1, leaseReads: false, report: expect.unreachable };
 
 test("the first Configure call to a node has a longer timeout than later ones", async () => {
   const timeoutsMs: (number | undefined)[] = [];
@@ -15,7 +18,7 @@ test("the first Configure call to a node has a longer timeout than later ones", 
   const settings = createClusterSettings(
     { views: () => [{ nodeId: 1 }] } as unknown as Supervisor,
     { to: () => link } as unknown as NodeConnections,
-    { stream: { onChange: () => {} } as unknown as ObservationStream, speed: 1, leaseReads: false },
+    { ...OPTIONS, stream: { onChange: () => {} } as unknown as ObservationStream },
   );
   await settings.configure(1);
   await settings.configure(1);
@@ -36,7 +39,7 @@ test("a disk failure is accepted if it crashes the node before the node responds
   const settings = createClusterSettings(
     { view: () => view, views: () => [view] } as unknown as Supervisor,
     { to: () => (isRunning ? link : undefined) } as unknown as NodeConnections,
-    { stream, speed: 1, leaseReads: false },
+    { ...OPTIONS, stream },
   );
   const disk = { ...NO_DISK_FAULT, fail: true };
   await expect(settings.setHostFault({ kind: "disk", nodeId: 1, disk })).resolves.toBeUndefined();
@@ -56,10 +59,37 @@ test("an attached node that does not allow remote control receives no settings",
   const settings = createClusterSettings(
     { views: () => [{ nodeId: 1 }] } as unknown as Supervisor,
     { to: linkTo } as unknown as NodeConnections,
-    { stream, speed: 1, leaseReads: false, attached },
+    { ...OPTIONS, stream, attached },
   );
   await settings.heal();
   // Node 2 joins after the first change.
   await settings.configure(2);
   expect(configuredIds).toEqual([1]);
+});
+
+test("the user is told if the end of a client's fault does not reach a node", async () => {
+  let isReachable = true;
+  const configure = async () => {
+    if (!isReachable) throw new ConnectError("timed out", Code.DeadlineExceeded);
+  };
+  const listeners: Parameters<ObservationStream["onChange"]>[0][] = [];
+  const stream = {
+    onChange: listeners.push.bind(listeners),
+    emit: () => {},
+    view: () => EMPTY_VIEW,
+  } as unknown as ObservationStream;
+  const reports: string[] = [];
+  const settings = createClusterSettings(
+    { views: () => [{ nodeId: 1 }] } as unknown as Supervisor,
+    { to: () => ({ control: { configure } }) } as unknown as NodeConnections,
+    { ...OPTIONS, stream, report: (text) => void reports.push(text) },
+  );
+  await settings.setClientFault("pid-7", "lose-response");
+  isReachable = false;
+  const event = { kind: "write", response: "lost" };
+  const body = { kind: "client-event", clientId: "pid-7", event };
+  for (const listener of listeners) listener(EMPTY_VIEW, [{ nodeId: 1, body } as Observation]);
+  await expect
+    .poll(() => reports.join())
+    .toMatch(/^Client pid-7 lost one .* has not reached node 1 /);
 });

@@ -38,6 +38,7 @@ const ATTACHED_SITES_REFUSAL =
 export interface ClusterSettingsOptions extends TimeOptions {
   /** Set for attached nodes, which receive no settings until the user first changes one. */
   readonly attached?: Pick<AttachedHooks, "requireControl" | "refusesControl" | "expireSettings">;
+  readonly report: (text: string) => void;
 }
 
 /** Creates the cluster's settings. Each change resolves once all running nodes have received it. */
@@ -47,6 +48,7 @@ export function createClusterSettings(
   options: ClusterSettingsOptions,
 ) {
   const { stream } = options;
+  const parts = { ...options, isAttached: options.attached !== undefined };
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
   const sites = new SiteTable((change) => stream.emit(0, 1, change));
   const links = createLinkTable(nodeIds, () => sites.placement);
@@ -76,7 +78,7 @@ export function createClusterSettings(
 
   const configureAll = (...groups: readonly (readonly number[])[]) =>
     configureInOrder(groups, configure, connections);
-  const clients = createClientSettings({ ...options, connections, nodeIds, configureAll });
+  const clients = createClientSettings({ ...parts, connections, nodeIds, configureAll });
 
   /**
    * Changes to the time settings go to all nodes at once, so that no node appears unresponsive to
@@ -84,7 +86,7 @@ export function createClusterSettings(
    * Otherwise its lease would outlast the period in which followers withhold their votes.
    */
   const { announce, resetTime, ...time } = createTimeSettings(
-    { ...options, requireControl, isAttached: options.attached !== undefined },
+    { ...parts, requireControl },
     async (goesFaster) => {
       if (!options.leaseReads) return configureAll(nodeIds());
       const leaderId = connections.leaderId();
@@ -94,7 +96,6 @@ export function createClusterSettings(
     },
   );
 
-  const healAll = () => [links, clients].forEach((faults) => faults.heal());
   const announceLinks = () => stream.emit(0, 1, { kind: "links-changed", links: links.links() });
 
   /**
@@ -128,11 +129,11 @@ export function createClusterSettings(
     partition: (groups: readonly (readonly number[])[]) =>
       changeLinks(groups.flat(), () => links.partition(groups)),
     /** Ends the faults of all links and clients. */
-    heal: () => changeLinks([], healAll),
+    heal: () => changeLinks([], () => [links, clients].forEach((faults) => faults.heal())),
     ...clients.actions,
     links: () => links.links(),
     async setSites(action: ActionOf<"sites">): Promise<void> {
-      if (options.attached !== undefined) throw failedPrecondition(ATTACHED_SITES_REFUSAL);
+      if (parts.isAttached) throw failedPrecondition(ATTACHED_SITES_REFUSAL);
       validateAction(action, nodeIds());
       sites.set(action);
       links.sitesChanged();

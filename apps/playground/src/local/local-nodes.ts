@@ -77,6 +77,7 @@ export async function prepareLocalNodes(
         isSpeedDefault,
         leaseReads,
         keepRunning,
+        report,
         isUnattended: options.isUnattended,
         bugOf(process) {
           const isEdited = builds?.track(process) === true;
