@@ -16,6 +16,8 @@ const ENTRIES: Record<string, Uint8Array> = {
   v5: versionSwitchEntry({ clusterVersion: 5, version: 1 }, 9, 0),
   command: timestampedEntry(1, Uint8Array.of(1)),
   checkpoint: checkpointEntry(EMPTY_CHECKPOINT),
+  /** Confirms the outcome of the third entry of a log without a snapshot. */
+  confirmation: checkpointEntry({ ...EMPTY_CHECKPOINT, firstIndex: 3, checksums: [7] }),
   batch: Uint8Array.of(0, BATCH_TYPE, ...new Uint8Array(64)),
 };
 
@@ -23,6 +25,7 @@ const SNAPSHOT_INDEX = 10;
 /** The cluster version, the command number and the stored hash of each snapshot. */
 const SNAPSHOTS = {
   "version 4": [4, 0, 7],
+  "definition of version 4": [4, 0, 0],
   wrapper: [5, 0, 7],
   "restored wrapper": [5, SNAPSHOT_INDEX, 7],
   definition: [5, 500, 0],
@@ -38,6 +41,12 @@ test.for([
   [null, "v4 command v5 checkpoint command", "byte-level"],
   [null, "v5 command checkpoint batch", "definition"],
   ["version 4", "checkpoint command", "both"],
+  [null, "v4 v5 command confirmation", "byte-level"],
+  [null, "v4 command v5 command confirmation", "both"],
+  ["version 4", "v5 command", "byte-level"],
+  ["version 4", "command v5 checkpoint", "both"],
+  ["version 4", "v5 command checkpoint batch", "definition"],
+  ["definition of version 4", "v5 command", "both"],
   ["wrapper", "checkpoint", "byte-level"],
   ["wrapper", "checkpoint batch", "definition"],
   ["restored wrapper", "command checkpoint", "byte-level"],

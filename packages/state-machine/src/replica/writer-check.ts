@@ -4,7 +4,8 @@
  */
 import type { LogIndex, RecoveredState } from "@raftarium/raft";
 import { rulesFor } from "../rules.ts";
-import { readReplicaEntry } from "./base/entries.ts";
+import { UNKNOWN_CHECKSUM } from "../values/checksums.ts";
+import { readReplicaEntry, type ChecksumRange } from "./base/entries.ts";
 import type { ReplicaState } from "./base/snapshot-header.ts";
 
 type Writer = "a definition" | "a byte-level state machine";
@@ -13,6 +14,8 @@ export class WriterCheck {
   readonly #own: Writer;
   /** The writer of the last command in the recovered log, which outranks that of its snapshot. */
   #logged: { readonly snapshotIndex: LogIndex; readonly writer: Writer } | null = null;
+  /** The index of the recovered snapshot if only its writer tells who wrote the commands behind the switch. */
+  #decidingIndex: LogIndex | null = null;
 
   constructor(isDefined: boolean) {
     this.#own = isDefined ? "a definition" : "a byte-level state machine";
@@ -23,17 +26,25 @@ export class WriterCheck {
     let [isEmpty, hasSwitched] = [snapshot === null, false];
     // A definition's leader could append commands behind its switch, until its next checkpoint.
     let isBehindSwitch = !isEmpty;
+    let unattributed: LogIndex[] = [];
     let writer: Writer | null = null;
     for (const { kind, index, data } of entries) {
       if (kind !== "command" || index <= snapshotIndex) continue;
       const entry = readReplicaEntry(data);
       if (entry.kind === "switch" && !hasSwitched && rulesFor(entry).storesEffects)
-        [hasSwitched, isBehindSwitch, writer] = [true, !isEmpty, null];
-      else if (entry.kind === "checkpoint") isBehindSwitch = false;
-      else if (entry.kind === "batch") writer = "a definition";
-      else if (entry.kind === "command" && !isBehindSwitch) writer = "a byte-level state machine";
+        [hasSwitched, isBehindSwitch, unattributed, writer] = [true, !isEmpty, [], null];
+      else if (entry.kind === "checkpoint") {
+        isBehindSwitch = false;
+        // A definition ignores those commands, so they have no checksums.
+        if (unattributed.some((each) => hasChecksum(entry, each)))
+          writer ??= "a byte-level state machine";
+      } else if (entry.kind === "batch") writer = "a definition";
+      else if (entry.kind === "command" && isBehindSwitch) unattributed.push(index);
+      else if (entry.kind === "command") writer = "a byte-level state machine";
       isEmpty = false;
     }
+    if (writer === null && hasSwitched && unattributed.length > 0)
+      this.#decidingIndex = snapshotIndex;
     if (writer === null) return;
     this.#logged = { snapshotIndex, writer };
     if (hasSwitched) this.#require(writer);
@@ -41,6 +52,8 @@ export class WriterCheck {
 
   /** @param storedHash the header's hash of the state, which only a byte-level machine stores */
   checkSnapshot(header: ReplicaState, storedHash: number, index: LogIndex): void {
+    if (index === this.#decidingIndex && storedHash !== 0)
+      return this.#require("a byte-level state machine");
     if (!rulesFor(header).storesEffects) return;
     if (this.#logged?.snapshotIndex === index) return this.#require(this.#logged.writer);
     if (header.commandNumber === 0 || storedHash !== 0) this.#require("a byte-level state machine");
@@ -58,4 +71,8 @@ export class WriterCheck {
     );
     throw Object.assign(error, { name: "WriterError" });
   }
+}
+
+function hasChecksum({ firstIndex, checksums }: ChecksumRange, index: LogIndex): boolean {
+  return (checksums[index - firstIndex] ?? UNKNOWN_CHECKSUM) !== UNKNOWN_CHECKSUM;
 }
