@@ -2,17 +2,26 @@
  * Cluster version 4 rejected a command that depended on `node:crypto`. A replay learns of such a
  * rejection only from a checkpoint. Without one, it applies the command, and each node stores other
  * random values. No client was told that the command failed, so the nodes adopt one state unasked.
+ * A wrapped definition did tell its client, so its tie is left to the operator, who can still roll back.
  */
 import { CLUSTER_VERSION, type LogIndex } from "@raftarium/node";
-import { CHANGED_CHECKSUM, REJECTED_CHECKSUM } from "../values/checksums.ts";
+import {
+  CHANGED_CHECKSUM,
+  REJECTED_CHECKSUM,
+  WRAPPED_CHANGED_CHECKSUM,
+  WRAPPED_REJECTED_CHECKSUM,
+} from "../values/checksums.ts";
 
 export class UnconfirmedCommands {
   /** The last command of cluster version 4 that has changed a definition's state, or 0. */
   #lastIndex: LogIndex = 0;
+  #isWrapped = false;
 
   record(index: LogIndex, clusterVersion: number, checksum: number): void {
-    if (clusterVersion === CLUSTER_VERSION.deterministicGlobals && checksum === CHANGED_CHECKSUM)
-      this.#lastIndex = index;
+    if (clusterVersion !== CLUSTER_VERSION.deterministicGlobals) return;
+    const isWrapped = checksum === WRAPPED_CHANGED_CHECKSUM;
+    if (isWrapped || checksum === CHANGED_CHECKSUM)
+      [this.#lastIndex, this.#isWrapped] = [index, isWrapped];
   }
 
   /** Returns true if a checkpoint has arrived too late to prevent the changes of a rejected command. */
@@ -25,12 +34,13 @@ export class UnconfirmedCommands {
   ): boolean {
     const count = Math.min(checksums.length, this.#lastIndex + 1 - firstIndex);
     const isMissed = (checksum: number, at: number): boolean =>
-      checksum === CHANGED_CHECKSUM && checksums[at] === REJECTED_CHECKSUM;
+      (checksum === CHANGED_CHECKSUM && checksums[at] === REJECTED_CHECKSUM) ||
+      (checksum === WRAPPED_CHANGED_CHECKSUM && checksums[at] === WRAPPED_REJECTED_CHECKSUM);
     return count > 0 && own.slice(firstIndex, count).some(isMissed);
   }
 
   /** Returns true if such a command is among the unverified changes, which begin at `tiedIndex`. */
   mayExplainTie(tiedIndex: LogIndex): boolean {
-    return tiedIndex > 0 && tiedIndex <= this.#lastIndex;
+    return !this.#isWrapped && tiedIndex > 0 && tiedIndex <= this.#lastIndex;
   }
 }

@@ -33,6 +33,10 @@ export function checksumOf(hash: unknown): number {
   return Math.min(Math.max(crc32c(bytes) >>> 0, UNCHANGED_CHECKSUM + 1), CHANGED_CHECKSUM - 1);
 }
 
+/** The checksums that a checkpoint records for a definition inside a byte-level wrapper. */
+export const WRAPPED_REJECTED_CHECKSUM = checksumOf(REJECTED_CHECKSUM);
+export const WRAPPED_CHANGED_CHECKSUM = checksumOf(CHANGED_CHECKSUM);
+
 /** Returns true if two checksums show that an entry had different effects. */
 export function differ(left: number, right: number): boolean {
   if (left === right || left === UNKNOWN_CHECKSUM || right === UNKNOWN_CHECKSUM) return false;
