@@ -1,8 +1,8 @@
 /**
  * Cluster version 4 rejected a command that depended on `node:crypto`. A replay learns of such a
  * rejection only from a checkpoint. Without one, it applies the command, and each node stores other
- * random values. No client was told that the command failed, so the nodes adopt one state unasked.
- * A wrapped definition did tell its client, so its tie is left to the operator, who can still roll back.
+ * random values. None of these states is better than another, so the nodes adopt one unasked. They
+ * report a dispute, because a wrapped definition may have told its client that the command failed.
  */
 import { CLUSTER_VERSION, type LogIndex } from "@raftarium/node";
 import {
@@ -15,13 +15,11 @@ import {
 export class UnconfirmedCommands {
   /** The last command of cluster version 4 that has changed a definition's state, or 0. */
   #lastIndex: LogIndex = 0;
-  #isWrapped = false;
 
   record(index: LogIndex, clusterVersion: number, checksum: number): void {
     if (clusterVersion !== CLUSTER_VERSION.deterministicGlobals) return;
-    const isWrapped = checksum === WRAPPED_CHANGED_CHECKSUM;
-    if (isWrapped || checksum === CHANGED_CHECKSUM)
-      [this.#lastIndex, this.#isWrapped] = [index, isWrapped];
+    if (checksum === CHANGED_CHECKSUM || checksum === WRAPPED_CHANGED_CHECKSUM)
+      this.#lastIndex = index;
   }
 
   /** Returns true if a checkpoint has arrived too late to prevent the changes of a rejected command. */
@@ -41,6 +39,6 @@ export class UnconfirmedCommands {
 
   /** Returns true if such a command is among the unverified changes, which begin at `tiedIndex`. */
   mayExplainTie(tiedIndex: LogIndex): boolean {
-    return !this.#isWrapped && tiedIndex > 0 && tiedIndex <= this.#lastIndex;
+    return tiedIndex > 0 && tiedIndex <= this.#lastIndex;
   }
 }
