@@ -6,16 +6,20 @@ import type { VersionedMachine } from "@raftarium/state-machine/replica";
 
 export type Effects = Parameters<VersionedMachine["applyEffects"]>[0];
 
+const LIST_COUNT = 4;
+
 export class Executions<Execution> {
   readonly #all: Execution[] = [];
 
-  /** Returns the text that the log holds in place of `effects`. */
+  /** Appends the id behind the four lists of `effects`, so that observers can still describe them. */
   tag(effects: string, execution: Execution): string {
-    return `[${this.#all.push(execution) - 1},${effects}]`;
+    const { length } = JSON.parse(effects) as Effects;
+    const lists = `${effects.slice(0, -1)}${length > 0 ? "," : ""}${"[],".repeat(LIST_COUNT - length)}`;
+    return `${lists}${this.#all.push(execution) - 1}]`;
   }
 
   read(tagged: Effects): { readonly execution: Execution; readonly effects: Effects } {
-    const [id, effects] = tagged as unknown as [number, Effects];
-    return { execution: this.#all[id]!, effects };
+    const id = (tagged as readonly unknown[])[LIST_COUNT] as number;
+    return { execution: this.#all[id]!, effects: tagged };
   }
 }

@@ -8,6 +8,7 @@ import { decodeOutcome, encodeValue } from "../values/encoding.ts";
 import { SnapshotWriter } from "../machine/snapshots.ts";
 import { deepCopy, isObject } from "../values/values.ts";
 import type { VersionedMachine } from "../machine/versions.ts";
+import { describeEffects } from "./describe.ts";
 import { EFFECTS_BYTES_MAX } from "./encode.ts";
 
 const TIME_MS = 2e12;
@@ -51,6 +52,8 @@ class Pair<State extends object> {
     const { result, effects } = this.tip.apply(encodeValue(null), context.index, context);
     this.effects = effects!;
     expect(this.replica.applyEffects(JSON.parse(this.effects))).toBe(true);
+    // An observed node describes every entry, and would stop if that threw.
+    expect(describeEffects(JSON.parse(this.effects)).length > 0).toBe(this.effects !== "[]");
     expect(textOf(this.replica.snapshot())).toBe(textOf(this.tip.snapshot()));
     const outcome = decodeOutcome(result);
     return "value" in outcome ? outcome.value : outcome.rejection.message;
