@@ -2,10 +2,12 @@
  * Tests that observations from real nodes reach the playground's client history and invariant
  * checkers.
  */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { bootstrapAll } from "../../../packages/server/src/commands/bootstrap.ts";
+import { loadConfig } from "../../../packages/server/src/config/load.ts";
 import { NodeClient } from "./node-client.ts";
 import { base64Of } from "./playground.ts";
 import { eventually } from "./spawn.ts";
@@ -75,12 +77,13 @@ test("the playground reports an invariant violation when a majority loses acknow
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== leader);
   expect(await playground.violations()).toEqual([]);
   for (const nodeId of [leader, ...others]) await playground.call("CrashNode", { nodeId });
+  // An operator founds the cluster again. The incarnations stay, so that observers see restarts.
   for (const id of others) {
-    // Delete the whole log: a node that detects a partially missing log does not start.
-    const dataDir = join(directory, `node-${id}`);
-    for (const file of readdirSync(dataDir)) {
-      if (file !== "incarnation") rmSync(join(dataDir, file));
-    }
+    const { config } = loadConfig(join(directory, `node-${id}.yaml`));
+    const incarnation = readFileSync(join(config.dataDir, "incarnation"));
+    rmSync(config.dataDir, { recursive: true });
+    await bootstrapAll([{ ...config, join: false }]);
+    writeFileSync(join(config.dataDir, "incarnation"), incarnation);
   }
   await Promise.all(others.map((nodeId) => playground.call("RestartNode", { nodeId })));
   // The wiped nodes count their terms from the beginning again.

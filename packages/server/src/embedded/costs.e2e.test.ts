@@ -37,7 +37,7 @@ test("a follower's concurrent proposals share requests, and keep their order and
   using handle = vi.spyOn(ForwardedCalls.prototype, "handle");
   expect(await Promise.all(items.map(propose))).toEqual(items);
   const names = handle.mock.calls.flatMap(([, { method }]) => /Propose.*/.exec(method) ?? []);
-  expect(names).toEqual(["Propose", "ProposeBatch"]);
+  expect(names).toEqual(["ProposeBatch"]);
   expect(await follower.query(undefined, { serializable: true })).toEqual([...before, ...items]);
   expect(await Promise.all([1, 2, -1, 3].map(propose))).toEqual([1, 2, "rejected, failed", 3]);
 });
