@@ -18,7 +18,7 @@ export function checkReadYourWrite(
   client: VirtualClient,
   write: AcknowledgedWrite,
 ): void {
-  const { fleet, timeline, checker, rng } = run;
+  const { fleet, checker, rng } = run;
   const { nodeId, revision, callUs, incarnations } = write;
   const listener = {
     response({ header }: { header?: ResponseHeader | undefined }): void {
@@ -26,7 +26,9 @@ export function checkReadYourWrite(
       const running = fleet.find(nodeId)?.running;
       if (!running || !incarnations.includes(running) || header!.revision >= revision) return;
       // A node that cannot apply the write stops waiting for it after half of its request timeout.
-      if (timeline.nowUs() - callUs >= 500 * running.server().host.requestTimeoutMs()) return;
+      // Its clock is ahead of the timeline during a simulated computation.
+      const { host } = running.server();
+      if (host.loop.nowMs() - callUs / 1000 >= host.requestTimeoutMs() / 2) return;
       const explanation = `node ${nodeId} acknowledged revision ${revision}, and then served revision ${header!.revision}`;
       checker.report({ invariant: "client answers", explanation, nodeIds: [nodeId] });
     },
