@@ -49,7 +49,7 @@ export class CommandFeed {
     const monitor = this.#monitor;
     const { history } = monitor.replica;
     const { question, signal } = this.#request;
-    // A node that lags, or that still replays its log, cannot judge a cursor.
+    // A node that lags, or that still replays its log, cannot check a cursor.
     if (!this.#hasStarted) yield* monitor.catchUp(signal);
     this.#hasStarted = true;
     for (;;) {
