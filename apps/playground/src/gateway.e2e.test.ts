@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { createAuthority } from "@raftarium/certificates/testing";
 import { CertificateFiles } from "@raftarium/grpc/tls";
 import { expect, onTestFinished, test } from "vitest";
-import { listenGateway } from "./gateway.ts";
+import { listenGateway, type WebUi } from "./gateway.ts";
 
 /** Sends a WebSocket upgrade request and returns the response's status code. */
 function upgrade(port: number, headers: readonly string[]): Promise<string> {
@@ -45,6 +45,20 @@ test("a gateway accepts as many cookies of other local programs as a browser kee
   const response = await fetch(`http://localhost:${gateway.port}/`, { headers: { cookie } });
   expect(await response.text()).toContain("The playground is starting");
   expect(await upgrade(gateway.port, [`Cookie: ${cookie}`])).toBe("404");
+});
+
+test("a gateway that is starting over serves the files of an open tab, and nothing else", async () => {
+  const gateway = await listenGateway(0, [], null);
+  onTestFinished(() => gateway.close());
+  const webUi: WebUi = { handle: (_request, response) => void response.end(), async close() {} };
+  const inert: object = new Proxy(() => {}, { get: () => inert });
+  gateway.open(inert as never, webUi);
+  gateway.suspend();
+  const statusOf = async (path: string, init?: RequestInit) =>
+    (await fetch(`http://localhost:${gateway.port}${path}`, init)).status;
+  expect(await statusOf("/assets/walkthrough.js")).toBe(200);
+  expect(await statusOf("/", { headers: { accept: "text/html" } })).toBe(503);
+  expect(await statusOf("/any.Service/Call", { method: "POST" })).toBe(503);
 });
 
 test("a gateway with a certificate serves HTTPS and accepts only its https origin", async () => {
