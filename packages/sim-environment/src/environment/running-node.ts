@@ -127,6 +127,11 @@ export function startNode(
     },
     (node) => {
       if (monitor !== null) monitor.checks.monitorNode(node, monitor);
+      const stop = node.stop.bind(node);
+      node.stop = () => {
+        taps.snapshotIndex = null;
+        stop();
+      };
       running = {
         node,
         kv,

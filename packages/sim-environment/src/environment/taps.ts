@@ -87,7 +87,7 @@ export function createTaps(
     restoringIndex: 0,
     /**
      * A function that returns the Raft core's snapshot index. The field is null at first, because
-     * the core is created after storage.
+     * the core is created after storage, and again once the node has stopped and reads no snapshot.
      */
     snapshotIndex: null as (() => LogIndex) | null,
   };
