@@ -22,3 +22,8 @@ test("a leader keeps its office at the minimum rate, and loses it at three quart
     /^expected node (\d) to send .*node \1 running at node-\1, follower/,
   );
 });
+
+test("the transfers begin after a heartbeat that was delayed before the healing has arrived", () => {
+  // In this run, the heartbeat blocks the link to the only connected follower for 611 ms.
+  expect(simulate({ seed: 185000000008583, nodeCount: 3, seconds: 20 }).violation).toBeNull();
+});

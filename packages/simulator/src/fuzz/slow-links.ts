@@ -98,9 +98,11 @@ export class SlowTransfers {
 
   /** The workloads must be stopped first. */
   check(): void {
-    const { fleet, network, checker, counts } = this.#run;
+    const { fleet, network, timeline, checker, counts, runUntil } = this.#run;
     network.heal(fleet.all.map(({ nodeId }) => nodeId));
     for (const process of fleet.all) process.revive();
+    // A message that was delayed before the healing blocks its link, possibly beyond an election timeout.
+    if (!runUntil(timeline.nowUs() + (network.inFlightMessages().at(-1)?.leftUs ?? 0))) return;
     const hasSettled = (): boolean =>
       leaderOf(fleet)
         ?.running?.node.status()
