@@ -138,21 +138,37 @@ test("a migration causes a reload, and a node whose migration differs never yiel
   });
 });
 
+const SMALL_HISTORY = { limits: { historyBytesMax: 8000 } };
+
+/** Adds 3 to the total, with more bytes than `SMALL_HISTORY` retains. */
+async function overflow(node: Awaited<ReturnType<typeof startAlone>>): Promise<void> {
+  for (let count = 0; count < 3; count += 1)
+    await node.propose({ add: 1, padding: "x".repeat(1500) });
+}
+
 test("a slow consumer loses its position, and one that never catches up gets an error", async () => {
-  await using node = await startAlone({ limits: { historyBytesMax: 8000 } });
-  const overflow = async (): Promise<void> => {
-    for (let count = 0; count < 3; count += 1)
-      await node.propose({ add: 1, padding: "x".repeat(1500) });
-  };
+  await using node = await startAlone(SMALL_HISTORY);
   await node.propose({ add: 0 });
   const [plain, reloading] = [node.commands(), node.commands({ reload })];
   await take(plain);
   for (const answer of [0, 3, 6]) {
     expect(await take(reloading)).toMatchObject({ kind: "reloaded", answer });
-    await overflow();
+    await overflow(node);
   }
   expect(await codeOf(plain)).toBe("compacted");
   await expect(reloading.next()).rejects.toThrow("expected to catch up after a reload");
+});
+
+test("a consumer that catches up after each reload may fall behind any number of times", async () => {
+  await using node = await startAlone(SMALL_HISTORY);
+  await node.propose({ add: 0 });
+  const records = node.commands({ reload });
+  for (const answer of [0, 4, 8, 12, 16]) {
+    expect(await take(records)).toMatchObject({ kind: "reloaded", answer });
+    await node.propose({ add: 1 });
+    expect(await take(records)).toMatchObject({ kind: "applied", result: answer + 1 });
+    await overflow(node);
+  }
 });
 
 test("a feed fails at a node that is cut off or removed, and its cursor resumes elsewhere", async () => {
@@ -173,6 +189,9 @@ test("a feed fails at a node that is cut off or removed, and its cursor resumes 
   expect(await waiting).toMatchObject({ result: 2 });
   expect(await take(leader.commands({ after }))).toEqual(await waiting);
   cluster.heal();
+  // The leader refuses the removal until it has heard from the other remaining voter.
+  const isReachable = () => leader.status().followers.find(({ id }) => id === cut!.id)?.isReachable;
+  await expect.poll(isReachable, EXPECT_POLL_OPTIONS).toBe(true);
   await leader.removeMember(other!.id, patient);
   await expect.poll(() => other!.status().exclusion, EXPECT_POLL_OPTIONS).not.toBeNull();
   expect(await codeOf(idle)).toBe("refused");

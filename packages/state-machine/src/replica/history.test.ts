@@ -54,6 +54,21 @@ test.each([0, 4000, 100_000])(
   },
 );
 
+test.for<[string, (history: CommandHistory, index: number) => void]>([
+  ["a snapshot", (history, index) => history.reset(index)],
+  ["a switch from cluster version 4", (history, index) => history.addSwitch(index, false, true)],
+])("after %s, a full history retains as many commands as an unused one", ([, discard]) => {
+  const [full, unused] = [200, 0].map((earlierCount) => {
+    const { history, state, add, numbersAfter } = createHistory(8000);
+    for (let count = 0; count < earlierCount; count += 1) add(100);
+    Object.assign(state, { commandNumber: 1000, commandIndex: 1000 });
+    discard(history, state.commandIndex);
+    return Array.from({ length: 100 }, () => (add(100), numbersAfter(history.floor.number)));
+  });
+  expect(unused![1]).toEqual([1001, 1002]);
+  expect(full).toEqual(unused);
+});
+
 test("the last position survives a snapshot of the same state, but neither a repair nor another cluster", () => {
   const { history, state, add } = createHistory(2 ** 20);
   const other = createHistory(2 ** 20, 8);
