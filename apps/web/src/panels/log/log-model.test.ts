@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { BatchView, EntryView } from "@raftarium/observer";
 import { clusterOf, entries, entry, intentTo, killed } from "@raftarium/observer/testing";
-import { cellText, describeEntry, logTableOf } from "./log-model.ts";
+import { cellLabel, cellText, describeEntry, logTableOf } from "./log-model.ts";
 import { charactersPerCell, logColumnsFor } from "./log-sizes.ts";
 
 const progress = (peerId: number, matchIndex: number) => ({
@@ -266,4 +266,20 @@ describe("the log of a definition", () => {
     expect(cellText(log[index - 1]!, 20)).toBe(text);
     expect(describeEntry(view, 1, index).join(" ")).toContain(outcome);
   });
+
+  test.each([
+    [0, 0, "2 commands", ""],
+    [1, 0, "2 commands: 1 rejected", ""],
+    [0, 1, "2 commands: 1 skipped", ""],
+    [1, 1, "2 commands: 1 rejected, 1 skipped", ""],
+    [2, 0, "✗ 2 commands: 2 rejected", ", rejected"],
+    [0, 2, "skipped 2 commands: 2 skipped", ", skipped"],
+  ])(
+    "a batch is marked only if all its commands share the outcome: %i rejected and %i skipped of 2",
+    (rejectedCount, skippedCount, text, outcome) => {
+      const batch = batchAt(1, { count: 2, rejectedCount, skippedCount });
+      expect(cellText(batch, 40)).toBe(text);
+      expect(cellLabel(batch, true).split("term 1, committed")[1]).toBe(outcome);
+    },
+  );
 });
