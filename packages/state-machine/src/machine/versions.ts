@@ -40,6 +40,8 @@ export interface VersionedMachine extends StateMachine {
   readonly versions: StateMachineVersions;
   apply(command: Uint8Array, index: LogIndex, context?: ApplyContext): Executed;
   isRejection(result: Uint8Array): boolean;
+  /** Acts as `describe`, but by default shows only the `type` and the size, because a command may hold secrets. */
+  describeForLog(command: Uint8Array): string;
   /** Returns the current timers. `apply` fires the one that its context's `timerKey` names. */
   timers(): TimerQueue;
   /** Returns an independent machine with a copy of the state and the timers, which must not change meanwhile. */

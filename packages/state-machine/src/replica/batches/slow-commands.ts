@@ -100,7 +100,7 @@ export class SlowCommands {
   #warn({ timerKey, durationMs }: CommandRun, command: Uint8Array): void {
     const name =
       timerKey === null
-        ? `the command ${this.#replica.defined!.describe(command)}`
+        ? `the command ${this.#replica.defined!.describeForLog(command)}`
         : `the timer ${JSON.stringify(timerKey)}`;
     this.#ports.log(
       "warn",
