@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import { defineStateMachine, encodeValue } from "../../index.ts";
+import type { VersionedMachine } from "../../machine/versions.ts";
+import { SlowCommands, type CommandRun } from "./slow-commands.ts";
+
+const ELECTION_MS = 600;
+const SIGN_UP = { type: "signUp", user: "ann", password: "secret" };
+
+/** Returns the beginnings of the warnings about one run, which name the command. */
+function warnAbout(command: unknown, run: Partial<CommandRun> = {}, describe?: () => string) {
+  const definition = defineStateMachine({
+    name: "users",
+    initial: () => ({}),
+    apply() {},
+    describe,
+  });
+  const names: unknown[] = [];
+  const slowCommands = new SlowCommands(
+    { tolerateSilence() {}, configuration: () => ({ voters: [1], votersOutgoing: [] }) as never },
+    { defined: definition.create() as VersionedMachine, listeners: { add() {} } },
+    {
+      monotonicMs: () => 0,
+      electionTimeoutMaxMs: () => ELECTION_MS,
+      log: (_level, message) => names.push(message.split(" has blocked the leader ")[0]),
+    },
+  );
+  slowCommands.add({
+    bytes: encodeValue(command),
+    timerKey: null,
+    durationMs: ELECTION_MS / 2,
+    copyMs: 0,
+    ...run,
+  });
+  return names;
+}
+
+test("a warning shows only the type and the size of a slow command by default", () => {
+  expect(warnAbout(SIGN_UP)).toEqual(['the command "signUp" of 50 bytes']);
+  expect(warnAbout("secret")).toEqual(["the command of 8 bytes"]);
+  expect(warnAbout(null)).toEqual(["the command of 4 bytes"]);
+});
+
+test("a warning uses the definition's describe, or the key of a timer", () => {
+  expect(warnAbout(SIGN_UP, {}, () => "sign up ann")).toEqual(["the command sign up ann"]);
+  expect(warnAbout(SIGN_UP, { timerKey: "nightly" })).toEqual(['the timer "nightly"']);
+});
+
+test("a command below half of the election timeout causes no warning", () => {
+  expect(warnAbout(SIGN_UP, { durationMs: ELECTION_MS / 2 - 1 })).toEqual([]);
+});
