@@ -12,8 +12,8 @@ import { skipIfMissing } from "../../support/requirements.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const example = join(root, "examples/your-own-raft");
-/** The oldest Go minor version that has testing/synctest. */
-const GO_MINOR_MIN = 25;
+/** The Go minor version that the example's go.mod requires. */
+const GO_MINOR_MIN = 27;
 const { stdout: goVersion } = spawnSync("go", ["version"], { encoding: "utf8" });
 const hasGo = Number(/go1\.(\d+)/.exec(goVersion ?? "")?.[1] ?? 0) >= GO_MINOR_MIN;
 /** The rarest bug shows in one of six runs, so this many runs miss it with a probability of 1e-8. */
