@@ -86,6 +86,10 @@ const containers = () => ({
   bytes: new Uint8Array(2),
 });
 const containersIn = (state: State) => state["containers"] as ReturnType<typeof containers>;
+const longContainers = () => ({
+  list: Array.from({ length: 60 }, (_, n) => ({ n })),
+  bytes: new Uint8Array(160),
+});
 
 /** Each command stores its function's result under its name. A release may reject some of them. */
 const VALUES: Record<string, (state: State, command: Command, context: Context) => unknown> = {
@@ -143,6 +147,14 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
     date.setUTCFullYear(2000);
     bytes[1] = 9;
     return object;
+  },
+  "long containers": longContainers,
+  // From 0.19.0, the log has only the runs that moved, and the ranges that changed.
+  "changes in long containers"(state) {
+    const { list, bytes } = state["long containers"] as ReturnType<typeof longContainers>;
+    list.push({ n: 19.5 });
+    list.sort((a, b) => a.n - b.n);
+    [bytes[3], bytes[150]] = [1, 2];
   },
   "skipped index": (state) => (containersIn(state).list[6] = 1),
   "longer array": (state) => (containersIn(state).list.length = 9),
