@@ -37,10 +37,13 @@ const load = (name: string): X509Certificate => new X509Certificate(read(`${name
 const readAll = (): Record<string, string> =>
   Object.fromEntries(fs.readdirSync(directory).map((file) => [file, read(file)]));
 
-function openssl({ skip }: TestContext, line: string): void {
-  const { error, status, stderr } = spawnSync("openssl", line.split(" "), { cwd: directory });
+function openssl({ skip }: TestContext, line: string): string {
+  const { error, status, stdout, stderr } = spawnSync("openssl", line.split(" "), {
+    cwd: directory,
+  });
   skip(error !== undefined && process.env["CI"] !== "true", "the test needs openssl");
   expect(status, String(stderr)).toBe(0);
+  return String(stdout);
 }
 
 test("every certificate of init is renewed with its key and its names, and passes strict verification", async (context) => {
@@ -120,6 +123,69 @@ test("a renewal with a new key keeps the whole subject and every kind of name", 
   const { subjectAltName } = load("node");
   await run("node node --hosts app.example,fd00:0:0:1::0,lb");
   expect(load("node").subjectAltName).toBe(`${subjectAltName}, DNS:lb`);
+});
+
+test("a renewal changes only the serial number, the validity and the signature, also behind a link", async (context) => {
+  const extend = (...extensions: string[]): string => `-addext ${extensions.join(" -addext ")}`;
+  const shared = [
+    "certificatePolicies=1.2.3.4",
+    "crlDistributionPoints=URI:http://127.0.0.1/ca.crl",
+    "1.2.3.5=ASN1:UTF8String:private",
+  ];
+  openssl(
+    context,
+    `${REQUEST} -subj /O=Corp/CN=CA -keyout ca.key -out ca.crt ` +
+      extend(
+        "basicConstraints=critical,CA:TRUE,pathlen:0",
+        "keyUsage=critical,keyCertSign,cRLSign",
+        "nameConstraints=critical,permitted;DNS:corp.example",
+        ...shared,
+      ),
+  );
+  openssl(
+    context,
+    `${REQUEST} -CA ca.crt -CAkey ca.key -subj /O=Corp/CN=db -keyout node.key -out node.crt ` +
+      extend(
+        "basicConstraints=CA:FALSE",
+        "keyUsage=critical,digitalSignature",
+        "extendedKeyUsage=critical,serverAuth,clientAuth,codeSigning",
+        "subjectAltName=DNS:db.corp.example",
+        ...shared,
+      ),
+  );
+  // The order of the extensions has no meaning.
+  const describe = (file: string): string[] =>
+    openssl(context, `x509 -in ${file} -noout -text -certopt no_serial,no_validity,no_sigdump`)
+      .trimEnd()
+      .split(/\n(?= {12}\S)/)
+      .toSorted();
+  for (const [name, line] of [
+    ["node", "node node"],
+    ["ca", "ca"],
+  ] as const) {
+    const target = `${name}.pem`;
+    fs.renameSync(pathOf(`${name}.crt`), pathOf(target));
+    fs.symlinkSync(target, pathOf(`${name}.crt`));
+    const [text, fields] = [read(target), describe(target)];
+    expect(await run(line), output).toBe(0);
+    expect(read(target)).not.toBe(text);
+    expect(describe(target)).toEqual(fields);
+  }
+});
+
+test("a renewal with a new key and a new CA inherits neither key identifier", async (context) => {
+  const readIdentifiers = (): string[] =>
+    ["subjectKeyIdentifier", "authorityKeyIdentifier"].map((extension) =>
+      openssl(context, `x509 -in pi1.crt -noout -ext ${extension}`),
+    );
+  await run("ca");
+  await run("node pi1");
+  const before = readIdentifiers();
+  for (const file of ["ca.crt", "ca.key", "pi1.key"]) fs.rmSync(pathOf(file));
+  await run("ca");
+  expect(await run("node pi1"), output).toBe(0);
+  expect(readIdentifiers().filter((identifier) => before.includes(identifier))).toEqual([]);
+  openssl(context, "verify -x509_strict -CAfile ca.crt pi1.crt");
 });
 
 test.for(["ca", "root"])(
