@@ -101,7 +101,8 @@ export async function prepareLocalNodes(
         .then(() =>
           report(
             `Half or more of the voters have no data in ${directory.path}. If no leader is elected, recover ` +
-              "from a remaining node (docs/guides/backup.md), or start over with another --data-dir.",
+              "from a remaining node (docs/guides/backup.md). To start over instead, stop the playground, " +
+              "and delete that whole directory or choose another --data-dir.",
           ),
         );
       const leaderElected = known.then(() => stream.when((view) => leaderOf(view) !== undefined));
