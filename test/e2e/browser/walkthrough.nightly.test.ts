@@ -174,7 +174,7 @@ test("a phone shows the stage, the sentence, the terms, the marked code and the 
   await page.setViewportSize({ width: 390, height: 664 });
   await result().getByRole("button", { name: "Replay" }).click();
   const stage = page.getByRole("img", { name: /^The cluster/ });
-  for (const part of [stage, walkthrough().getByRole("status"), button("Back to live")])
+  for (const part of [stage, walkthrough().locator(".step-sentence"), button("Back to live")])
     expect(await isInViewport(part)).toBe(true);
   await expectMarksInView();
   expect(await stage.getByText("term 1").first().isVisible()).toBe(true);
