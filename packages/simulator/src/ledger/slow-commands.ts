@@ -93,8 +93,12 @@ export class SlowCommands {
     log?.(`the healed members get ${name}`);
     this.#checked = { isTimer, durationUs };
     this.#propose(running, majority * durationUs);
-    const isApplied = (): boolean => running.every(({ nodeId }) => this.#appliedIds.has(nodeId));
-    if (!healed.expect(`${name} to commit`, isApplied, majority * durationUs + 1_000_000)) return;
+    // A waiting copy replaces a blocked voter. The original then exits, with its caller and its tolerance.
+    const hasMoved = (): boolean => running.some(({ isCopy }) => isCopy);
+    const isOver = (): boolean =>
+      hasMoved() || running.every(({ nodeId }) => this.#appliedIds.has(nodeId));
+    if (!healed.expect(`${name} to commit`, isOver, majority * durationUs + 1_000_000)) return;
+    if (hasMoved()) return counts.add("slow commands: blocked voter replaced by its copy");
     const { size } = this.#runnerIds;
     counts.add(`slow commands: ${kind} run by ${size} of ${voters.length} voters`);
     if (size > majority) {
