@@ -1,4 +1,5 @@
 /** Tests what observers learn about a definition's batches and timers. */
+import { withKnobs } from "@raftarium/knobs";
 import {
   EntryContext,
   LATEST_CLUSTER_VERSION,
@@ -71,6 +72,20 @@ test("an entry's view has each command's outcome and changes, even if describe t
     timerKey: '"t"',
     changes: ['postpone the timer "t"'],
   });
+});
+
+test("each part of a large batch has a view, wherever the batch is divided", () => {
+  for (let partBytes = 1; partBytes <= 200; partBytes += 1) {
+    const { replica, entries } = withKnobs({ "batch.partBytesMax": partBytes }, () =>
+      runBatch(["add", "fail", "book", "rotate"], ["t"]),
+    );
+    const [first, ...others] = entries.map((entry) => replica.replicated.intent!(entry)!.batch!);
+    // The effects follow the commands, so the first part cannot show them.
+    expect(first!.commands.map(({ changes }) => changes.join())).not.toContain("total = 2");
+    expect(new Set(others.map(({ count }) => count))).toEqual(new Set([0]));
+    expect(replica.replicated.describe(entries.at(-1)!)).toBe("last part of a large change");
+    expect(describeBatchCommand(entries, 0, replica.defined!).changes).toEqual(["total = 2"]);
+  }
 });
 
 test("a duplicate has no outcome, and an entry that only opens a session is bookkeeping", () => {

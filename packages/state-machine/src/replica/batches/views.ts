@@ -28,11 +28,12 @@ function commandOf({ bytes }: BatchCommand): Uint8Array | null {
 export function describeBatch(part: BatchPart, machine: Describer): BatchView | null {
   const body = part.offset > 0 ? NO_COMMANDS : readBatchBody(part.data);
   const commands = body.commands.filter((each) => commandOf(each) !== null);
-  if (commands.length === 0 && part.offset === 0 && part.isLast) return null;
+  const isComplete = part.offset === 0 && part.isLast;
+  if (commands.length === 0 && isComplete) return null;
   const count = (matches: (command: BatchCommand) => boolean): number =>
     commands.filter(matches).length;
   return {
-    commands: describeCommands(commands.slice(0, COMMANDS_MAX), body, part.isLast, machine),
+    commands: describeCommands(commands.slice(0, COMMANDS_MAX), body, isComplete, machine),
     count: commands.length,
     rejectedCount: count(({ result }) => result !== null && isRejection(result)),
     skippedCount: count(({ result }) => result === null),
