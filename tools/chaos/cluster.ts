@@ -63,7 +63,7 @@ export async function startChaosCluster(
         onUnexpectedExit,
       }),
   );
-  const addresses = nodes.map(({ address }) => address);
+  const addresses = nodes.map(({ address }) => `http://${address}`);
   const connections = [...addresses.map((one) => [one]), addresses].map((endpoints) =>
     connectNodes(endpoints, {
       timeoutMs: CALL_TIMEOUT_MS,
