@@ -17,7 +17,7 @@ function warnAbout(command: unknown, run: Partial<CommandRun> = {}, describe?: (
   const names: unknown[] = [];
   const slowCommands = new SlowCommands(
     { tolerateSilence() {}, configuration: () => ({ voters: [1], votersOutgoing: [] }) as never },
-    { defined: definition.create() as VersionedMachine, listeners: { add() {} } },
+    { defined: definition.create() as unknown as VersionedMachine, listeners: { add() {} } },
     {
       monotonicMs: () => 0,
       electionTimeoutMaxMs: () => ELECTION_MS,
