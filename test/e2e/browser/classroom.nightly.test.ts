@@ -205,13 +205,18 @@ test("a slide shows a whole prediction and a challenge's Step, and returns Page 
   await embed("?lesson=a-write");
   await page.evaluate("void (onkeydown = ({ key }) => (document.title = key))");
   await frame.locator(".lesson h3").click();
-  const pressUntil = (isMet: () => Promise<boolean>) =>
-    expect
-      .poll(async () => (await isMet()) || page.keyboard.press("PageDown"), { timeout: 60_000 })
-      .toBe(true);
-  await pressUntil(() => frame.locator(".prediction").isVisible());
+  // The check and the key share one task, because a key after the prediction would reveal its answer.
+  const advanceToPrediction = () =>
+    frame.locator(".lesson").evaluate((element) => {
+      if (element.querySelector(".prediction") !== null) return true;
+      element.dispatchEvent(new KeyboardEvent("keydown", { key: "PageDown", bubbles: true }));
+      return false;
+    });
+  await expect.poll(advanceToPrediction).toBe(true);
   for (const selector of [".lesson h3", ".prediction"])
     expect(await isWhollyVisible(frame.locator(selector)), selector).toBe(true);
-  await pressUntil(async () => (await page.title()) === "PageDown");
+  await expect
+    .poll(async () => (await page.title()) === "PageDown" || page.keyboard.press("PageDown"))
+    .toBe(true);
   expect(await frame.getByRole("link", { name: "Next lesson" }).count()).toBe(1);
 });
