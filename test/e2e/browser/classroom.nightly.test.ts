@@ -21,7 +21,8 @@ const waitForStep = (number: number) =>
 
 type Intersection = Record<"boundingClientRect" | "intersectionRect", { readonly height: number }>;
 
-/** The browser's class, whose types the tests do not load. */
+// The tests do not load the types of these browser classes.
+declare const KeyboardEvent: new (type: string, options: object) => Event;
 declare const IntersectionObserver: new (callback: (entries: readonly Intersection[]) => void) => {
   observe(target: unknown): void;
 };
