@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createFold } from "@raftarium/observer";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { bootstrapAll } from "../../../packages/server/src/commands/bootstrap.ts";
 import { loadConfig } from "../../../packages/server/src/config/load.ts";
@@ -40,6 +41,19 @@ test("the playground's history excludes keys that an external client wrote direc
   const html = await (await fetch(`${playground.url}/history.html`)).text();
   expect(html).toContain("<h1>Linearizable</h1>");
   expect(html).toContain("keys excluded because of external writes: theirs<");
+});
+
+test("no node is observed to apply an entry before its commit, although writes follow each other at once", async () => {
+  const client = new NodeClient((await playground.leader()).address);
+  for (let count = 1; count <= 20; count += 1)
+    await client.kv("Put", { key: base64Of("burst"), value: base64Of(`burst-${count}`) });
+  client.close();
+  await expect.poll(async () => JSON.stringify(await playground.recorded())).toContain("burst-20");
+  const fold = createFold();
+  for (const observation of await playground.recorded()) {
+    fold.apply(observation);
+    expect(fold.glance().nodes.filter((node) => node.appliedIndex > node.commitIndex)).toEqual([]);
+  }
 });
 
 test("a playground watch client fails over to another node, and a paused lock holder loses its lock", async () => {

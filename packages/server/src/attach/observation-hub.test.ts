@@ -127,25 +127,17 @@ test("the full state that a late subscriber receives is not sent to existing sub
   }
 });
 
-test("a batch contains only the latest commit index", () => {
+test("each commit is sent before the application of its entry, although a later commit follows at once", () => {
   const reader = new Reader();
   hub.subscribe(reader);
-  for (let index = 1; index <= 5; index += 1) node.observe(committed(index));
+  const bodies = [1, 2].flatMap((index): ObservationBody[] => [
+    appended(index),
+    committed(index),
+    { kind: "applied", appliedIndex: index, rows: [] },
+  ]);
+  for (const body of bodies) node.observe(body);
   vi.advanceTimersByTime(10);
-  expect(reader.kinds).toEqual(["node-view", "commit-advanced"]);
-  expect(reader.received.at(-1)?.body).toEqual(committed(5));
-});
-
-test("a coalesced commit index is sent after the entries that it covers", () => {
-  const reader = new Reader();
-  hub.subscribe(reader);
-  for (const index of [1, 2]) {
-    node.observe(appended(index));
-    node.observe(committed(index));
-  }
-  vi.advanceTimersByTime(10);
-  expect(reader.kinds).toEqual(["node-view", "log-appended", "log-appended", "commit-advanced"]);
-  expect(reader.received.at(-1)?.body).toEqual(committed(2));
+  expect(reader.received.slice(1).map(({ body }) => body)).toEqual(bodies);
 });
 
 test("a slow subscriber receives the number of dropped observations, followed by the node's full state", () => {
@@ -178,7 +170,7 @@ test("message observations beyond the sample are counted instead of sent", () =>
   });
 });
 
-test("coalesced and omitted observations leave no gap in a subscriber's sequence numbers", () => {
+test("omitted observations leave no gap in a subscriber's sequence numbers", () => {
   for (let index = 1; index <= 10; index += 1) node.observe(committed(index));
   const reader = new Reader();
   hub.subscribe(reader);

@@ -291,7 +291,6 @@ export class ObservationHub {
         subscriber.lastDropped = observation;
         continue;
       }
-      removeSuperseded(buffer, observation);
       if (buffer.length < BUFFERED_MAX) buffer.push(observation);
       else {
         subscriber.droppedCount = buffer.length + 1;
@@ -346,7 +345,7 @@ export class ObservationHub {
 
 /**
  * Renumbers a subscriber's observations consecutively, starting at the node's own sequence number.
- * Merged and counted observations are not losses, so they must not leave gaps in the numbering.
+ * Counted observations are not losses, so they must not leave gaps in the numbering.
  */
 function renumbered(subscriber: Subscriber, batch: readonly Observation[]): Observation[] {
   return batch.map((observation) => {
@@ -372,41 +371,5 @@ function isMessageObservation(body: ObservationBody): body is MessageObservation
     // Observations of lost messages are exempt from sampling.
     default:
       return false;
-  }
-}
-
-/**
- * How many buffered observations to search when looking for one that a new observation supersedes.
- */
-const COALESCE_DEPTH = 12;
-
-/**
- * Removes from `buffer` the observation that a new one supersedes, such as an earlier commit index,
- * so that each batch carries only the latest value. The new observation is still appended at the
- * end, after the log entries that it refers to.
- */
-function removeSuperseded(buffer: Observation[], { body }: Observation): void {
-  if (
-    body.kind !== "commit-advanced" &&
-    body.kind !== "durable-advanced" &&
-    body.kind !== "progress-changed" &&
-    body.kind !== "timer-changed"
-  ) {
-    return;
-  }
-  const firstIndex = Math.max(0, buffer.length - COALESCE_DEPTH);
-  for (let at = buffer.length - 1; at >= firstIndex; at -= 1) {
-    const older = (buffer[at] as Observation).body;
-    if (older.kind === "role-changed" || older.kind === "node-view") return;
-    if (older.kind !== body.kind) continue;
-    if (
-      body.kind === "progress-changed" &&
-      older.kind === "progress-changed" &&
-      body.progress.peerId !== older.progress.peerId
-    ) {
-      continue;
-    }
-    buffer.splice(at, 1);
-    return;
   }
 }
