@@ -5,16 +5,17 @@ import { BatchWriter, readBatchPart, toCommandNumber } from "./base/batch-format
 import { CommandHistory, formatCursor, parseCursor } from "./history.ts";
 import { INITIAL_REPLICA_STATE } from "./base/snapshot-header.ts";
 
-function createHistory(bytesMax: number, seed = 7) {
+function createHistory(bytesMax: number, seed = 7, commandBytes = 1) {
   const state = { ...INITIAL_REPLICA_STATE, version: 1, seed, timeMs: 1000 };
   const history = new CommandHistory(state);
   history.bytesMax = bytesMax;
+  const command = new Uint8Array(commandBytes);
   /** Adds a batch with a result of each size. Null stands for a discarded retry. */
   const add = (...sizes: (number | null)[]): void => {
     const writer = new BatchWriter();
     for (const size of sizes) {
       const result = size === null ? null : new Uint8Array(size);
-      writer.add({ bytes: loggedCommand(Uint8Array.of(49), null), result, timerKey: null });
+      writer.add({ bytes: loggedCommand(command, null), result, timerKey: null });
     }
     const header = { term: 1, serial: 1, firstNumber: state.commandNumber, freesSpace: false };
     state.commandNumber = toCommandNumber(state.commandNumber + sizes.length);
@@ -26,7 +27,7 @@ function createHistory(bytesMax: number, seed = 7) {
     const { commands, last } = history.readAfter(after);
     return [...commands.map(({ position }) => position.number), ...numbersAfter(last.number)];
   };
-  return { history, state, add, numbersAfter };
+  return { history, state, command, add, numbersAfter };
 }
 
 test("a reader continues in the middle of a batch, and gets no discarded retry", () => {
@@ -53,6 +54,34 @@ test.each([0, 4000, 100_000])(
     ).toEqual([2000 - retained.length, ...retained]);
   },
 );
+
+test("a reader gets small pages of a large buffer, from any position", () => {
+  const { history, add, numbersAfter } = createHistory(2 ** 25);
+  const numbers = Array.from({ length: 400 }, () => (add(100), history.head.number));
+  for (const after of [0, ...numbers]) {
+    expect(history.readAfter(after).commands.length).toBeLessThan(100);
+    expect(numbersAfter(after)).toEqual(numbers.slice(after));
+  }
+});
+
+test("a command that a reader holds stays unchanged while later ones replace it", () => {
+  const { history, command, add } = createHistory(80_000, 7, 2000);
+  add(1);
+  const [held] = history.readAfter(0).commands;
+  command.fill(1);
+  for (let count = 0; count < 200; count += 1) add(1);
+  expect(history.floor.number).toBeGreaterThan(1);
+  expect(held!.command).toEqual(new Uint8Array(2000));
+});
+
+test("a batch above the limit empties the history, and later batches are retained again", () => {
+  const { history, add, numbersAfter } = createHistory(8000);
+  add(100);
+  add(9000);
+  expect(history.floor).toEqual(history.head);
+  add(100);
+  expect([history.floor.number, numbersAfter(2)]).toEqual([2, [3]]);
+});
 
 test.for<[string, (history: CommandHistory, index: number) => void]>([
   ["a snapshot", (history, index) => history.reset(index)],

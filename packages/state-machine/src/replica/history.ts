@@ -2,8 +2,9 @@
  * The commands that a replica has applied most recently, with their results. The history outlives the
  * compactions of the log, but is not stored: after a restart, the replay of the log refills it.
  *
- * Every node pays for it, so it copies the commands into a few large buffers instead of keeping an
- * object for each batch. A buffer holds a sequence of items, one for each batch or switch:
+ * Every node pays for it, so it copies the commands into a few large buffers, and reuses the oldest
+ * one: V8 frees a long-lived buffer only in a major collection. A buffer holds a sequence of items,
+ * one for each batch or switch:
  *
  *     item:  last number  stamp  version  the batch's body without its effects
  */
@@ -13,7 +14,9 @@ import type { LogIndex } from "@raftarium/raft";
 import { readBatchBody } from "./base/batch-format.ts";
 import type { ReplicaState } from "./base/snapshot-header.ts";
 
-const SEGMENT_BYTES = 8 * 1024;
+const SEGMENT_BYTES = 1024 * 1024;
+/** A page ends with the item that reaches this size. A reader parses one page at a time. */
+const PAGE_BYTES = 8 * 1024;
 /** The heap that a segment takes besides its buffer. */
 const SEGMENT_OVERHEAD_BYTES = 400;
 const ITEM_HEADER_BYTES_MAX = 24;
@@ -51,6 +54,8 @@ interface Item extends Position {
 interface Segment {
   readonly items: ByteWriter;
   readonly capacity: number;
+  /** The last number and the end offset of each complete page. */
+  readonly pages: { readonly number: number; readonly end: number }[];
   last: Position;
 }
 
@@ -84,13 +89,13 @@ export class CommandHistory {
   addBatch(index: LogIndex, body: Uint8Array): void {
     const head = this.#advance(index);
     const segment = this.#reserve(ITEM_HEADER_BYTES_MAX + body.length);
-    segment.items.varint(head.number).varint(head.stamp).varint(this.#state.version).bytes(body);
+    const { items, pages } = segment;
+    items.varint(head.number).varint(head.stamp).varint(this.#state.version).bytes(body);
     segment.last = head;
-    while (this.#bytes > this.bytesMax) {
-      const oldest = this.#segments.shift()!;
-      this.#bytes -= SEGMENT_OVERHEAD_BYTES + oldest.capacity;
-      this.floor = oldest.last;
-    }
+    if (items.length - (pages.at(-1)?.end ?? 0) >= PAGE_BYTES)
+      pages.push({ number: head.number, end: items.length });
+    // The batch alone exceeds the limit.
+    if (this.#bytes > this.bytesMax) this.#evictOldest();
   }
 
   /**
@@ -124,7 +129,8 @@ export class CommandHistory {
     const items = this.#readItems(after);
     const commands: PastCommand[] = [];
     for (const { number: lastNumber, stamp, version, body } of items) {
-      const { timeMs, commands: logged } = readBatchBody(body);
+      // The caller may keep the commands until after their buffer is reused.
+      const { timeMs, commands: logged } = readBatchBody(body.slice());
       let number = lastNumber - logged.length;
       for (const { bytes, result, timerKey } of logged) {
         number += 1;
@@ -144,22 +150,42 @@ export class CommandHistory {
     return this.head;
   }
 
-  /** Returns a segment that has room for an item. */
+  /** Returns a segment that has room for an item, and evicts the oldest ones to stay within the limit. */
   #reserve(itemBytes: number): Segment {
     const newest = this.#segments.at(-1);
     if (newest !== undefined && newest.items.length + itemBytes <= newest.capacity) return newest;
     // Under a low limit, a segment must still be a small part of the history.
     const capacity = Math.max(itemBytes, Math.min(SEGMENT_BYTES, Math.floor(this.bytesMax / 8)));
-    const segment = { items: new ByteWriter(capacity), capacity, last: this.head };
-    this.#segments.push(segment);
     this.#bytes += SEGMENT_OVERHEAD_BYTES + capacity;
+    let items: ByteWriter | undefined;
+    while (this.#bytes > this.bytesMax && this.#segments.length > 0) {
+      const oldest = this.#evictOldest();
+      if (oldest.capacity === capacity) items = oldest.items;
+    }
+    items ??= new ByteWriter(capacity);
+    items.clear();
+    const segment = { items, capacity, pages: [], last: this.head };
+    this.#segments.push(segment);
     return segment;
   }
 
-  /** Returns the items that end after a number, from the first segment that has any. */
+  #evictOldest(): Segment {
+    const oldest = this.#segments.shift()!;
+    this.#bytes -= SEGMENT_OVERHEAD_BYTES + oldest.capacity;
+    this.floor = oldest.last;
+    return oldest;
+  }
+
+  /** Returns the items that end after a number, from the first page that has any. */
   #readItems(after: number): Item[] {
-    const at = this.#segments.findLastIndex(({ last }) => last.number <= after) + 1;
-    const reader = new ByteReader(this.#segments[at]?.items.view() ?? EMPTY);
+    const segment =
+      this.#segments[this.#segments.findLastIndex(({ last }) => last.number <= after) + 1];
+    if (segment === undefined) return [];
+    const { pages } = segment;
+    const at = pages.findLastIndex(({ number }) => number <= after);
+    const reader = new ByteReader(
+      segment.items.view().subarray(pages[at]?.end, pages[at + 1]?.end),
+    );
     const items: Item[] = [];
     while (reader.remaining > 0) {
       const [number, stamp, version] = [reader.varint(), reader.varint(), reader.varint()];
