@@ -4,6 +4,7 @@ import { Writable } from "node:stream";
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createTextDecoder } from "@raftarium/bytes/file-text";
 import { isLoopback, parseHost } from "@raftarium/grpc/tls";
+import type { AuthUserAddRequest } from "@raftarium/protocol/etcd";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import type { ClientUser, LoginCredentials } from "./login.ts";
 import { copyAsFailed } from "./outcome.ts";
@@ -46,12 +47,12 @@ export function refusePlainText(endpoints: readonly string[], tlsOption: string)
   if (endpoint !== undefined) throw new CredentialsError(explainPlainText(endpoint, tlsOption));
 }
 
-/** Fails each call that has a password or a token of its own, such as `Auth.userAdd`. */
+/** Fails each call that has a password, its hash or a token of its own, such as `Auth.userAdd`. */
 export function refuseCredentials(endpoint: string, tlsOption: string): Interceptor {
   return (next) => async (request) => {
-    const { password } = request.message as { readonly password?: string };
-    if (!password && !request.header.has(TOKEN_HEADER) && !request.header.has("authorization"))
-      return next(request);
+    const { password, hashedPassword } = request.message as Partial<AuthUserAddRequest>;
+    const hasToken = request.header.has(TOKEN_HEADER) || request.header.has("authorization");
+    if (!password && !hashedPassword && !hasToken) return next(request);
     const reason = explainPlainText(endpoint, tlsOption);
     throw copyAsFailed(new ConnectError(reason, Code.InvalidArgument));
   };

@@ -37,6 +37,8 @@ test("a call with a password or a token of its own is sent only with http://", a
   const client = connect(address);
   const refused = { outcome: "failed", message: expect.stringContaining("expected TLS") };
   expect(await client.call(Auth.method.userAdd, user, "write")).toMatchObject(refused);
+  const hashed = { name: "alice", hashedPassword: "hash" };
+  expect(await client.call(Auth.method.userAdd, hashed, "write")).toMatchObject(refused);
   for (const name of ["token", "authorization"])
     expect(await client.put({ key: "a" }, { headers: { [name]: "a.b.c" } })).toMatchObject(refused);
   expect(onRequest).not.toHaveBeenCalled();
