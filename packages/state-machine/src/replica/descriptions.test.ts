@@ -75,13 +75,18 @@ test("an entry's view has each command's outcome and changes, even if describe t
 });
 
 test("each part of a large batch has a view, wherever the batch is divided", () => {
+  const run = () => runBatch(["add", "fail", "book", "rotate"], ["t"]);
+  const whole = run();
+  const { commands } = whole.replica.replicated.intent!(whole.entries[0]!)!.batch!;
   for (let partBytes = 1; partBytes <= 200; partBytes += 1) {
-    const { replica, entries } = withKnobs({ "batch.partBytesMax": partBytes }, () =>
-      runBatch(["add", "fail", "book", "rotate"], ["t"]),
-    );
+    const { replica, entries } = withKnobs({ "batch.partBytesMax": partBytes }, run);
     const [first, ...others] = entries.map((entry) => replica.replicated.intent!(entry)!.batch!);
     // The effects follow the commands, so the first part cannot show them.
-    expect(first!.commands.map(({ changes }) => changes.join())).not.toContain("total = 2");
+    expect(first!.commands).toEqual(
+      commands.slice(0, first!.count).map((each) => ({ ...each, changes: ["…"] })),
+    );
+    const text = replica.replicated.describe(entries[0]!);
+    expect(text === "first part of a large change").toBe(first!.count === 0);
     expect(new Set(others.map(({ count }) => count))).toEqual(new Set([0]));
     expect(replica.replicated.describe(entries.at(-1)!)).toBe("last part of a large change");
     expect(describeBatchCommand(entries, 0, replica.defined!).changes).toEqual(["total = 2"]);

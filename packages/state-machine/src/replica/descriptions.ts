@@ -7,7 +7,7 @@ import {
 } from "@raftarium/node";
 import type { VersionedMachine } from "../machine/versions.ts";
 import { readBatchBody, type BatchPart } from "./base/batch-format.ts";
-import { readReplicaEntry } from "./base/entries.ts";
+import { readReplicaEntry, type ReplicaEntry } from "./base/entries.ts";
 import { createTimerDescriber, describeBatch } from "./batches/views.ts";
 
 type Describer = Pick<StateMachine<unknown>, "describe" | "intent" | "freesSpace">;
@@ -33,8 +33,8 @@ export function describeEntries(
         const batch = describeBatch(entry, defined ?? sessions);
         return { ...NO_KEYS, ...(batch ? { batch } : { bookkeeping: "session" }) };
       }
-      const [command] = commandsIn(bytes) ?? [];
-      if (command === undefined)
+      const command = readLoneCommand(entry);
+      if (command === null)
         return { ...NO_KEYS, isCheckpoint: entry.kind === "checkpoint", bookkeeping: entry.kind };
       if ("command" in readCommand(command)) return sessions.intent!(command);
       return { ...NO_KEYS, bookkeeping: "session" };
@@ -44,21 +44,16 @@ export function describeEntries(
       if (entry.kind === "batch") return entry.freesSpace;
       // Accept checkpoints and switches even on a full disk: only a snapshot compacts the log,
       // and a snapshot waits for a checkpoint.
-      return commandsIn(bytes)?.every((command) => sessions.freesSpace!(command)) ?? true;
+      const command = readLoneCommand(entry);
+      return command === null || sessions.freesSpace!(command);
     },
   };
 }
 
-/** Returns the commands and session entries that begin in a log entry, or null if it is of another kind. */
-function commandsIn(bytes: Uint8Array): readonly Uint8Array[] | null {
-  const entry = readReplicaEntry(bytes);
-  if (entry.kind === "timer") return [loggedCommand(entry.command, null)];
-  if (entry.kind === "batch") return commandsInPart(entry);
-  return entry.kind === "command" ? [entry.bytes] : null;
-}
-
-function commandsInPart({ offset, data }: BatchPart): Uint8Array[] {
-  return offset > 0 ? [] : readBatchBody(data).commands.map(({ bytes }) => bytes);
+/** Returns the command or session entry that a log entry holds outside a batch, or else null. */
+function readLoneCommand(entry: ReplicaEntry): Uint8Array | null {
+  if (entry.kind === "timer") return loggedCommand(entry.command, null);
+  return entry.kind === "command" ? entry.bytes : null;
 }
 
 function describeEntry(bytes: Uint8Array, sessions: Describer): string {
@@ -66,7 +61,7 @@ function describeEntry(bytes: Uint8Array, sessions: Describer): string {
   switch (entry.kind) {
     case "command":
     case "timer":
-      return sessions.describe(commandsIn(bytes)![0]!);
+      return sessions.describe(readLoneCommand(entry)!);
     case "batch":
       return describePart(entry, sessions);
     case "switch":
@@ -83,8 +78,11 @@ function describeEntry(bytes: Uint8Array, sessions: Describer): string {
 
 function describePart(part: BatchPart, sessions: Describer): string {
   if (part.offset > 0) return `${part.isLast ? "last" : "further"} part of a large change`;
-  const commands = commandsInPart(part);
-  const texts = commands.slice(0, DESCRIBED_COMMANDS_MAX).map((each) => sessions.describe(each));
+  const { commands } = readBatchBody(part.data);
+  if (commands.length === 0 && !part.isLast) return "first part of a large change";
+  const texts = commands
+    .slice(0, DESCRIBED_COMMANDS_MAX)
+    .map(({ bytes }) => sessions.describe(bytes));
   if (texts.length < commands.length) texts.push(`and ${commands.length - texts.length} more`);
   // A table cell shows only the ends of this text, which would otherwise look like one command.
   const count = commands.length > 1 ? `${commands.length} commands: ` : "";

@@ -141,7 +141,7 @@ export function readBatchPart(entry: Uint8Array): BatchPart {
   };
 }
 
-/** Decodes a body. Given only its start, this returns the commands that begin there, and no effects. */
+/** Decodes a body. Given only its start, this returns the commands that end there. */
 export function readBatchBody(body: Uint8Array): BatchBody {
   const reader = new ByteReader(body);
   const timeMs = reader.varint();
@@ -154,6 +154,7 @@ export function readBatchBody(body: Uint8Array): BatchBody {
     const timerKey = key.length === 0 ? null : (JSON.parse(fromUtf8(key)) as string);
     return { bytes, result, timerKey };
   });
+  if (reader.failed) commands.pop();
   return { timeMs, commands, effects: body.subarray(reader.position) };
 }
 
