@@ -1,6 +1,6 @@
 /**
  * Distributes a node's observations to subscribers without slowing the node down. Excess
- * observations are counted, merged or omitted, and the stream reports that.
+ * observations are batched or only counted, and the stream reports that.
  *
  * A node is "busy" when it produces more observations than a viewer can follow. It then batches its
  * index updates and log entries a few times a second, and samples its messages and requests. Other
