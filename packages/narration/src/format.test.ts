@@ -2,6 +2,7 @@
 import {
   EMPTY_VIEW,
   diagnoseNode,
+  linksByKey,
   formatList,
   type ClusterNode,
   type ClusterView,
@@ -12,6 +13,7 @@ import {
   configured,
   cut,
   health,
+  link,
   links,
   type ObservationSpec,
 } from "@raftarium/observer/testing";
@@ -208,13 +210,21 @@ describe("cluster summary", () => {
     );
   });
 
-  test("the summary promises no writes if the leader's disk is full", () => {
+  test.each([
+    ["Full disks", { full: true }, {}],
+    ["Failing disks", { fail: true }, {}],
+    ["Slow disks", { delayMs: 100 }, {}],
+    ["Delayed messages", {}, { delayMs: 100 }],
+    ["Lost messages", {}, { dropRate: 0.1 }],
+    ["Slow disks and lost messages", { delayMs: 500 }, { dropRate: 0.1 }],
+  ])("the summary names the faults that hold up writes: %s", (faults, disk, fault) => {
     const view = cluster([{ role: "leader" }, F, F]);
-    const nodes = view.nodes.with(0, {
-      ...view.nodes[0]!,
-      disk: { delayMs: 0, fail: false, full: true },
-    });
-    expect(sentence({ ...view, nodes })).toContain("may hold up writes");
+    const leader = view.nodes[0]!;
+    const nodes = view.nodes.with(0, { ...leader, disk: { ...leader.disk, ...disk } });
+    const links = linksByKey([link(1, 2, fault), link(1, 3, fault)]);
+    expect(sentence({ ...view, nodes, links })).toBe(
+      `Node 1 leads term 1. ${faults} may hold up writes.`,
+    );
   });
 
   test("neither the summary nor the diagnosis denies that a leader with a bug can commit", () => {
