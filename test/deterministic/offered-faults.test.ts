@@ -132,7 +132,7 @@ function measureRealNode({ settings }: Fault, frozen: boolean): Effects {
   while (controls.frozen && steppedMs < RUN_MS) {
     stepping.reportTimer();
     const [message] = gate.waiting();
-    const { relayedLeftUs } = stepping;
+    const relayedLeftUs = gate.delayedEvents(1)[0]?.leftUs;
     const leftUs = Math.min(timerLeftUs(), message?.leftUs ?? Infinity, relayedLeftUs ?? Infinity);
     steppedMs += Math.max(0, leftUs - 1) / 1000;
     if (leftUs > 1) stepping.pass(leftUs - 1);

@@ -1,4 +1,4 @@
-/** Describes the messages and timers that are pending while time is frozen. */
+/** Describes the events that are pending while time is frozen. */
 import type { PendingEvent, MessageSummary } from "@raftarium/observer";
 import { messageName } from "./describe-messages.ts";
 
@@ -11,6 +11,8 @@ export function formatPendingEvent(due: PendingEvent): string {
     const { nodeId, role } = due.node;
     return `Node ${nodeId}'s ${role === "leader" ? "next heartbeat" : "election timeout"}`;
   }
+  if (due.kind === "write") return `Node ${due.source}'s write to disk`;
+  if (due.kind !== "message") return `Forwarded ${due.kind} ${due.source} → ${due.node.nodeId}`;
   const { source, target, message } = due.flight;
   const content = contentOf(message);
   return `${messageName(message)} ${source} → ${target}${content === "" ? "" : ` (${content})`}`;

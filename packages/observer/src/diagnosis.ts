@@ -34,7 +34,13 @@ type NodeDiagnosis = { readonly nodeId: NodeId } & (
   | { readonly kind: "paused" | "disk-full" | "learns" | "at-node" }
   | { readonly kind: "excluded"; readonly exclusion: Exclusion }
   | { readonly kind: "misplaced"; readonly expectedAt: string }
-  | { readonly kind: "disk-waits"; readonly sinceUs: number }
+  | {
+      readonly kind: "disk-waits";
+      /** Null until the wait is long enough for the node to report it. */
+      readonly sinceUs: number | null;
+      /** The message that the node sends once its write is durable. */
+      readonly withheld: "vote" | "acknowledgment" | "campaign" | null;
+    }
   | QuorumUnreachable
   | VotesRefused
   | { readonly kind: "votes-awaited"; readonly preVote: boolean; readonly count: QuorumCount }

@@ -1,6 +1,6 @@
 /** Tests the list of pending events and the stop conditions of a run. */
 import { describe, expect, test } from "vitest";
-import { pendingEventsOf, type PendingEvent } from "./due.ts";
+import { createHeldReport, pendingEventsOf, type PendingEvent } from "./due.ts";
 import { isStopConditionMet } from "./compare.ts";
 import type { MessageSummary } from "./observation.ts";
 import * as fixtures from "./testing/index.ts";
@@ -30,10 +30,21 @@ function pendingMessage(
 const vote = { kind: "vote", reply: true, success: true } as const;
 
 function nameOf(due: PendingEvent): string {
-  return due.kind === "timer" ? `timer ${due.node.nodeId}` : `message ${due.flight.key}`;
+  return due.kind === "message" ? `message ${due.flight.key}` : `${due.kind} ${due.node.nodeId}`;
 }
 
 describe("pendingEventsOf", () => {
+  test("a delayed event precedes a simultaneous timer, until a report no longer has it", () => {
+    const write = { id: 1, kind: "write", source: 2, leftUs: 4000 } as const;
+    const reports: fixtures.ObservationSpec[] = [
+      [1, createHeldReport(4000)],
+      [2, createHeldReport(null, [write])],
+    ];
+    expect(pendingEventsOf(frozen(...reports)).map(nameOf)).toEqual(["write 2", "timer 1"]);
+    const done = frozen(...reports, [2, createHeldReport(null)]);
+    expect(pendingEventsOf(done).map(nameOf)).toEqual(["timer 1"]);
+  });
+
   test("pending events are sorted by time, with messages before simultaneous timers and held messages last", () => {
     const view = frozen(
       [1, { kind: "timer-held", leftUs: 30_000 }],

@@ -1,7 +1,5 @@
-/**
- * Lists the messages and timers that are pending while time is frozen, in the order in which they
- * are due.
- */
+/** Lists the events that are pending while time is frozen, in the order in which they are due. */
+import type { BodyOf, DelayedEvent } from "./observation.ts";
 import { nodeById, type ClusterNode, type ClusterView, type MessageFlight } from "./view.ts";
 
 export type PendingEvent =
@@ -10,10 +8,23 @@ export type PendingEvent =
    * message is held until the user steps it through.
    */
   | { readonly kind: "message"; readonly flight: MessageFlight; readonly leftUs: number | null }
-  | { readonly kind: "timer"; readonly node: ClusterNode; readonly leftUs: number };
+  | { readonly kind: "timer"; readonly node: ClusterNode; readonly leftUs: number }
+  | (DelayedEvent & { readonly node: ClusterNode });
+
+/** The number of delayed events that a node reports, which is as many as the web UI lists. */
+export const DELAYED_EVENTS_MAX = 40;
+
+/** Returns a frozen node's report of its timer, and of its delayed events, which must be sorted. */
+export function createHeldReport(
+  leftUs: number | null,
+  delayed: readonly DelayedEvent[] = [],
+): BodyOf<"timer-held"> {
+  const events = delayed.slice(0, DELAYED_EVENTS_MAX);
+  return { kind: "timer-held", leftUs, ...(events.length > 0 && { delayed: { events } }) };
+}
 
 /**
- * Returns the pending messages and timers of running nodes, earliest first. Messages that the user
+ * Returns the pending events of running nodes, earliest first. Messages that the user
  * must step through come last.
  */
 export function pendingEventsOf(view: ClusterView): readonly PendingEvent[] {
@@ -24,15 +35,18 @@ export function pendingEventsOf(view: ClusterView): readonly PendingEvent[] {
   }
   for (const node of view.nodes) {
     const { health, timerLeftUs: leftUs = null } = node;
-    if (health === "running" && leftUs !== null) due.push({ kind: "timer", node, leftUs });
+    if (health !== "running") continue;
+    if (leftUs !== null) due.push({ kind: "timer", node, leftUs });
+    for (const event of node.delayedEvents ?? []) due.push({ ...event, node });
   }
-  // Among simultaneous events, messages come before timers and are ordered by their send time.
   return due.toSorted(
     (a, b) => (a.leftUs ?? Infinity) - (b.leftUs ?? Infinity) || compareSimultaneous(a, b),
   );
 }
 
+/** Orders delayed events first, then messages by their send time, and then timers. */
 function compareSimultaneous(a: PendingEvent, b: PendingEvent): number {
-  if (a.kind === "timer") return b.kind === "timer" ? a.node.nodeId - b.node.nodeId : 1;
-  return b.kind === "timer" ? -1 : a.flight.sentAtUs - b.flight.sentAtUs;
+  if (a.kind === "message" && b.kind === "message") return a.flight.sentAtUs - b.flight.sentAtUs;
+  const rank = ({ kind }: PendingEvent): number => ["message", "timer"].indexOf(kind);
+  return rank(a) - rank(b);
 }

@@ -11,6 +11,7 @@ import type { ClientOutage } from "./clients/outages.ts";
 import type { BatchCommandView, EntryView, NodeView } from "./node-view.ts";
 import type {
   BodyOf,
+  DelayedEvent,
   Health,
   LinkView,
   LoadView,
@@ -94,6 +95,8 @@ export interface ClusterNode extends NodeView, HostFaults {
    * granted a vote in that election.
    */
   readonly voteReplies?: Readonly<Record<NodeId, boolean>>;
+  /** The votes that have reached the node after it had won the election of `term`. */
+  readonly lateVotes?: { readonly term: Term; readonly voters: readonly NodeId[] };
   /** Present if the node's last role change was a campaign that the user requested. */
   readonly wasToldToCampaign?: true;
   readonly commitAtUs: number;
@@ -107,6 +110,8 @@ export interface ClusterNode extends NodeView, HostFaults {
    * timer.
    */
   readonly timerLeftUs?: number | null;
+  /** While time is frozen, the node's first few delayed events. Omitted if it has none. */
+  readonly delayedEvents?: readonly DelayedEvent[];
   /** The latest snapshot transfer for each peer and direction. */
   readonly snapshotTransfers: readonly SnapshotTransferView[];
   /** True if the node's current configuration is committed. */
@@ -401,6 +406,11 @@ export function hasProcess({ health }: Pick<ClusterNode, "health">): boolean {
  */
 export function isExcluded(node: ClusterNode): boolean {
   return hasProcess(node) && (node.exclusion !== undefined || node.expectedAt !== undefined);
+}
+
+/** Returns true if a slow disk holds back a write of a frozen node. */
+export function hasDelayedWrite({ health, delayedEvents = [] }: ClusterNode): boolean {
+  return health === "running" && delayedEvents.some(({ kind }) => kind === "write");
 }
 
 /** Returns true if the playground only observes the node, and did not start it. */

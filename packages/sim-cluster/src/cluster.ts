@@ -20,7 +20,8 @@ import {
   type ManualStep,
 } from "@raftarium/faults";
 import type { RaftTimes } from "@raftarium/node";
-import type { Observation, ObservationBody } from "@raftarium/observer";
+import { createHeldReport } from "@raftarium/observer";
+import type { DelayedEvent, Observation, ObservationBody } from "@raftarium/observer";
 import { createAgreementChecker } from "@raftarium/sim-environment/checks/state-machine-agreement";
 import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
 import { FaultCounts } from "@raftarium/sim-environment/base/fault-counts";
@@ -292,7 +293,7 @@ export class InteractiveCluster {
       const dueUs = process.timerDueUs();
       const leftUs = dueUs === Infinity ? null : dueUs - this.nowUs;
       if (frozen && process.health === "running")
-        process.running?.node.observe({ kind: "timer-held", leftUs });
+        process.running?.node.observe(createHeldReport(leftUs, this.#listDelayed(process)));
     }
   }
 
@@ -307,9 +308,9 @@ export class InteractiveCluster {
   }
 
   /** Returns the time of the next message arrival or timer, or Infinity if there is none. */
-  #nextUs(accepts = (_target: number): boolean => true): number {
+  #nextUs(): number {
     const timers = this.#fleet.all.map((process) => process.timerDueUs());
-    return Math.min(this.#network.nextUsTo(accepts), ...timers);
+    return Math.min(this.#network.nextUs(), ...timers);
   }
 
   /** Completes pending disk work, and then advances to the next message arrival or timer. */
@@ -319,21 +320,37 @@ export class InteractiveCluster {
     if (nextUs < Infinity) this.run(nextUs);
   }
 
+  #listDelayed({ nodeId, disk }: VirtualProcess): DelayedEvent[] {
+    const events = [...disk.delayedWrites(), ...this.#network.delayedEventsTo(nodeId)];
+    return events.toSorted((a, b) => a.leftUs - b.leftUs);
+  }
+
+  /** Returns the due times of the events that the UI lists, which are those of running nodes. */
+  #listDueTimes(): number[] {
+    const messages = this.#network.inFlightMessages();
+    return this.#fleet.all
+      .filter(({ health }) => health === "running")
+      .flatMap((process) =>
+        [
+          ...messages.filter(({ envelope }) => envelope.target === process.nodeId),
+          ...this.#listDelayed(process),
+        ]
+          .map(({ leftUs }) => this.nowUs + (leftUs ?? Infinity))
+          .concat(process.timerDueUs()),
+      );
+  }
+
   /**
-   * Runs the first pending event that the UI lists, and its disk work. Messages to a node that is down
-   * are not listed. Stops early if a message is sent meanwhile that would arrive unseen.
+   * Runs the first pending event that the UI lists, and its fast disk work. Stops early if an event
+   * arises meanwhile that would run unseen.
    */
   nextListed(): void {
-    const isRunning = (nodeId: number): boolean => this.#fleet.find(nodeId)?.health === "running";
-    const dueUs = this.#nextUs(isRunning);
-    const countArrivals = (): number =>
-      this.#network
-        .inFlightMessages()
-        .filter(({ envelope }) => isRunning(envelope.target))
-        .filter(({ leftUs }) => leftUs !== null && this.nowUs + leftUs <= dueUs).length;
-    const listedCount = countArrivals();
-    if (dueUs < Infinity) this.run(dueUs, () => countArrivals() > listedCount);
-    this.settle(() => this.#nextUs() - 1);
+    const firstUs = (): number => this.#listDueTimes().reduce((a, b) => Math.min(a, b), Infinity);
+    const dueUs = firstUs();
+    const countDue = (): number => this.#listDueTimes().filter((us) => us <= dueUs).length;
+    const listedCount = countDue();
+    if (dueUs < Infinity) this.run(dueUs, () => countDue() > listedCount);
+    this.settle(() => Math.min(this.#nextUs(), firstUs()) - 1);
   }
 
   /**

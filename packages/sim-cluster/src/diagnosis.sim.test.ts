@@ -214,7 +214,10 @@ describe("disks", () => {
     const [, b = 0] = sim.ids;
     sim.begin({ kind: "disk", nodeId: b, disk: SLOW }).put(null).run(2.1);
     expect(sim.diagnoseNode(b)).toMatch(
-      new RegExp(`^Node ${b} waits for its disk, 2\\.[01] s$`, "u"),
+      new RegExp(
+        `^Node ${b} waits for its disk, 2\\.[01] s, and holds back its acknowledgment$`,
+        "u",
+      ),
     );
     expect(sim.diagnoseRequest()).toBeNull();
   });

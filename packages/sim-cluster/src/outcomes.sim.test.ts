@@ -1,6 +1,7 @@
 /** Tests which statements the stage makes about each node in typical situations. */
-import { CUT } from "@raftarium/faults";
+import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { describeOutcome, nodeOutcomesOf } from "@raftarium/narration";
+import { formatList } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { ObservedCluster, PUT_REQUEST } from "./testing/observed-cluster.ts";
 
@@ -41,11 +42,69 @@ test("a node that has a value does not say that it missed that value", () => {
 });
 
 test("a mark has a shorter form only if it would repeat the node's value", () => {
-  const { sim, leaderId, a, put } = start();
+  const { sim, leaderId, a } = start();
   const shorten = (nodeId: number) => nodeOutcomesOf(sim.view)[nodeId - 1]!.mark?.belowValue?.[0];
   expect([leaderId, a].map(shorten)).toEqual(["committed, acknowledged by 3 nodes", "applied"]);
-  put("7");
+  sim.ask({ ...PUT_REQUEST, operation: "delete" });
   expect([leaderId, a].map(shorten)).toEqual([undefined, undefined]);
+});
+
+test.each(["7", "a", ""])("a mark quotes the value '%s', which would be misread", (value) => {
+  const { leaderId, a, put, said } = start();
+  put(value);
+  expect(said(leaderId)).toContain(`; "${value}" committed`);
+  expect(said(a)).toContain(`; applied "${value}"`);
+});
+
+const slowDisk = (nodeId: number, delayMs: number): ClusterAction => ({
+  kind: "disk",
+  nodeId,
+  disk: { ...NO_DISK_FAULT, delayMs },
+});
+
+test.each([20, 500])("a node says what it holds back while a write takes %i ms", (delayMs) => {
+  const { sim, leaderId, a, b, put, said } = start();
+  /** Runs the cluster, and returns the distinct statements about a node's disk. */
+  const listWaits = (nodeId: number): string[] => {
+    const all = Array.from({ length: 400 }, () => {
+      sim.run(0.005);
+      return /waits for its disk[^;]*/.exec(said(nodeId))?.[0] ?? "";
+    });
+    return all.filter((wait, at) => wait !== (all[at - 1] ?? ""));
+  };
+  const holds = (what: string): string => `waits for its disk and holds back its ${what}`;
+  sim.act(slowDisk(a, delayMs));
+  put("plum", "fruit", 0);
+  expect(listWaits(a)).toEqual([holds("acknowledgment"), ""]);
+  sim.act({ kind: "transfer-leadership", nodeId: b });
+  expect(listWaits(a).filter(Boolean)).toEqual([holds("vote"), holds("acknowledgment")]);
+  sim.act({ kind: "crash", nodeId: b });
+  sim.act({ kind: "campaign", nodeId: a });
+  expect(listWaits(a)[0]).toBe(holds("campaign"));
+  expect(said(leaderId)).not.toContain("disk");
+});
+
+test("a leader that waits for its disk keeps its tally, and a fast write is no wait", () => {
+  const { sim, leaderId, a, put, said } = start();
+  sim.act(slowDisk(leaderId, 100));
+  put("plum", "fruit", 0);
+  expect(said(leaderId)).toContain("waits for its disk; plum in log, acknowledged by 0 nodes");
+  while (sim.node(a).lastIndex < sim.node(leaderId).lastIndex) sim.run(0.0001);
+  expect(sim.node(a).durableIndex).toBeLessThan(sim.node(a).lastIndex);
+  expect(said(a)).not.toContain("disk");
+});
+
+test("a vote counts once the candidate has received it", () => {
+  const { sim, leaderId, a, b, said } = start();
+  const electedBy = (...voters: number[]): string =>
+    `elected by ${formatList(voters.toSorted((x, y) => x - y))}`;
+  sim.act(slowDisk(b, 500));
+  sim.act({ kind: "transfer-leadership", nodeId: a });
+  sim.run(0.3);
+  expect(sim.node(b).votedFor).toBe(a);
+  expect(said(a)).toBe(`fruit = pear; ${electedBy(leaderId, a)}`);
+  sim.run(0.5);
+  expect(said(a)).toBe(`fruit = pear; ${electedBy(1, 2, 3)}`);
 });
 
 test("a follower tells an entry that is only in its log from an applied value", () => {

@@ -71,6 +71,25 @@ test.each([
   expect(driver.view.requests.get("put")?.outcome).toBe("ok");
 });
 
+test("Step runs the first row, including delayed writes and forwarded requests", () => {
+  const nodeIds = [1, 2, 3];
+  const faults = [sitesAction(nodeIds, [1, 1, 1], 80), ...nodeIds.map(slowDisk)];
+  const { driver, act, step } = freezeAfter(3, faults);
+  const cluster = driver.session.cluster!;
+  const nodeId = nodeIds.find((id) => id !== cluster.leaderId)!;
+  act({ kind: "request", request: { ...PUT_REQUEST, nodeId } }).wait(0.1);
+  const kinds: string[] = [];
+  while (driver.view.requests.get("put")?.outcome !== "ok") {
+    const [first, second] = pendingEventsOf(driver.view);
+    const fromUs = cluster.nowUs;
+    step();
+    expect(cluster.nowUs - fromUs).toBeGreaterThanOrEqual(first!.leftUs!);
+    expect(cluster.nowUs - fromUs).toBeLessThan(Math.max(second!.leftUs!, first!.leftUs! + 1));
+    if (first!.kind !== "message" && first!.kind !== "timer") kinds.push(first!.kind);
+  }
+  expect(kinds).toEqual(["request", "write", "write", "write", "response"]);
+});
+
 test("an InstallSnapshot is listed before Step delivers it, whenever its receiver restarts", () => {
   for (let laterMs = 0; laterMs < 50; laterMs += 10) {
     const { driver, act, step } = freezeAfter(3, [

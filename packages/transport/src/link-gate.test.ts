@@ -396,7 +396,7 @@ describe("sites and relayed requests", () => {
     const deliver = vi.fn<() => void>();
     configure(null, { speed: 0.5, extraDelayMs: 20, frozen: true });
     arrive(vote());
-    gate.relay(1, deliver);
+    gate.relay("request", 1, deliver);
     expect(gate.waiting()).toMatchObject([{ leftUs: 35_000 }]);
     expect(deliver).toHaveBeenCalledOnce();
   });
@@ -405,10 +405,11 @@ describe("sites and relayed requests", () => {
     const [deliver, fault] = [vi.fn<() => void>(), { delayMs: 10, jitterMs: 20 }];
     randomValues = [0.5];
     configure(fault, { sites });
-    gate.relay(1, deliver);
+    gate.relay("request", 1, deliver);
     advanceTime(20);
     configure(fault, { sites, frozen: true });
     advanceTime(500);
+    expect(gate.delayedEvents(1)).toEqual([{ id: 1, kind: "request", source: 1, leftUs: 40_000 }]);
     configure(fault, { sites, speed: 0.5 });
     advanceTime(79);
     expect(deliver).not.toHaveBeenCalled();

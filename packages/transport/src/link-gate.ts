@@ -19,6 +19,7 @@ import {
   isCut,
   messageKindOf,
   relayDelayOf,
+  type DelayedEvent,
   type LatencySettings,
   type MessageId,
   type MessageKind,
@@ -83,6 +84,11 @@ interface HeldMessage {
   readonly due: number;
 }
 
+interface RelayedEvent extends Omit<DelayedEvent, "leftUs"> {
+  readonly due: number;
+  readonly deliver: () => void;
+}
+
 /**
  * Applies link faults to incoming messages. The gate is frozen until the first `configure`, so that
  * no message passes before its faults are known.
@@ -93,7 +99,8 @@ export class LinkGate {
   /** The held messages, sorted by due time and then by arrival. */
   #held: HeldMessage[] = [];
   /** The relayed requests and responses that are on their way, sorted like `#held`. */
-  #relayed: { readonly due: number; readonly deliver: () => void }[] = [];
+  #relayed: RelayedEvent[] = [];
+  #relayedCount = 0;
   #faults = new Map<number, LinkView>();
   #latency: LatencySettings = { speed: 1 };
   #output: GateOutput | null = null;
@@ -155,28 +162,34 @@ export class LinkGate {
    * delay, `deliver` is called at once, even while time is frozen. The caller checks for a cut, so
    * it also gets at once what was sent during one.
    */
-  relay(source: number, deliver: () => void): void {
+  relay(kind: "request" | "response", source: number, deliver: () => void): void {
     const { nodeId, random, beforeReceive } = this.#options;
     const fault = this.#faults.get(source);
     const { delayMs, jitterMs } = relayDelayOf(this.#latency.sites, fault, source, nodeId);
     if (delayMs + jitterMs === 0 || isCut(fault)) return deliver();
     if (this.#relayed.length >= RELAYED_MAX) return;
     beforeReceive?.();
-    this.delay(delayMs + jitterMs * random(), deliver);
+    this.delay({ kind, source }, delayMs + jitterMs * random(), deliver);
   }
 
   /** Calls `deliver` after a cluster time. Stepping treats it like a relayed request. */
-  delay(delayMs: number, deliver: () => void): void {
+  delay(event: Pick<DelayedEvent, "kind" | "source">, delayMs: number, deliver: () => void): void {
+    this.#relayedCount += 1;
     const due = this.#clock.nowUs() + delayMs * 1000;
     const before = this.#relayed.findLastIndex((other) => other.due <= due);
-    this.#relayed.splice(before + 1, 0, { due, deliver });
+    this.#relayed.splice(before + 1, 0, { ...event, id: this.#relayedCount, due, deliver });
     this.#arm();
   }
 
-  /** The cluster time until the next relayed request or response arrives, or null without one. */
-  get relayedLeftUs(): number | null {
-    const [first] = this.#relayed;
-    return first === undefined ? null : Math.max(0, Math.round(first.due - this.#clock.nowUs()));
+  /** Returns the first `countMax` events of `relay` and `delay`, earliest first. */
+  delayedEvents(countMax: number): DelayedEvent[] {
+    const nowUs = this.#clock.nowUs();
+    return this.#relayed.slice(0, countMax).map(({ id, kind, source, due }) => ({
+      id,
+      kind,
+      source,
+      leftUs: Math.max(0, Math.round(due - nowUs)),
+    }));
   }
 
   /** Delivers the next relayed request or response, whether or not it is due. */

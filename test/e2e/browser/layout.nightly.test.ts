@@ -105,7 +105,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     await expect
       .poll(() => page.locator(`#${descriptionId}`).textContent())
       .toBe(
-        `db/primary = 10.0.1.5; the write committed, acknowledged by ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
+        `db/primary = 10.0.1.5; "10.0.1.5" committed, acknowledged by ${nodeCount} node${nodeCount === 1 ? "" : "s"}`,
       );
     await button("Freeze").click();
     const ids = Array.from({ length: nodeCount }, (_, at) => String(at + 1));

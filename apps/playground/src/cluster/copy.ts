@@ -10,7 +10,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
 import { copiedSettingsToWire, type CopiedSettings } from "@raftarium/protocol/cluster-copy";
 import type { CopyClusterResponseSchema, NodeCopySchema } from "@raftarium/protocol/playground";
-import { EDITED, pickHostFaults } from "@raftarium/observer";
+import { EDITED, hasDelayedWrite, pickHostFaults } from "@raftarium/observer";
 import type { ClusterController } from "./cluster.ts";
 import { sleep } from "../base/clock.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
@@ -62,6 +62,12 @@ export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterC
     // Equal state dumps before and after reading the disks mean that the copy is consistent.
     if (nodes !== null && isDeepStrictEqual(before, after)) {
       return { cluster: name, nodes, ...copiedSettingsToWire(readSettings(options)) };
+    }
+    // Waiting cannot help, because only cluster time ends a delayed write.
+    const writer = stream.view().nodes.find(hasDelayedWrite);
+    if (writer !== undefined) {
+      const found = `node ${writer.nodeId} waits for its slow disk`;
+      throw copyError(`expected no write in flight, but ${found}; step past that write first`);
     }
     if (performance.now() > untilMs) {
       const reason = "expected it to be idle, but clients are writing";

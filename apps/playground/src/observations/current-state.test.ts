@@ -1,5 +1,11 @@
 /** Tests the conversion of a cluster view to observations. */
-import { fold, type ClusterView, type ObservationBody } from "@raftarium/observer";
+import {
+  createHeldReport,
+  diagnoseNode,
+  fold,
+  type ClusterView,
+  type ObservationBody,
+} from "@raftarium/observer";
 import { clusterOf, health, viewOf } from "@raftarium/observer/testing";
 import { createFeed, headlineOf, spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
@@ -39,6 +45,17 @@ test("a node's divergence leaves the headline when that node restarts, also for 
   expectHeadline(after(tied, 2, 1, { ...report, explanation: "other", hasEnded: true }), true);
   // No restart repairs a violation by the cluster as a whole.
   expectHeadline(after(after(diverged, 0, 1, report), 3, 2, health("running")), true);
+});
+
+test("a late subscriber learns of a delayed write, and of the vote that waits for it", () => {
+  const vote = { role: "follower", term: 2, votedFor: 3, leaderId: null, reason: "" } as const;
+  const view = clusterOf(3, [
+    [0, { kind: "speed-changed", speed: 1, frozen: true }],
+    [2, { kind: "role-changed", ...vote }],
+    [2, createHeldReport(null, [{ id: 1, kind: "write", source: 2, leftUs: 20_000 }])],
+  ]);
+  const late = viewOf(stateAsObservations(view, ofCluster, () => 1));
+  expect(diagnoseNode(late, 2)).toMatchObject({ kind: "disk-waits", withheld: "vote" });
 });
 
 test("a late subscriber learns which nodes' events were lost", () => {

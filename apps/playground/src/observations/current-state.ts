@@ -1,6 +1,7 @@
 /** Converts a cluster view to observations, for subscribers that join late. */
 import {
   HOST_FAULTS,
+  createHeldReport,
   nodeById,
   type ClusterView,
   type Observation,
@@ -63,8 +64,8 @@ export function stateAsObservations(
     if (node.term === 0 && !node.known) continue;
     if (node.lostCount > 0) add({ kind: "gap", droppedCount: node.lostCount });
     add({ kind: "node-view", view: nodeViewFromWire(nodeViewToWire(node)) });
-    const { timerLeftUs: leftUs } = node;
-    if (frozen && leftUs !== undefined) add({ kind: "timer-held", leftUs });
+    const { timerLeftUs: leftUs, delayedEvents } = node;
+    if (frozen && leftUs !== undefined) add(createHeldReport(leftUs, delayedEvents));
     for (const [peerId, connection] of node.connections) {
       add({ kind: "connection-changed", peerId, state: connection });
     }

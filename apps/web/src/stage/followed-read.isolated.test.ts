@@ -98,7 +98,18 @@ test("the leader counts the confirmations of each get separately, and then says 
     ]);
   }
   expect(page.run(1).markOf(1)).toBe("read pear (muted)");
-  expect(page.markOf(2)).toBe("applied pear (muted)");
+  expect([2, 3, 4, 5].map((nodeId) => page.markOf(nodeId)).toSorted()).toEqual([
+    "applied pear (muted)",
+    "applied pear (muted)",
+    "confirmed the read (muted)",
+    "confirmed the read (muted)",
+  ]);
+});
+
+test("while a get waits, only the nodes that have confirmed it are marked", () => {
+  const page = new Page(5).act(MINORITY).send().run(0.1);
+  expect(page.markOf(2)).toBe("confirmed the read");
+  expect(page.markOf(3)).toBe("no heartbeat from 1");
 });
 
 test("a response to an earlier get's round does not count", () => {

@@ -102,6 +102,12 @@ export const MARK_CLAIMS: SentenceChecks = [
     },
   ],
   [
+    /^confirmed the read$/,
+    (world, id) =>
+      statusOf(world, id).role === "leader" ||
+      world.nodeIds.some((other) => other !== id && countResponders(world, other, [id]) === 1),
+  ],
+  [
     /^read waits( for a majority)?$/,
     ({ requests }, _, [majority]) =>
       majority === undefined || !requests.at(-1)!.request.serializable,

@@ -20,16 +20,13 @@ function candidateMark(view: ClusterView, node: ClusterNode): Mark {
   return { wordings: [`${votes}${half && ` of ${half} voters`}, needs ${needed}`, votes], tally };
 }
 
-/** Returns the nodes that still remember their vote for a candidate in a term. */
-export function knownVotersOf(view: ClusterView, candidateId: NodeId, term: Term): NodeId[] {
-  return view.nodes
-    .filter((node) => node.term === term && node.votedFor === candidateId)
-    .map(({ nodeId }) => nodeId);
+/** Returns the nodes whose votes reached the winner of a term after it had a majority. */
+export function listLateVoters(winner: ClusterNode | undefined, term: Term): readonly NodeId[] {
+  return winner?.lateVotes?.term === term ? winner.lateVotes.voters.toSorted((a, b) => a - b) : [];
 }
 
 function winnerMark(view: ClusterView, leader: ClusterNode, nameOf: NodeNamer): Mark {
-  // The winner stops counting at a majority, and a voter forgets its vote in the next term.
-  const votes = [...leader.votesGranted, ...knownVotersOf(view, leader.nodeId, leader.term)];
+  const votes = [...leader.votesGranted, ...listLateVoters(leader, leader.term)];
   const voters = view.nodes.map(({ nodeId }) => nodeId).filter((id) => votes.includes(id));
   const { has, needed } = tallyOf(view, leader, voters);
   if (has < needed || voters.length === 1) return { wordings: ["elected"], tone: "yes" };

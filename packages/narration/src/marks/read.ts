@@ -1,4 +1,4 @@
-/** Marks a get from the page: the leader's tally while it waits, and then the value that it read. */
+/** Marks a get from the page: the nodes that confirm it, and then the value that it read. */
 import { pluralize } from "@raftarium/bytes";
 import {
   isLeaseRead,
@@ -19,6 +19,8 @@ export interface FollowedRead {
   /** The observations from before a waiting read up to the view, as far as they are at hand. */
   readonly observations?: readonly Observation[];
 }
+
+const CONFIRMED: Mark = { wordings: ["confirmed the read", "confirmed"], tone: "yes" };
 
 /**
  * Returns the nodes that have confirmed a leader since the read reached it, or null without
@@ -64,10 +66,12 @@ function markWait(view: ClusterView, node: ClusterNode, read: FollowedRead): Mar
   // A serializable read and a lease read wait for no majority.
   if (serializable === true || (confirmation !== undefined && confirmation.quorum === undefined))
     return isServer ? { wordings: ["read waits"] } : null;
-  const isLeader = node.role === "leader" && nodeById(view, nodeId)?.leaderId === node.nodeId;
-  const confirmers = isLeader ? findConfirmers(view, node, read) : null;
-  if (confirmers === null)
-    return isServer ? { wordings: ["read waits for a majority", "read waits"] } : null;
+  const leader = nodeById(view, nodeById(view, nodeId)?.leaderId ?? 0);
+  const confirmers = leader?.role === "leader" ? findConfirmers(view, leader, read) : null;
+  if (confirmers === null || node !== leader) {
+    if (isServer) return { wordings: ["read waits for a majority", "read waits"] };
+    return confirmers?.includes(node.nodeId) === true ? CONFIRMED : null;
+  }
   const tally = tallyOf(view, node, confirmers);
   const { has, needed, half } = tally;
   const noun = half === "" ? "node" : `${half} voter`;
@@ -101,8 +105,8 @@ function markResult(view: ClusterView, { request, value }: FollowedRead): Mark {
 /** Returns the node's part in a read, or null if it has none. */
 export function readMarkOf(view: ClusterView, node: ClusterNode, read: FollowedRead): Mark | null {
   if (read.value === undefined) return markWait(view, node, read);
-  const { nodeId, finishedAtUs } = read.request;
-  return node.nodeId === nodeId
-    ? { ...markResult(view, read), decidedAtUs: finishedAtUs ?? 0 }
-    : null;
+  const { nodeId, finishedAtUs, confirmation } = read.request;
+  const decidedAtUs = finishedAtUs ?? 0;
+  if (node.nodeId === nodeId) return { ...markResult(view, read), decidedAtUs };
+  return confirmation?.quorum?.includes(node.nodeId) ? { ...CONFIRMED, decidedAtUs } : null;
 }

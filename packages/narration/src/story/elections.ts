@@ -19,7 +19,7 @@ import { formatTicks } from "../describe-roles.ts";
 import type { ObservationInContext } from "../feed-event.ts";
 import { formatDiagnosis } from "../format-diagnosis.ts";
 import { capitalized, formatNodes, formatSubject } from "../format.ts";
-import { knownVotersOf } from "../marks/election.ts";
+import { listLateVoters } from "../marks/election.ts";
 import { formatRefusals } from "../refusals.ts";
 import { richText, strong, strongTerm, type TextSpan } from "../spans.ts";
 import { FAULT_KINDS } from "./faults.ts";
@@ -245,7 +245,9 @@ function causeOf(change: Change): Cause {
 export function withLateVotes(line: StoryLine, view: ClusterView): StoryLine {
   if (line.victory === undefined) return line;
   const { nodeId, term, votes } = line.victory;
-  const late = knownVotersOf(view, nodeId, term).filter((voter) => !votes.includes(voter));
+  const late = listLateVoters(nodeById(view, nodeId), term).filter(
+    (voter) => !votes.includes(voter),
+  );
   if (late.length === 0) return line;
   const step = `${formatSubject(late)} voted for it too.`;
   return { ...line, summary: `${line.summary} ${step}`, steps: [...line.steps, step] };

@@ -12,6 +12,7 @@ import {
   cut,
   entry,
   link,
+  message,
   links,
   nodeView,
   configured,
@@ -129,12 +130,14 @@ test("a restart has one line, which says 'restarted' only once the node runs", (
 });
 
 test("a victory explains the term that a split vote used up, and names a late voter", () => {
+  const lateVote = { kind: "vote", reply: true, success: true, term: 3 } as const;
   const { story, view } = storyOf(
     [3, role("candidate", 2)],
     [2, role("candidate", 2)],
     [2, role("candidate", 3)],
     [2, role("leader", 3, { why: { kind: "won", votes: [2, 3] } })],
     [1, role("follower", 3, { votedFor: 2 })],
+    [2, { kind: "message-received", ...message(1, 2, 1, lateVote), sentAtUs: 0 }],
   );
   expect(story.linesAt(view)[0]?.summary).toBe(
     "Term 2 had no winner in time: nodes 2 and 3 split the vote. " +

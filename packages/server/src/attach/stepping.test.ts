@@ -41,7 +41,7 @@ function scripted(timeoutTicks: number, leaseReads = false) {
     ticksUntilDue: () => left,
     onTickUs() {},
   });
-  const gate = { step: () => true, pass() {}, deliverRelayed() {}, relayedLeftUs: null };
+  const gate = { step: () => true, pass() {}, deliverRelayed() {}, delayedEvents: () => [] };
   const stepping = new NodeStepper({
     node,
     ticks,

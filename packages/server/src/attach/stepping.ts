@@ -1,13 +1,14 @@
 /** Single-steps a frozen node: one message, timer or time interval at a time. */
+import { isDeepStrictEqual } from "node:util";
 import type { NodeApi } from "@raftarium/node";
-import type { MessageId, ObservationBody } from "@raftarium/observer";
+import { DELAYED_EVENTS_MAX, createHeldReport, type MessageId } from "@raftarium/observer";
 import type { LinkGate, StepAction } from "@raftarium/transport";
 import type { TickSource } from "@raftarium/services";
 
 export interface NodeStepperOptions {
   readonly node: Pick<NodeApi<never>, "tick" | "campaign" | "waitsFor" | "basicStatus" | "observe">;
   readonly ticks: Pick<TickSource, "pass" | "usUntil">;
-  readonly gate: Pick<LinkGate, "step" | "pass" | "deliverRelayed" | "relayedLeftUs">;
+  readonly gate: Pick<LinkGate, "step" | "pass" | "deliverRelayed" | "delayedEvents">;
   /**
    * True if lease reads are enabled. A follower's clock must then not run ahead of the leader's.
    */
@@ -22,7 +23,7 @@ const SETTLE_MS_MAX = 1000;
 
 export class NodeStepper {
   readonly #options: NodeStepperOptions;
-  #reportedUs: number | null = null;
+  #reported = createHeldReport(null);
 
   constructor(options: NodeStepperOptions) {
     this.#options = options;
@@ -50,10 +51,6 @@ export class NodeStepper {
     return true;
   }
 
-  get relayedLeftUs(): number | null {
-    return this.#options.gate.relayedLeftUs;
-  }
-
   deliverRelayed(): void {
     this.#options.gate.deliverRelayed();
   }
@@ -75,18 +72,18 @@ export class NodeStepper {
   }
 
   /**
-   * Reports the time left on a frozen node's timer.
+   * Reports the time left on a frozen node's timer and on its delayed events.
    *
    * @param force reports it even if it has not changed
    */
   reportTimer(force = false): void {
-    const { node, ticks, isFrozen } = this.#options;
+    const { node, ticks, gate, isFrozen } = this.#options;
     if (!isFrozen()) return;
     const { timerTicks } = node.waitsFor();
     const leftUs = timerTicks === null ? null : ticks.usUntil(timerTicks);
-    if (leftUs === this.#reportedUs && !force) return;
-    this.#reportedUs = leftUs;
-    const body: ObservationBody = { kind: "timer-held", leftUs };
-    node.observe(body);
+    const report = createHeldReport(leftUs, gate.delayedEvents(DELAYED_EVENTS_MAX));
+    if (!force && isDeepStrictEqual(report, this.#reported)) return;
+    this.#reported = report;
+    node.observe(report);
   }
 }

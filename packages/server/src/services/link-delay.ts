@@ -10,7 +10,11 @@ import { handlerOf, type AnyHandler, type ServiceHandlers } from "@raftarium/pro
 import type { ServiceHost } from "@raftarium/services";
 
 /** Calls `deliver` after the delay of the link from `source`, or at once if it has none. */
-export type AfterLinkDelay = (source: NodeId, deliver: () => void) => void;
+export type AfterLinkDelay = (
+  kind: "request" | "response",
+  source: NodeId,
+  deliver: () => void,
+) => void;
 
 /**
  * Delays the requests from other nodes. A handler sees a request only on arrival, so this node
@@ -27,7 +31,7 @@ export function withDelayedRequests<S extends DescService>(
     (call, done) => {
       const source = call.caller.header(FORWARDED_HEADER);
       if (source === undefined) return handle(call, done);
-      afterDelay(Number(source), () => {
+      afterDelay("request", Number(source), () => {
         try {
           handle(call, done);
         } catch (error) {
@@ -50,7 +54,7 @@ export function withDelayedResponses(
   const delayed =
     <Result>(peerId: NodeId, done: (result: Result) => void) =>
     (result: Result): void =>
-      afterDelay(peerId, () => done(result));
+      afterDelay("response", peerId, () => done(result));
   return {
     ...host,
     sendToPeer: (peerId, request, done) =>

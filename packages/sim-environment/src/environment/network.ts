@@ -7,7 +7,7 @@ import { affects, copyOfMessage, NO_LINK_FAULT } from "@raftarium/faults";
 import type { LinkView, LinkFault } from "@raftarium/faults";
 import { BoundedStream, flightOf, ImpliedHeartbeats } from "@raftarium/node";
 import type { Envelope, EnvelopeSink, QueueLimits } from "@raftarium/node";
-import { messageKindOf, relayDelayOf, siteLatencyMs } from "@raftarium/observer";
+import { messageKindOf, relayDelayOf, siteLatencyMs, type DelayedEvent } from "@raftarium/observer";
 import type { MessageId, MessageKind, ObservationBody, SitePlacement } from "@raftarium/observer";
 import type { Rng } from "../base/rng.ts";
 import type { FaultCounts } from "../base/fault-counts.ts";
@@ -60,6 +60,11 @@ interface InFlightMessage {
   readonly taken: () => void;
 }
 
+interface RelayedEvent extends Omit<DelayedEvent, "leftUs"> {
+  readonly target: number;
+  readonly dueUs: number;
+}
+
 /** The state of one directed link between two nodes. */
 interface LinkState {
   readonly stream: BoundedStream;
@@ -91,7 +96,8 @@ export class Network {
   /** In-flight messages in send order. There are few, so an array is faster than a set. */
   readonly #inFlight: InFlightMessage[] = [];
   /** The delayed requests and responses in flight, at whose arrival a manual step stops. */
-  readonly #relayed = new Set<{ readonly dueUs: number }>();
+  readonly #relayed = new Set<RelayedEvent>();
+  #relayedCount = 0;
   #copyCount = 0;
   deliveredCount = 0;
   /** False to repeat a run of version 0.9.0 or earlier, where only a cut affected `pass`. */
@@ -110,7 +116,7 @@ export class Network {
    * Carries a forwarded request or its response, and calls `arrive` unless the link is cut. Returns
    * true if sites or a fault delay it.
    */
-  pass(source: number, target: number, arrive: () => void): boolean {
+  pass(kind: "request" | "response", source: number, target: number, arrive: () => void): boolean {
     const { timeline, rng, sites } = this.#ports;
     const currentFault = (): LinkFault =>
       this.#link(source, target)
@@ -121,7 +127,14 @@ export class Network {
     const { delayMs, jitterMs } = relayDelayOf(sites?.(), fault, source, target);
     const delayUs = Math.round((delayMs + (jitterMs === 0 ? 0 : jitterMs * rng.fraction())) * 1000);
     const afterUs = this.#rules.requestUs(rng) + delayUs;
-    const relayed = { dueUs: timeline.nowUs() + afterUs };
+    this.#relayedCount += 1;
+    const relayed = {
+      id: this.#relayedCount,
+      kind,
+      source,
+      target,
+      dueUs: timeline.nowUs() + afterUs,
+    };
     if (delayUs > 0) this.#relayed.add(relayed);
     timeline.after(afterUs, () => {
       this.#relayed.delete(relayed);
@@ -193,13 +206,19 @@ export class Network {
     this.#connect(this.#link(source, target));
   }
 
-  /** Arrival time of the next message to an accepted target, or Infinity if none is scheduled. */
-  nextUsTo(accepts: (target: number) => boolean): number {
+  /** Returns the time of the next arrival, or Infinity if none is scheduled. */
+  nextUs(): number {
     let nextUs = Infinity;
-    for (const { dueUs, envelope } of this.#inFlight)
-      if (accepts(envelope.target)) nextUs = Math.min(nextUs, dueUs);
-    for (const { dueUs } of this.#relayed) nextUs = Math.min(nextUs, dueUs);
+    for (const { dueUs } of [...this.#inFlight, ...this.#relayed]) nextUs = Math.min(nextUs, dueUs);
     return nextUs;
+  }
+
+  /** Returns the delayed requests and responses that are on their way to a node. */
+  delayedEventsTo(nodeId: number): DelayedEvent[] {
+    const nowUs = this.#ports.timeline.nowUs();
+    return [...this.#relayed]
+      .filter(({ target }) => target === nodeId)
+      .map(({ id, kind, source, dueUs }) => ({ id, kind, source, leftUs: dueUs - nowUs }));
   }
 
   /**

@@ -1,6 +1,7 @@
 /** A node's virtual disk, used by the real storage code. A crash may lose its unsynced writes. */
 import { NO_DISK_FAULT } from "@raftarium/faults";
 import type { Storage } from "@raftarium/node";
+import type { DelayedEvent } from "@raftarium/observer";
 import { MemoryDisk, type MemoryDiskOperation } from "@raftarium/storage/testing";
 import { openStorage, type StorageError } from "@raftarium/storage";
 import { createRng, type Rng } from "../base/rng.ts";
@@ -30,6 +31,8 @@ export interface DiskFile {
 interface Operation {
   /** Virtual time at which the operation completes. */
   readonly atUs: number;
+  /** The process that waits for an fsync which a fault delays, or null for other operations. */
+  readonly delayedFor: object | null;
   readonly issued: MemoryDiskOperation;
   readonly complete: () => void;
 }
@@ -141,7 +144,9 @@ export class VirtualDisk {
     const begin = (): void => {
       const durationUs = this.#durationUs(operation);
       const atUs = timeline.nowUs() + durationUs;
-      const started = { atUs, issued: operation, complete: () => enter?.(complete) };
+      const isDelayed = this.#fault.delayMs > 0 && SYNCING_KINDS.has(operation.kind);
+      const delayedFor = isDelayed ? enter : null;
+      const started = { atUs, delayedFor, issued: operation, complete: () => enter?.(complete) };
       this.#inFlight.push(started);
       timeline.after(durationUs, () => this.#complete(started));
     };
@@ -200,6 +205,14 @@ export class VirtualDisk {
       if (operation.issued.kind === "read")
         this.#ports.timeline.soon(() => this.#complete(operation));
     }
+  }
+
+  /** Returns the current process's fsyncs that a fault delays. */
+  delayedWrites(): DelayedEvent[] {
+    const { nodeId: source, timeline } = this.#ports;
+    return this.#inFlight
+      .filter(({ delayedFor }) => delayedFor !== null && delayedFor === this.#enterNode)
+      .map(({ atUs }) => ({ id: atUs, kind: "write", source, leftUs: atUs - timeline.nowUs() }));
   }
 
   /** Immediately completes the operations due by `untilUs`. Returns false if there were none. */

@@ -45,14 +45,14 @@ export function peerPortsOf({
       over: false,
       add(response: ForwardedResponse, onSent?: () => void): void {
         const answer = transcode({ kind: "answers", answers: [response] }).answers.at(0)!;
-        const isDelayed = network.pass(peerId, nodeId, () => finish(answer));
+        const isDelayed = network.pass("response", peerId, nodeId, () => finish(answer));
         // Like a Raft message, a delayed response outlives the process that sent it.
         if (isDelayed) hangUp();
         onSent?.();
       },
     };
     const { requests } = transcode({ kind: "requests", requests: [{ ...sent, id: 1 }] });
-    network.pass(nodeId, peerId, () =>
+    network.pass("request", nodeId, peerId, () =>
       running.enter(() => {
         running.server().forwarded.handle(nodeId, requests.at(0)!, responder);
         if (peer.isLeader() && isWrite) {

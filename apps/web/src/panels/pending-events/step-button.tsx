@@ -41,7 +41,7 @@ export function StepButton() {
     <ActionButton
       label="Step"
       aria-keyshortcuts={hasShortcuts ? "N" : undefined}
-      title={`Runs the next message or timer${hasShortcuts ? " (N; hold the key to repeat)" : ""}`}
+      title={`Runs the first pending event${hasShortcuts ? " (N; hold the key to repeat)" : ""}`}
       reason={
         commands.unavailable ??
         (frozen ? null : "Freeze the cluster first, then step through its events.")
