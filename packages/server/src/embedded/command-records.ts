@@ -1,33 +1,37 @@
 /** Implements `node.commands` on a `CommandFeed`: it checks the options, and decodes the pages into records. */
-import { setImmediate } from "node:timers/promises";
+import { CommandFeed, FEED_ACTION, RaftError, checkRequestOptions } from "@raftarium/services";
+import type { Coroutine, FeedMonitor } from "@raftarium/services";
 import {
-  CommandFeed,
-  FEED_ACTION,
-  RaftError,
-  checkRequestOptions,
-  spawn,
-} from "@raftarium/services";
-import type { FeedMonitor, FeedPage } from "@raftarium/services";
-import { decodeOutcome, decodeValue, formatValue } from "@raftarium/state-machine";
-import { formatCursor, type PastCommand } from "@raftarium/state-machine/replica";
+  decodeAnswer,
+  decodeOutcome,
+  decodeValue,
+  formatValue,
+  isRejection,
+} from "@raftarium/state-machine";
+import { formatCursor, type PageCache, type PastCommand } from "@raftarium/state-machine/replica";
 import type { CommandRecord, CommandsOptions } from "./api.ts";
-import { decodeQueryAnswer, encodeRequest } from "./encoding.ts";
+import { encodeRequest } from "./encoding.ts";
+import { hasTimeLeft, takeTurn } from "./feed-turns.ts";
 import { createAbortableIterator } from "./iterators.ts";
 import type { ResolvedOptions } from "./options.ts";
 
-/**
- * All feeds of the process share this much time in each turn of the event loop. Consumers that never
- * wait for I/O would otherwise block the heartbeats while they catch up.
- */
-const TURN_MS_MAX = 5;
-const turn = { endMs: 0, next: null as Promise<void> | null };
+/** A larger command or result is decoded on first access. For a smaller one, an accessor would cost more. */
+const EAGER_BYTES_MAX = 4096;
 
-function nextTurn(): Promise<void> {
-  turn.next ??= setImmediate().then(() => {
-    [turn.endMs, turn.next] = [performance.now() + TURN_MS_MAX, null];
-  });
-  return turn.next;
-}
+const parsedPages = new WeakMap<object, WeakRef<readonly PastCommand[]>>();
+/** Keeps a parsed page alive through its last command, which every reader of the page holds. */
+const pagesInUse = new WeakMap<PastCommand, readonly PastCommand[]>();
+/** The end of the last decoding of each answer that feeds share. */
+const answerDecodings = new WeakMap<Uint8Array, Promise<unknown>>();
+
+const cache: PageCache = (page, parse) => {
+  const known = parsedPages.get(page)?.deref();
+  if (known !== undefined) return known;
+  const commands = parse();
+  parsedPages.set(page, new WeakRef(commands));
+  if (commands.length > 0) pagesInUse.set(commands.at(-1)!, commands);
+  return commands;
+};
 
 /**
  * @param monitor null unless the node runs a definition
@@ -48,8 +52,8 @@ export function followCommands(
   const { after = null, reload } = options;
   const question = reload ? encodeRequest(FEED_ACTION, reload.query, nodeOptions, "") : null;
   return createAbortableIterator((signal) => {
-    const feed = new CommandFeed(monitor!, { after, question, signal });
-    return readRecords(feed, () => monitor!.requireOpen(signal), nodeOptions);
+    const feed = new CommandFeed(monitor!, { after, question, signal, cache });
+    return readRecords(feed, () => monitor!.requireOpen(signal));
   }, options.signal);
 }
 
@@ -72,39 +76,86 @@ function findOptionsProblem(options: CommandsOptions): string | null {
 async function* readRecords(
   feed: CommandFeed,
   requireOpen: () => void,
-  nodeOptions: ResolvedOptions,
 ): AsyncGenerator<CommandRecord, void> {
   for (;;) {
-    // The caller may be in the middle of a step of the node, and a page may have no other pause.
-    await nextTurn();
-    const page = await new Promise<FeedPage>((resolve, reject) =>
-      spawn(feed.next(), resolve, reject),
-    );
+    const page = await runInTurns(feed.next());
     if (page.kind === "reloaded") {
-      const answer = await decodeQueryAnswer(page.answer, nodeOptions);
-      const { position } = page;
-      yield { kind: "reloaded", cursor: formatCursor(position), index: position.number, answer };
+      const { position, version } = page;
+      const answer = await decodeSharedAnswer(page.answer, requireOpen);
+      const [cursor, index] = [formatCursor(position), position.number];
+      yield { kind: "reloaded", cursor, index, version, answer };
       continue;
     }
     for (const command of page.commands) {
-      while (performance.now() > turn.endMs) await nextTurn();
+      if (!hasTimeLeft()) await takeTurn();
       requireOpen();
       yield decodeRecord(command);
     }
   }
 }
 
-function decodeRecord(past: PastCommand): CommandRecord {
-  const { position, timeMs, version, timerKey } = past;
-  const [cursor, index] = [formatCursor(position), position.number];
-  const fields = { cursor, index, timeMs, version, timerKey, command: decodeCommand(past) };
-  const outcome = decodeOutcome(past.result);
-  return "value" in outcome
-    ? { kind: "applied", ...fields, result: outcome.value }
-    : { kind: "rejected", ...fields, error: outcome.rejection };
+/** Runs each step in the feeds' time, and never in the middle of a step of the node. */
+async function runInTurns<Value>(coroutine: Coroutine<Value>): Promise<Value> {
+  for (let resumed: unknown; ;) {
+    await takeTurn();
+    const step = coroutine.next(resumed);
+    if (step.done === true) return step.value;
+    resumed = await new Promise(step.value);
+  }
 }
 
-function decodeCommand({ command }: PastCommand): unknown {
+/** Decodes one feed's copy of an answer after another, so that their consumers can release them in between. */
+function decodeSharedAnswer(answer: Uint8Array, requireOpen: () => void): Promise<unknown> {
+  const decode = async (): Promise<unknown> => {
+    for (const steps = decodeAnswer(answer); ;) {
+      await takeTurn();
+      requireOpen();
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
+  };
+  const decoded = answerDecodings.get(answer)?.then(decode) ?? decode();
+  answerDecodings.set(answer, decoded.then(ignore, ignore));
+  return decoded;
+}
+
+function ignore(): void {}
+
+function decodeRecord(past: PastCommand): CommandRecord {
+  const { position, timeMs, version, timerKey, command, result } = past;
+  const [cursor, index] = [formatCursor(position), position.number];
+  const kind = isRejection(result) ? "rejected" : "applied";
+  const record = { kind, cursor, index, timeMs, version, timerKey };
+  addField(record, "command", command, decodeCommand);
+  addField(record, kind === "applied" ? "result" : "error", result, decodeResult);
+  return record as CommandRecord;
+}
+
+/** Adds an own, enumerable and writable property, whose value no other record shares. */
+function addField(
+  record: Record<string, unknown>,
+  key: string,
+  bytes: Uint8Array,
+  decode: (bytes: Uint8Array) => unknown,
+): void {
+  if (bytes.length <= EAGER_BYTES_MAX) return void (record[key] = decode(bytes));
+  let field: Uint8Array | { readonly value: unknown } = bytes;
+  Object.defineProperty(record, key, {
+    enumerable: true,
+    configurable: true,
+    get: () => (field = "value" in field ? field : { value: decode(field) }).value,
+    set(value: unknown) {
+      field = { value };
+    },
+  });
+}
+
+function decodeResult(result: Uint8Array): unknown {
+  const outcome = decodeOutcome(result);
+  return "value" in outcome ? outcome.value : outcome.rejection;
+}
+
+function decodeCommand(command: Uint8Array): unknown {
   try {
     return decodeValue(command);
   } catch {

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import { defineStateMachine } from "@raftarium/state-machine";
+import { CommandHistory } from "@raftarium/state-machine/replica";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,
@@ -45,7 +46,8 @@ test("a feed yields results, rejections, timers and malformed commands, and resu
   await using node = await startAlone();
   const records = node.commands({ reload });
   const first = await take(records);
-  expect(first).toEqual({ kind: "reloaded", cursor: expect.any(String), index: 0, answer: 0 });
+  const origin = { cursor: expect.any(String), index: 0, version: 1 };
+  expect(first).toEqual({ kind: "reloaded", ...origin, answer: 0 });
   await Promise.allSettled([{ add: 2 }, { add: -1 }].map((command) => node.propose(command)));
   const { client, close } = connectNodes([node.address]);
   onTestFinished(close);
@@ -108,6 +110,17 @@ test("a cursor is gone in another cluster with the same commands, and after a re
   expect(await take(records)).toMatchObject({ result: 3 });
 });
 
+test("the cursor of a cluster without commands is valid at all its nodes, and nowhere else", async () => {
+  await using cluster = await startCluster({ ...settings, nodes: 2 });
+  await using other = await startAlone();
+  const { cursor: after } = await take(cluster.node(1).commands({ reload }));
+  expect(await codeOf(other.commands({ after }))).toBe("compacted");
+  await Promise.all([cluster.node(1), other].map((node) => node.propose({ add: 1 })));
+  expect(await take(cluster.node(2).commands({ after }))).toMatchObject({ result: 1 });
+  expect(await codeOf(other.commands({ after }))).toBe("compacted");
+  expect(await codeOf(other.commands({ after: "0-0" }))).toBe("compacted");
+});
+
 test("a repair from a source ends the feeds of that node, and invalidates the last cursor on all", async () => {
   await using cluster = await startCluster({ ...settings, nodes: 2 });
   await cluster.node(1).propose({ add: 1 });
@@ -129,13 +142,98 @@ test("a migration causes a reload, and a node whose migration differs never yiel
   const [right, wrong] = [1, 3].map((id) => cluster.node(id).commands({ after, reload }));
   const outcomes = Promise.all([take(right!), codeOf(wrong!)]);
   await cluster.restart(2, { stateMachine: multiplied(100) });
-  expect(await outcomes).toMatchObject([{ kind: "reloaded", answer: 100 }, "diverged"]);
+  expect(await outcomes).toMatchObject([{ kind: "reloaded", version: 2, answer: 100 }, "diverged"]);
 
   await cluster.node(1).propose({ add: 1 });
   expect(await take(cluster.node(2).commands({ after }))).toMatchObject({
     version: 2,
     result: 101,
   });
+});
+
+const LARGE_TEXT = "x".repeat(10_000);
+
+/** While the clock stands still, the feeds never use up their time in a turn. */
+const stopClock = () => vi.spyOn(performance, "now").mockReturnValue(performance.now());
+
+/** Starts a node whose commands return themselves, and whose query counts its runs. */
+async function startEcho(rowCount = 1) {
+  const query = vi.fn((_state: object, _name?: string) =>
+    Array.from({ length: rowCount }, (_item, id) => ({ id })),
+  );
+  const apply = (_state: object, command: { text: string }) => command;
+  const echo = defineStateMachine({ name: "echo", initial: () => ({}), apply, query });
+  const node = await startNode({ ...singleNodeOptions(), stateMachine: echo });
+  onTestFinished(() => node.stop());
+  return { node, query };
+}
+
+test("a consumer reads many pages in one turn of the event loop", async () => {
+  const { node } = await startEcho();
+  const pageCount = 20;
+  for (let count = 0; count <= pageCount; count += 1) await node.propose({ text: LARGE_TEXT });
+  const records = node.commands();
+  await take(records);
+  using _ = stopClock();
+  const onNextTurn = vi.fn();
+  setImmediate(() => setImmediate(onNextTurn));
+  for (let count = 0; count < pageCount; count += 1) await take(records);
+  expect(onNextTurn).not.toHaveBeenCalled();
+});
+
+test("consumers share a large command, and only those that read it decode it", async () => {
+  const { node } = await startEcho();
+  await node.propose({ text: LARGE_TEXT });
+  using readAfter = vi.spyOn(CommandHistory.prototype, "readAfter");
+  using parse = vi.spyOn(JSON, "parse");
+  const countDecodings = () =>
+    parse.mock.calls.filter(([text]) => text.includes(LARGE_TEXT)).length;
+  const records = await Promise.all([1, 2, 3].map(() => take(node.commands())));
+  const pages = readAfter.mock.results.map(({ value }) => value as { commands: object[] });
+  expect(new Set(pages.flatMap(({ commands }) => commands)).size).toBe(1);
+  expect(countDecodings()).toBe(0);
+  expect(records[0]).toHaveProperty("command.text", LARGE_TEXT);
+  expect(countDecodings()).toBe(1);
+});
+
+test.for(["x", LARGE_TEXT].map((text) => [text.length, text] as const))(
+  "a record with %i characters can be copied and changed, unnoticed by other consumers",
+  async ([, text]) => {
+    const { node } = await startEcho();
+    await node.propose({ text });
+    type Echoed = { command: { text: string }; result: unknown };
+    const read = async () => (await take(node.commands())) as object as Echoed;
+    const [changed, ...others] = await Promise.all([read(), read(), read(), read()]);
+    changed.command.text = "changed";
+    changed.result = 7;
+    expect(changed).toMatchObject({ command: { text: "changed" }, result: 7 });
+    const copies = [
+      { ...others[0] },
+      structuredClone(others[1]),
+      JSON.parse(JSON.stringify(others[2])),
+    ];
+    for (const copy of copies)
+      expect(copy).toStrictEqual({ ...changed, command: { text }, result: { text } });
+  },
+);
+
+test("concurrent reloads run their query once, beside another large query, and get their own copies", async () => {
+  const { node, query } = await startEcho(20_000);
+  await node.propose({ text: "" });
+  using clock = stopClock();
+  const answerRows = query.getMockImplementation()!;
+  const started = new Promise<void>((resolve) =>
+    query.mockImplementationOnce((state) => (clock.mockRestore(), resolve(), answerRows(state))),
+  );
+  const [other, ...records] = await Promise.all([
+    started.then(() => node.query("other")),
+    ...[1, 2, 3].map(() => take(node.commands({ reload: { query: "rows" } }))),
+  ]);
+  // A query that has to wait for a large answer is discarded, and runs again.
+  expect(query.mock.calls.map(([, name]) => name)).toEqual(["rows", "other"]);
+  const answers = records.map((record) => (record as { answer: object[] }).answer);
+  expect(answers.map(({ length }) => length)).toEqual([other.length, other.length, other.length]);
+  expect(new Set(answers.map(([row]) => row)).size).toBe(3);
 });
 
 const SMALL_HISTORY = { limits: { historyBytesMax: 8000 } };

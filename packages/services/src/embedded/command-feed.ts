@@ -3,11 +3,12 @@
  * holds only its position in the replica's history, so a slow consumer holds nothing back.
  */
 import type { Coroutine, Signal } from "@raftarium/client-core";
-import { StateMachineService, type QueryResponse } from "@raftarium/protocol/machine";
 import { formatValue } from "@raftarium/state-machine";
-import { parseCursor, type PastCommand, type Position } from "@raftarium/state-machine/replica";
+import { parseCursor } from "@raftarium/state-machine/replica";
+import type { PageCache, PastCommand, Position } from "@raftarium/state-machine/replica";
 import { RaftError } from "./errors.ts";
-import { FEED_ACTION, type FeedMonitor } from "./feed-monitor.ts";
+import type { FeedMonitor } from "./feed-monitor.ts";
+import { FEED_ACTION } from "./shared-reloads.ts";
 
 /** A feed fails if the commands after this many reloads in a row are gone before it can read them. */
 const FUTILE_RELOADS_MAX = 3;
@@ -16,13 +17,19 @@ export interface FeedRequest {
   readonly after: string | null;
   /** The encoded query of a reload, or null if the feed must fail instead. */
   readonly question: Uint8Array | null;
-  /** Must be aborted when the feed has ended, which cancels its query. */
+  /** Must be aborted when the feed has ended, which releases its query. */
   readonly signal: Signal;
+  readonly cache?: PageCache;
 }
 
 export type FeedPage =
   | { readonly kind: "commands"; readonly commands: readonly PastCommand[] }
-  | { readonly kind: "reloaded"; readonly position: Position; readonly answer: Uint8Array };
+  | {
+      readonly kind: "reloaded";
+      readonly position: Position;
+      readonly version: number;
+      readonly answer: Uint8Array;
+    };
 
 export class CommandFeed {
   readonly #monitor: FeedMonitor;
@@ -48,14 +55,13 @@ export class CommandFeed {
   *next(): Coroutine<FeedPage> {
     const monitor = this.#monitor;
     const { history } = monitor.replica;
-    const { question, signal } = this.#request;
+    const { question, signal, cache } = this.#request;
     // A node that lags, or that still replays its log, cannot check a cursor.
     if (!this.#hasStarted) yield* monitor.catchUp(signal);
     this.#hasStarted = true;
     for (;;) {
       yield* monitor.waitUntil(() => this.#checkState(), signal);
-      if (question === null) this.#position ??= history.floor;
-      const position = this.#position;
+      const position = this.#findPosition();
       const missesMigration =
         question !== null && (position?.number ?? 0) < history.migrationNumber;
       if (position === null || missesMigration || !history.has(position)) {
@@ -69,10 +75,21 @@ export class CommandFeed {
         yield* monitor.waitUntil(() => !this.#checkState() || history.head !== head, signal);
         continue;
       }
-      const { commands, last } = history.readAfter(position.number);
+      const { commands, last } = history.readAfter(position.number, cache);
       this.#position = last;
       if (commands.length > 0) return { kind: "commands", commands };
     }
+  }
+
+  /** Returns the history's position for the last cursor, or null if no history can have that cursor. */
+  #findPosition(): Position | null {
+    const monitor = this.#monitor;
+    const { after, question } = this.#request;
+    if (after === null && question === null)
+      return (this.#position ??= monitor.replica.history.floor);
+    if (this.#position?.number !== 0) return this.#position;
+    // All histories begin with the same position, so its cursor has a stamp of the cluster.
+    return this.#position.stamp === monitor.originStamp ? { number: 0, stamp: 0 } : null;
   }
 
   /**
@@ -85,7 +102,8 @@ export class CommandFeed {
   #checkState(): boolean {
     const { history, health, isEmpty, storesEffects } = this.#monitor.replica;
     this.#monitor.requireAgreement();
-    if (isEmpty || storesEffects) return health.verifiedIndex >= history.switchIndex;
+    if (isEmpty) return this.#monitor.originStamp !== null;
+    if (storesEffects) return health.verifiedIndex >= history.switchIndex;
     throw feedError(
       "refused",
       "expected cluster version 5, whose log has the results of commands, found an earlier one; " +
@@ -112,19 +130,13 @@ export class CommandFeed {
       );
     }
     const { baseIndex } = monitor.replica;
-    const method = StateMachineService.method.query;
-    const message = { question, withCursor: true };
-    const { answer, cursor } = yield* monitor.call<QueryResponse>(
-      monitor.client.call(
-        { kind: "read", action: FEED_ACTION, method, message },
-        { signal, timeoutMs: Infinity },
-      ),
-      signal,
-    );
+    const { answer, cursor } = yield* monitor.query(question, signal);
     if (monitor.replica.baseIndex !== baseIndex) return null;
     this.#reloadCount += 1;
-    this.#position = parseCursor(cursor)!;
-    return { kind: "reloaded", position: this.#position, answer };
+    const head = parseCursor(cursor)!;
+    const position = head.number === 0 ? { number: 0, stamp: monitor.originStamp! } : head;
+    this.#position = position;
+    return { kind: "reloaded", position, version: monitor.replica.versions.current(), answer };
   }
 }
 

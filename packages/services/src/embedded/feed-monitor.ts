@@ -1,26 +1,26 @@
 /**
  * Lets the command feeds of a node wait. A silent history looks the same in an idle cluster and at a
  * node that is cut off, so the monitor makes linearizable reads while feeds wait, and ends a wait during
- * which none succeeds.
+ * which none succeeds and the node makes no progress under a leader.
  */
 import { waitFor } from "@raftarium/client-core";
 import type { Cancel, Coroutine, Executor, Signal } from "@raftarium/client-core";
 import type { NodeApi } from "@raftarium/node";
+import type { QueryResponse } from "@raftarium/protocol/machine";
 import type { RpcError } from "@raftarium/protocol/rpc";
 import type { Replica } from "@raftarium/state-machine/replica";
 import { exclusionErrorOf } from "../base/errors.ts";
 import type { ServiceHost } from "../request-path/host.ts";
 import { RaftError, withoutEtcdPrefix } from "./errors.ts";
-import { createRequestError, type LocalClient } from "./local-client.ts";
+import { createRequestError } from "./local-client.ts";
 import { differenceText } from "./reports.ts";
+import { FEED_ACTION, SharedReloads, type SharedReloadsParts } from "./shared-reloads.ts";
 
-export const FEED_ACTION = "read the commands";
 const READ_INTERVAL_MS_MAX = 1000;
 
-export interface FeedMonitorParts {
+export interface FeedMonitorParts extends SharedReloadsParts {
   readonly node: NodeApi<unknown>;
   readonly replica: Replica;
-  readonly client: LocalClient;
   readonly host: Pick<ServiceHost, "loop" | "retryMs" | "guard">;
   /** The longest wait without a successful read. It must allow for an election. */
   readonly timeoutMs: number;
@@ -28,15 +28,19 @@ export interface FeedMonitorParts {
 
 export class FeedMonitor {
   readonly replica: Replica;
-  readonly client: LocalClient;
   readonly #parts: FeedMonitorParts;
+  readonly #reloads: SharedReloads;
   readonly #waiters = new Set<() => void>();
   /** The time in whole intervals of the timer, so that a blocked event loop ends no wait. */
   #nowMs = 0;
   #startedReadCount = 0;
   #endedReadCount = 0;
-  /** The last read that has succeeded: its position among the started ones, and the time of its end. */
-  #confirmed = { count: 0, atMs: 0 };
+  /** The position of the last read that has succeeded, among the started ones. */
+  #confirmedReadCount = 0;
+  /** The last time at which a read succeeded, or the node was catching up with a leader. */
+  #connectedMs = 0;
+  /** The node's progress at the timer's last run. Only its changes have a meaning. */
+  #progress = 0;
   /** The reason why this node was no member at the timer's last run, or null. */
   #exclusion: RpcError | null = null;
   /** Stops the timer, which runs only while feeds wait. */
@@ -46,9 +50,16 @@ export class FeedMonitor {
 
   constructor(parts: FeedMonitorParts) {
     this.#parts = parts;
-    ({ replica: this.replica, client: this.client } = parts);
+    this.replica = parts.replica;
+    this.#reloads = new SharedReloads(parts);
     parts.node.follow(this.#notify);
     parts.replica.listeners.add({ onRestored: this.#notify, onDiverged: this.#notify });
+  }
+
+  /** The stamp in the cursor of a cluster without commands. It is null until the cluster has an id, and never 0. */
+  get originStamp(): number | null {
+    const { identities } = this.#parts.node.configuration("committed");
+    return identities === undefined ? null : (identities.clusterId % (2 ** 32 - 1)) + 1;
   }
 
   /** Ends all present and later waits with the code `stopped`. */
@@ -77,20 +88,17 @@ export class FeedMonitor {
     this.requireOpen(signal);
     const earlierCount = this.#startedReadCount;
     this.#read();
-    yield* this.waitUntil(() => this.#confirmed.count > earlierCount, signal);
+    yield* this.waitUntil(() => this.#confirmedReadCount > earlierCount, signal);
   }
 
-  /** Waits for an operation that has no timeout of its own, because it may take long on a healthy node. */
-  *call<Value>(operation: Executor<Value>, signal: Signal): Coroutine<Value> {
-    let outcome: Executor<Value> | undefined;
-    const end = (ended: Executor<Value>): void => {
+  /** Waits for the answer of a reload, which has no timeout, because it may take long on a healthy node. */
+  *query(question: Uint8Array, signal: Signal): Coroutine<QueryResponse> {
+    this.requireOpen(signal);
+    let outcome: Executor<QueryResponse> | undefined;
+    this.#reloads.ask(question, signal, (ended) => {
       outcome = ended;
       this.#notify();
-    };
-    operation(
-      (value) => end((resolve) => resolve(value)),
-      (error) => end((_resolve, reject) => reject(error)),
-    );
+    });
     yield* this.waitUntil(() => outcome !== undefined, signal);
     return yield* waitFor(outcome!);
   }
@@ -103,7 +111,7 @@ export class FeedMonitor {
         const message = `cannot ${FEED_ACTION}: ${withoutEtcdPrefix(this.#exclusion.details)}`;
         throw new RaftError("refused", "failed", message);
       }
-      if (this.#nowMs - Math.max(startMs, this.#confirmed.atMs) > this.#parts.timeoutMs) {
+      if (this.#nowMs - Math.max(startMs, this.#connectedMs) > this.#parts.timeoutMs) {
         // A node that waits for its repair applies nothing, so its reads do not end.
         this.requireAgreement();
         throw createRequestError(FEED_ACTION, "no-leader", false);
@@ -128,6 +136,7 @@ export class FeedMonitor {
   }
 
   #onTimer(intervalMs: number): void {
+    if (this.#checkProgress()) this.#connectedMs = this.#nowMs;
     this.#nowMs += intervalMs;
     this.#exclusion = this.#waiters.size > 0 ? exclusionErrorOf(this.#parts.node) : null;
     this.#readIfNeeded();
@@ -135,6 +144,16 @@ export class FeedMonitor {
     if (this.#waiters.size > 0) return;
     this.#cancelTimer!();
     this.#cancelTimer = null;
+  }
+
+  /** Returns true if the node has worked on its backlog since the last call, which delays its reads. */
+  #checkProgress(): boolean {
+    const { node, replica } = this.#parts;
+    const { leaderId, appliedIndex } = node.basicStatus();
+    const before = this.#progress;
+    this.#progress = appliedIndex + node.transferCount();
+    const isWorking = this.#progress !== before || !replica.isAtRest;
+    return isWorking && leaderId !== null && !replica.isPaused;
   }
 
   #readIfNeeded(): void {
@@ -149,7 +168,8 @@ export class FeedMonitor {
       node.read(({ kind }) => {
         this.#endedReadCount += 1;
         if (kind !== "ready") return void host.loop.after(host.retryMs, () => this.#readIfNeeded());
-        this.#confirmed = { count: Math.max(count, this.#confirmed.count), atMs: this.#nowMs };
+        this.#confirmedReadCount = Math.max(count, this.#confirmedReadCount);
+        this.#connectedMs = this.#nowMs;
         this.#notify();
       });
     (host.guard?.(read) ?? read)();

@@ -73,10 +73,12 @@ test("a proposal is repeated in its session if the leader is overloaded", () => 
 function createQueue(leaderId: number | null, bytesMax = 2) {
   const openSession = vi.fn<UnaryMethod["handle"]>();
   const forward = vi.fn<UnaryMethod["handle"]>();
-  const state = { leaderId, nowMs: 0 };
+  const state = { leaderId, nowMs: 0, commitIndex: 0 };
   const status = () => ({
     id: 1,
     leaderId: state.leaderId,
+    appliedIndex: 0,
+    commitIndex: state.commitIndex,
     role: state.leaderId === 1 ? "leader" : "follower",
     configuration: { voters: [1, 2], votersOutgoing: [], learners: [] },
   });
@@ -142,6 +144,14 @@ test.each([
   tickAt(980);
   tickAt(1000);
   expect(ends).toEqual(codes);
+});
+
+test("a request that expires while its follower applies a backlog reports a timeout", () => {
+  const { add, tickAt, state, ends } = createQueue(2);
+  state.commitIndex = 100;
+  add([1000]);
+  tickAt(1000);
+  expect(ends).toEqual(["timeout"]);
 });
 
 test("a proposal that waits because earlier ones have filled a follower's session is overloaded", () => {

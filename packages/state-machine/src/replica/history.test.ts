@@ -3,6 +3,7 @@ import { loggedCommand } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { BatchWriter, readBatchPart, toCommandNumber } from "./base/batch-format.ts";
 import { CommandHistory, formatCursor, parseCursor } from "./history.ts";
+import type { PageCache, PastCommand } from "./history.ts";
 import { INITIAL_REPLICA_STATE } from "./base/snapshot-header.ts";
 
 function createHistory(bytesMax: number, seed = 7, commandBytes = 1) {
@@ -62,6 +63,20 @@ test("a reader gets small pages of a large buffer, from any position", () => {
     expect(history.readAfter(after).commands.length).toBeLessThan(100);
     expect(numbersAfter(after)).toEqual(numbers.slice(after));
   }
+});
+
+test("readers share a complete page, and each gets the commands after its own position", () => {
+  const { history, add } = createHistory(2 ** 20);
+  add(1);
+  add(1, 20_000);
+  add(1);
+  const pages = new Map<object, readonly PastCommand[]>();
+  const cache: PageCache = (page, parse) => pages.get(page) ?? pages.set(page, parse()).get(page)!;
+  const [late, early, open] = [2, 0, 3].map((after) => history.readAfter(after, cache).commands);
+  const numbers = [early!, late!, open!].map((each) => each.map(({ position }) => position.number));
+  expect(numbers).toEqual([[1, 2, 3], [3], [4]]);
+  expect(early![2]).toBe(late![0]);
+  expect(pages.size).toBe(1);
 });
 
 test("a command that a reader holds stays unchanged while later ones replace it", () => {
