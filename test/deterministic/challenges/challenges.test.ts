@@ -323,6 +323,25 @@ test("the replay on correct Raft skips earlier uses of the rule that do not affe
   expect(decision?.text).toMatch(/^Node 1 has entry 4 on its own disk/);
 });
 
+test("the replay on correct Raft names a refused PreVote", () => {
+  const run = { seed: 42, nodeCount: 3, missingRule: "up-to-date", actions: [] } as const;
+  const start = play({ run, atUs: 10_000 }, (script) =>
+    script.timeOut(1).waitForLeader(1).rest().crash(3).put("pear").rest().crash(1),
+  );
+  const goal = { kind: "lose-write" } as const;
+  const restart = { atUs: start.atUs + 2_000_000, action: { kind: "restart", nodeId: 3 } } as const;
+  const timeOut = {
+    ...restart,
+    action: { kind: "step", step: { what: "fire-timer", nodeId: 3 } },
+  } as const;
+  const actions = [...start.run.actions, restart, timeOut];
+  const end = { run: { ...start.run, actions }, atUs: restart.atUs + 1_000_000 };
+  const { atUs } = referee.checkGoal(end, goal, start.atUs)!;
+  expect(referee.replayWithRule(start, { ...end, atUs }, goal).decision?.text).toMatch(
+    /^Node 2 refuses node 3 a PreVote, because node 3's log is shorter/,
+  );
+});
+
 test("a retry directly after its first attempt violates deduplication but does not reach the repeat-write goal", () => {
   const start = referee.start("echo");
   const end = play(start, (script) =>
@@ -362,6 +381,16 @@ describe("goals of exercises on correct Raft", () => {
       "converge",
       "overwrite-majority",
     ]);
+  });
+
+  test.each<[Goal, boolean]>([
+    [{ kind: "elect", nodeId: 3 }, true],
+    [{ kind: "elect", nodeId: 2 }, false],
+    [{ kind: "converge" }, true],
+    [{ kind: "commit-write" }, false],
+  ])("some time after node 3 was elected, the goal %j is already met: %s", (goal, isMet) => {
+    const moment = play(start, (script) => script.timeOut(3).rest());
+    expect(referee.isGoalMet(moment, goal)).toBe(isMet);
   });
 
   test("a write while node 3 is down reaches the commit-write goal, but not the converge goal", () => {

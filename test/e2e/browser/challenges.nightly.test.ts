@@ -88,10 +88,14 @@ test("a learner solves a challenge, replays it with the rule restored, and share
   await choose(2, "Time out now");
   await button("Unfreeze").click();
   await says("Goal reached in 3 actions");
-  await button("Copy a link to your solution").click();
+  await page.getByLabel("Your name").fill("Ann");
+  await button("Copy the link").click();
   await page.getByText("The link is copied").waitFor();
   const link = await page.evaluate<string>("navigator.clipboard.readText()");
 
+  await button("Replay with the rule").click();
+  await button("Stop the replay").click();
+  await says("You stopped the replay");
   await button("Replay with the rule").click();
   await says("The rule held");
   await button("Rules").click();
@@ -103,6 +107,7 @@ test("a learner solves a challenge, replays it with the rule restored, and share
   expect(await findAxeViolations(page)).toEqual([]);
 
   await page.goto(link);
+  await says("The solution of Ann reaches the goal.");
   await says("Goal reached in 3 actions");
   await button("Challenges").click();
   await page.getByText("Solved in 3 actions").waitFor();
@@ -158,10 +163,17 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await button("Add from the link").click();
   await expect.poll(() => pasted.inputValue()).toBe("");
 
-  await page.goto(await createdLink());
+  const setLink = await createdLink();
+  page.once("dialog", (dialog) => void dialog.accept());
+  await button("New set").click();
+  await page.getByText("Add a question or an exercise").waitFor();
+
+  await page.goto(setLink);
   await button("Start").click();
   const question = page.getByRole("region", { name: "Question", exact: true });
   await question.getByText("<img src=x> Week 3").waitFor();
+  await button("Check").dblclick();
+  await button("Answer “none”").waitFor();
   for (const nodeId of [1, 2, 3])
     await question.getByRole("checkbox", { name: `Node ${nodeId} can win` }).check();
   await button("Check").click();
@@ -221,4 +233,15 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await page.getByRole("combobox", { name: "Format" }).selectOption("Table as CSV with commas");
   await page.getByRole("rowheader", { name: "Bo / Di" }).waitFor();
   await page.getByRole("alert").getByText("a separator in row 3.").waitFor();
+
+  await page.getByRole("link", { name: "Write questions" }).click();
+  await page.goBack();
+  await page.getByRole("rowheader", { name: "Bo / Di" }).waitFor();
+  const archive = {
+    name: "a.xlsx",
+    mimeType: "application/zip",
+    buffer: Buffer.from("PK\u0003\u0004\0\0"),
+  };
+  await page.getByLabel("Open a CSV or text file").setInputFiles(archive);
+  await page.getByText("There is no link with answers yet.").waitFor();
 });

@@ -66,7 +66,7 @@ test("a win by hand counts after the shown solution was taken back", async () =>
   for (const nodeId of ["1", "2"]) await clickNodeMenuItem(nodeId, "Time out now");
   await button("Unfreeze").click();
   await page.getByText("You broke Election Safety").waitFor();
-  await button("Copy a link to your solution").waitFor();
+  await page.getByText("Hand in your solution").waitFor();
 });
 
 test("a lesson continues after the list, a reload and a later visit, until it is restarted", async () => {

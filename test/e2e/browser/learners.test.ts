@@ -22,6 +22,25 @@ test("the confident reader is won without typing, and Start over restores its fo
   await expect.poll(() => endpoint.inputValue()).toBe("");
 });
 
+test("a solved challenge offers a named link later, and a reload keeps an attempt after that link", async () => {
+  await open("?challenge=double-voter");
+  for (const nodeId of ["1", "2"]) await clickNodeMenuItem(nodeId, "Time out now");
+  await advanceUntil(page.getByText("Hand in your solution"));
+  await page.goto(page.url().replace("?", "?theme=dark&"));
+  await page.evaluate("void (navigator.clipboard.write = () => Promise.reject())");
+  await page.getByLabel("Your name").fill("<b>Ann");
+  await page.keyboard.press("Enter");
+  await page.goto(await page.locator(".created-link").innerText());
+  await page.getByText("The solution of <b>Ann reaches the goal.").waitFor();
+  await button("Start over").click();
+  await button("Hint").waitFor();
+  await page.getByText("Hand in your earlier solution").waitFor();
+  await clickNodeMenuItem("3", "Crash");
+  await button("Take back action 1").waitFor();
+  await page.reload();
+  await page.getByRole("list", { name: "Your actions" }).getByText("Crash node 3").waitFor();
+});
+
 test("a stale read in a free simulation brings a red headline and Why?", async () => {
   const request = (operation: "put" | "get", value: string, nodeId: number) => {
     const fields = { key: "fruit", serializable: false, once: false, timeoutMs: 500 };

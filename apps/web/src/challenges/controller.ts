@@ -19,6 +19,7 @@ import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { createStore } from "../base/store.ts";
 import { uiStore } from "../state/ui.ts";
 import { wait } from "../base/wait.ts";
+import type { Solution } from "./links.ts";
 import { recordSolved } from "./progress.ts";
 
 /** The source of the displayed actions. A run is the learner's only if it has no replayed action. */
@@ -50,6 +51,8 @@ export type CorrectRaftOutcome =
 
 export interface ChallengeState {
   readonly author: RunAuthor;
+  /** The verdict on the solution in the page's link, whatever the user does during its replay. */
+  readonly linked: { readonly name: string; readonly reachesGoal: boolean } | null;
   readonly hintCount: number;
   /** The moves of the displayed run. */
   readonly moves: readonly DescribedMove[];
@@ -96,6 +99,7 @@ export class ChallengeController {
   readonly state = createStore<ChallengeState>({
     ...NO_RESULT,
     author: "learner",
+    linked: null,
     hintCount: 0,
     moves: [],
   });
@@ -158,7 +162,8 @@ export class ChallengeController {
     this.stopReplay();
     this.resetForm();
     this.#enqueue(async () => {
-      this.state.change({ ...NO_RESULT, author: "learner" });
+      this.state.change(NO_RESULT);
+      this.#claim();
       await this.#simulation.restart(this.start);
     });
   }
@@ -226,17 +231,35 @@ export class ChallengeController {
       run.actions.length === this.start.run.actions.length &&
       this.#simulation.state.get().goalReached === null
     )
-      this.state.change({ author: "learner" });
+      this.#claim();
+  }
+
+  #claim(): void {
+    this.state.change({ author: "learner" });
+    // A reload must resume the learner's attempt, instead of replaying the link's solution.
+    const url = new URL(location.href);
+    if (!url.searchParams.has("solution")) return;
+    url.searchParams.delete("solution");
+    history.replaceState(null, "", url);
   }
 
   showSolution(): void {
     const name = this.challenge?.name;
     if (name !== undefined)
-      this.showRun("solution", () => this.#simulation.referee("solution", name));
+      this.#showRun("solution", () => this.#simulation.referee("solution", name));
+  }
+
+  showLinkedSolution({ name = "", ...end }: Solution): void {
+    this.#showRun("link", async () => {
+      const { exercise, start } = this;
+      const reached = await this.#simulation.referee("checkGoal", end, exercise.goal, start.atUs);
+      this.state.change({ linked: { name, reachesGoal: reached !== null } });
+      return end;
+    });
   }
 
   /** Plays a run from the start, and reports whether it reaches the goal. */
-  showRun(author: RunAuthor, loadEnd: () => Promise<RunWithEndTime>): void {
+  #showRun(author: RunAuthor, loadEnd: () => Promise<RunWithEndTime>): void {
     this.#replay({ ...NO_RESULT, author }, async (signal) => {
       await this.#play(this.start, await loadEnd(), signal);
       if (this.#simulation.state.get().goalReached !== null) await this.#recordWin();

@@ -5,7 +5,7 @@ import { IMPOSSIBLE, openSet, recordAnswer, setPageLink } from "./problem-sets.t
 import { showError } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
 import type { ChallengeController, ChallengeWin } from "./controller.ts";
-import { encodeSolution } from "./links.ts";
+import { encodeAnswer } from "./links.ts";
 
 interface Props {
   readonly controller: ChallengeController;
@@ -50,8 +50,8 @@ export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) 
   };
   useEffect(() => {
     if (position === null || win?.author !== "learner") return;
-    encodeSolution(start, win.end, location.origin)
-      .then((link) => record(position, new URL(link).searchParams.get("solution")!))
+    encodeAnswer(start, win.end)
+      .then((answer) => record(position, answer))
       .then(setNote, showError);
   }, [position, win, start]);
   const feasibility = hasClaimed && win === null ? feasibilityOf(exercise.goal, start) : null;

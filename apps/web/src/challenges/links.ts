@@ -5,8 +5,11 @@
 import type { TimedAction } from "@raftarium/faults";
 import { readActions } from "@raftarium/faults/read-actions";
 import {
+  CHALLENGES,
+  EXERCISE_LIMITS,
   feasibilityOf,
   readExercise,
+  type Challenge,
   type Exercise,
   type RunWithEndTime,
 } from "@raftarium/lessons/challenges";
@@ -125,10 +128,23 @@ export async function decodeExercise(
   return { exercise, start };
 }
 
+export function findChallenge(name: string): Challenge {
+  const challenge = CHALLENGES.find((each) => each.name === name);
+  if (challenge !== undefined) return challenge;
+  throw new Error(
+    `There is no challenge '${name}'. There are: ${CHALLENGES.map((each) => each.name).join(", ")}.`,
+  );
+}
+
+export interface Solution extends RunWithEndTime {
+  /** The student's name. The answers to a set, and links up to 0.19.0, have none. */
+  readonly name?: string;
+}
+
 /** Returns the link of this page's challenge, with the actions that lead from `start` to `end`. */
 export function encodeSolution(
   start: RunWithEndTime,
-  end: RunWithEndTime,
+  end: Solution,
   base = location.href,
 ): Promise<string> {
   const actions = withLegacyDefault(end.run.actions, false)
@@ -136,18 +152,24 @@ export function encodeSolution(
     .map(({ atUs, action }) => ({ atUs: atUs - start.atUs, action }));
   const durationUs = end.atUs - start.atUs;
   checkDuration("a solution", durationUs);
-  return withParameter(base, "solution", { actions, durationUs }, "Solve it with fewer actions.");
+  const solution = { actions, durationUs, name: end.name };
+  return withParameter(base, "solution", solution, "Solve it with fewer actions.");
+}
+
+/** Returns only the `solution` parameter of a solution's link. */
+export async function encodeAnswer(start: RunWithEndTime, end: RunWithEndTime): Promise<string> {
+  return new URL(await encodeSolution(start, end, location.origin)).searchParams.get("solution")!;
 }
 
 /**
  * Decodes a solution. It holds only the learner's actions, so it cannot change the starting state
  * or which rule is missing.
  */
-export function decodeSolution(text: string, start: RunWithEndTime): Promise<RunWithEndTime> {
+export function decodeSolution(text: string, start: RunWithEndTime): Promise<Solution> {
   return readParameter(text, (input) => {
     const fields = (input ?? {}) as Readonly<Record<string, unknown>>;
     const actions = withLegacyDefault(readActions(fields["actions"]), true);
-    const { durationUs } = fields;
+    const { durationUs, name } = fields;
     if (
       typeof durationUs !== "number" ||
       !Number.isSafeInteger(durationUs) ||
@@ -160,6 +182,7 @@ export function decodeSolution(text: string, start: RunWithEndTime): Promise<Run
     return {
       run: { ...start.run, actions: [...start.run.actions, ...shifted] },
       atUs: start.atUs + durationUs,
+      ...(typeof name === "string" && { name: name.slice(0, EXERCISE_LIMITS.title) }),
     };
   });
 }

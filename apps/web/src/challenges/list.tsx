@@ -63,6 +63,9 @@ export function ChallengeList({ problem }: { readonly problem: string }) {
         <a className="button" href="?compose">
           Write questions
         </a>
+        <a className="button" href="?grade">
+          Grade
+        </a>
       </p>
     </Panel>
   );

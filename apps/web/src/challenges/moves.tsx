@@ -2,8 +2,9 @@
 import { leaderOf } from "@raftarium/observer";
 import { useEffect } from "react";
 import { FULL_RAFT_NAME } from "../base/edited-core.ts";
+import { saveRun } from "../sources/saved-run.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { useStore, useTimeline } from "../state/hooks.ts";
+import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
 import type { ChallengeController } from "./controller.ts";
 import { markLiterals } from "../ui/literals.tsx";
@@ -27,9 +28,13 @@ export function Moves({ controller, simulation }: MovesProps) {
   const version = useTimeline(({ view }) =>
     view.frozen ? view.version : `leader ${leaderOf(view)?.term}`,
   );
+  const { timeline } = useServices();
   useEffect(() => {
-    if (!run.isLoading && version !== 0) controller.listMoves();
-  }, [controller, run, version]);
+    if (run.isLoading || version === 0) return;
+    controller.listMoves();
+    // The periodic save would miss a move that is made just before a reload.
+    void saveRun(simulation, timeline);
+  }, [controller, run, version, simulation, timeline]);
   const shown = replay?.isRunning === true || hasRule ? replay : null;
   const moves = shown?.moves ?? played;
   const title = hasRule ? `The same actions on ${FULL_RAFT_NAME}` : AUTHORS[author];

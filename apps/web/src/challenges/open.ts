@@ -1,5 +1,4 @@
 /** Opens the challenge or the exercise that the page's URL names. */
-import { CHALLENGES } from "@raftarium/lessons/challenges";
 import type { SavedSession } from "@raftarium/sim-cluster";
 import { messageOf } from "../commands/types.ts";
 import { openSet } from "./problem-sets.ts";
@@ -8,7 +7,7 @@ import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { createStore } from "../base/store.ts";
 import { ChallengeController } from "./controller.ts";
-import { decodeExercise, decodeSolution } from "./links.ts";
+import { decodeExercise, decodeSolution, findChallenge } from "./links.ts";
 
 interface OpenChallenge {
   readonly simulation: Simulation | null;
@@ -42,12 +41,7 @@ async function createController(
     const { exercise, start } = await exerciseOf(parameters);
     return new ChallengeController(simulation, exercise, null, start);
   }
-  const challenge = CHALLENGES.find((each) => each.name === name);
-  if (challenge === undefined) {
-    throw new Error(
-      `There is no challenge '${name}'. There are: ${CHALLENGES.map((each) => each.name).join(", ")}.`,
-    );
-  }
+  const challenge = findChallenge(name);
   return new ChallengeController(
     simulation,
     challenge,
@@ -73,8 +67,7 @@ export async function openChallenge(
     const solution = parameters.get("solution");
     const end = solution === null ? null : await decodeSolution(solution, start);
     openedChallenge.set({ simulation, controller, problem: "" });
-    if (end !== null)
-      void whenReady(simulation).then(() => controller.showRun("link", () => Promise.resolve(end)));
+    if (end !== null) void whenReady(simulation).then(() => controller.showLinkedSolution(end));
     // After a reload, resume the learner's own attempt, but not a replay.
     else if (saved !== undefined && controller.wasPlaying) return saved;
     return { ...start, traceHash: null };

@@ -167,6 +167,9 @@ function SetEditor({ set, onChange, onGrow, onEdit }: SetEditorProps) {
   const link = useResult(useCallback(() => encodeSet(set), [set]));
   const splice = (at: number, count: number, ...added: string[]) =>
     onChange({ title, queries: queries.toSpliced(at, count, ...added) });
+  const startNewSet = () =>
+    confirm("Start a new set? To edit this one later, keep its link and add it here again.") &&
+    onChange({ title: "", queries: [] });
   return (
     <section className="card" aria-label="Your set">
       <h3>Your set</h3>
@@ -231,6 +234,7 @@ function SetEditor({ set, onChange, onGrow, onEdit }: SetEditorProps) {
         <a className="button" href="?simulate&editor">
           Make an exercise
         </a>
+        {queries.length === 0 ? null : <Button onClick={startNewSet}>New set</Button>}
       </p>
     </section>
   );

@@ -1,6 +1,7 @@
 /** The page on which a lecturer grades the hand-in links of a whole class. */
 import { textOfFile } from "@raftarium/bytes/file-text";
 import { useEffect, useMemo, useRef, useState } from "react";
+import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { Field } from "../challenges/fields.tsx";
 import { downloadFile } from "../share/save.ts";
 import { useServices } from "../state/hooks.ts";
@@ -29,6 +30,8 @@ import { linkTo, type SetWithItems } from "../challenges/problem-sets.ts";
 const BATCH_SIZE = 10;
 const LABEL_LENGTH_MAX = 40;
 const NO_CHOICES: TableChoices = { headerRow: -1, linkColumn: -1, nameColumns: [-1, -1] };
+const NO_INPUT = { text: "", delimiter: "", choices: NO_CHOICES };
+const INPUT_KEY = "raftarium.grade";
 const FORMATS = [
   ["", "Any text, such as mails or a list"],
   ["\t", "Table pasted from a spreadsheet"],
@@ -63,13 +66,17 @@ function GradeTable({ rows, onShow }: ShowsLines & { readonly rows: readonly Gra
       <table>
         <thead>
           <tr>
-            {["Name", "Score", ...positions.map((at) => at + 1), "Set code", "Found in"].map(
-              (title) => (
-                <th key={title} scope="col">
-                  {title}
-                </th>
-              ),
-            )}
+            {[
+              "Name",
+              "Score",
+              ...positions.map((at) => at + 1),
+              "Set code or challenge",
+              "Found in",
+            ].map((title) => (
+              <th key={title} scope="col">
+                {title}
+              </th>
+            ))}
           </tr>
         </thead>
         <tbody>
@@ -78,8 +85,11 @@ function GradeTable({ rows, onShow }: ShowsLines & { readonly rows: readonly Gra
               <tr key={row}>
                 <th scope="row">
                   {name || "No name"}
-                  {name === "" || (place.kind === "row" && places.length > 1) ? (
-                    <p className="explanation">{places.map(({ text }) => text).join(" / ")}</p>
+                  {name === "" ||
+                  (place.kind === "row" ? places.length > 1 : place.text !== name) ? (
+                    <p className="explanation">
+                      {[...new Set(places.map(({ text }) => text))].join(" / ")}
+                    </p>
                   ) : null}
                   {name.includes(linkName) ? null : (
                     <p className="explanation">Name in link: {linkName}</p>
@@ -126,7 +136,8 @@ function GradeTable({ rows, onShow }: ShowsLines & { readonly rows: readonly Gra
 function summaryOf(rows: readonly GradeRow[]): string {
   const graded = rows.filter(({ error }) => error === "");
   const { size } = new Set(graded.map(({ setCode }) => setCode));
-  const warning = size > 1 ? ` They answer ${size} different sets, so compare the set codes.` : "";
+  const warning =
+    size > 1 ? ` They answer ${size} different sets or challenges, so compare that column.` : "";
   const { length } = rows.filter(({ repetition }) => repetition !== "");
   const repeated = length > 0 ? ` ${length} rows share a link or a name with another.` : "";
   return `${graded.length} of ${rows.length} graded.${warning}${repeated}`;
@@ -273,11 +284,23 @@ function Grades({ header, handIns, ignored, onShow }: PastedLinks & ShowsLines) 
   );
 }
 
+/** Returns what was entered in this tab before a reload or a visit to another page. */
+function loadInput(): typeof NO_INPUT {
+  const saved = readSessionStorage(INPUT_KEY);
+  return saved ? (JSON.parse(saved) as typeof NO_INPUT) : NO_INPUT;
+}
+
 export function GradePage() {
   const field = useRef<HTMLTextAreaElement>(null);
-  const [text, setText] = useState("");
-  const [delimiter, setDelimiter] = useState("");
-  const [choices, setChoices] = useState(NO_CHOICES);
+  const [saved] = useState(loadInput);
+  const [text, setText] = useState(saved.text);
+  const [delimiter, setDelimiter] = useState(saved.delimiter);
+  const [choices, setChoices] = useState(saved.choices);
+  useEffect(() => {
+    // A text that does not fit must not leave an earlier one behind.
+    if (!writeSessionStorage(INPUT_KEY, JSON.stringify({ text, delimiter, choices })))
+      writeSessionStorage(INPUT_KEY, "");
+  }, [text, delimiter, choices]);
   const table = useMemo(
     () => (delimiter === "" ? null : readTable(text, delimiter, choices)),
     [text, delimiter, choices],
@@ -289,6 +312,11 @@ export function GradePage() {
     setText(next);
   };
   const open = async (file: File) => replace(textOfFile(new Uint8Array(await file.arrayBuffer())));
+  const refuse = (error: unknown) => {
+    // The previous grades would pass for those of the refused file.
+    replace("");
+    showError(error);
+  };
   const showLine = (number: number) => {
     const element = field.current!;
     const lines = element.value.split("\n");
@@ -305,7 +333,7 @@ export function GradePage() {
       <div className="card">
         <Field
           label="Hand-in links"
-          note="Paste mails, a list of links or a table. They are graded in this browser."
+          note="Paste mails, a list or a table with links to sets, challenges or exercises. They are graded in this browser."
         >
           <textarea
             ref={field}
@@ -322,7 +350,7 @@ export function GradePage() {
             type="file"
             className="visually-hidden"
             onChange={({ target }) => {
-              for (const file of target.files ?? []) open(file).catch(showError);
+              for (const file of target.files ?? []) open(file).catch(refuse);
               target.value = "";
             }}
           />

@@ -24,7 +24,7 @@ export interface HandIn {
 
 export interface PastedLinks {
   readonly handIns: readonly HandIn[];
-  /** The places of the links to a set that have no answers, such as the lecturer's own. */
+  /** The places of the links that have no answers, such as the lecturer's own. */
   readonly ignored: readonly Place[];
   /** The titles of a table's columns, or none if it has no header. */
   readonly header: readonly string[];
@@ -51,16 +51,20 @@ export interface PastedTable extends PastedLinks {
 }
 
 const HEADER_CHOICES_MAX = 20;
-const LINK = /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?set=)[^\s"<>,;|]*>?/g;
-const ADJOINING_LINK = /https?:\/\/(?<=[?&](?:set|answers)=[\w-]+:\/\/)/g;
+const LINK =
+  /<?(?:https?(?::\/\/|%3A)|(?<![^\s"<>,;|])[\w./-]*\?(?:set|challenge|simulate)=)[^\s"<>,;|]*>?/g;
+const ADJOINING_LINK =
+  /https?:\/\/(?<=[?&](?:set|answers|challenge|exercise|solution)=[\w-]+:\/\/)/g;
 const ESCAPED_AMPERSAND = /&(?:amp;|#0*38;|#x26;)+/gi;
 /** A redirect percent-encodes its target, and may itself be the target of another. */
-const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|3B|3D|3F|5F)/gi;
+const ENCODED_PUNCTUATION = /%(?:25)*(26|2D|2E|3B|3D|3F|5F)/gi;
+/** The query of a challenge or an exercise, up to its solution. A redirect's parameters may follow. */
+const CHALLENGE_QUERY = /(?<=[?&])(?:challenge|simulate)=(?:[\w&=.-]*?&solution=)?[\w-]*/;
 
 const withAmpersands = (text: string): string => text.replaceAll(ESCAPED_AMPERSAND, "&");
-const hasAnswers = (query: string): boolean => query.includes("&answers=");
+const hasAnswers = (query: string): boolean => /&(?:answers|solution)=/.test(query);
 
-/** Returns the query of each link to a set. */
+/** Returns the query of each link to a set, a challenge or an exercise. */
 function findQueries(text: string): string[] {
   const links = withAmpersands(text).replaceAll(ADJOINING_LINK, " $&").match(LINK) ?? [];
   return links.flatMap((link) => {
@@ -71,7 +75,8 @@ function findQueries(text: string): string[] {
       .replace(/\/__(http.*)__$/, "/$1");
     const [set] = /(?<=[?&])set=[\w-]*/.exec(target) ?? [];
     const [answers] = /(?<=[?&])answers=[\w-]*/.exec(target) ?? [];
-    return set === undefined ? [] : answers === undefined ? set : `${set}&${answers}`;
+    if (set === undefined) return CHALLENGE_QUERY.exec(target)?.[0] ?? [];
+    return answers === undefined ? set : `${set}&${answers}`;
   });
 }
 

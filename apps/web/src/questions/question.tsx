@@ -93,18 +93,27 @@ export function QuestionCard({
 }: QuestionProps) {
   const [draft, setDraft] = useState<Answer>([]);
   const [phase, setPhase] = useState<"open" | "incomplete" | "empty" | "checked">("open");
+  const checkButton = useRef<HTMLButtonElement>(null);
   const { parts, instruction } = question;
   const answer = recorded ?? draft;
   const wrong = phase === "checked" || recorded != null ? wrongPartsOf(question, answer) : null;
   const demonstrated =
     phase === "checked" ? wrong?.find(({ plan }) => plan !== undefined) : undefined;
+  const submit = () => {
+    setPhase("checked");
+    onCheck?.(answer, wrongPartsOf(question, answer).length === 0);
+  };
   const check = () => {
     if (wrong !== null || isReadOnly) return;
     if (parts.some(({ choices }, at) => choices.length > 1 && !answer[at]))
       return setPhase("incomplete");
-    if (recorded === null && phase !== "empty" && !answer.some(Boolean)) return setPhase("empty");
-    setPhase("checked");
-    onCheck?.(answer, wrongPartsOf(question, answer).length === 0);
+    // Another button confirms a final “none”, so that a double click or a held key cannot.
+    if (recorded === null && !answer.some(Boolean)) setPhase("empty");
+    else submit();
+  };
+  const answerNone = () => {
+    checkButton.current?.focus();
+    submit();
   };
   const change = (changed: Answer) => {
     setDraft(changed);
@@ -121,13 +130,16 @@ export function QuestionCard({
         onChange={recorded == null && !isReadOnly ? change : null}
       />
       <div className="action-row grade">
-        <Button className="primary" aria-disabled={wrong !== null || isReadOnly} onClick={check}>
+        <Button
+          ref={checkButton}
+          className="primary"
+          aria-disabled={wrong !== null || isReadOnly}
+          onClick={check}
+        >
           Check
         </Button>
         <p role="status">
-          {phase === "empty"
-            ? "Nothing is selected. If your answer is “none”, press Check again."
-            : null}
+          {phase === "empty" ? "Nothing is selected." : null}
           {phase === "incomplete" ? "Complete your answer first." : null}
           {isReadOnly && wrong === null ? "Not answered" : null}
           {wrong && (
@@ -136,6 +148,7 @@ export function QuestionCard({
             </b>
           )}
         </p>
+        {phase === "empty" ? <Button onClick={answerNone}>Answer “none”</Button> : null}
         {wrong !== null || isReadOnly ? next : null}
       </div>
       {wrong && question.note ? <p className="note">{question.note}</p> : null}

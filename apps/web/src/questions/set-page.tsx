@@ -83,7 +83,7 @@ function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
     onChange({ name: "", answers: items.map(() => null) });
   return (
     <section ref={focusPage} tabIndex={-1} aria-label="Problem set">
-      <p className="position">Set code {codeOf({ title, queries })}</p>
+      <p className="position">Set code {codeOf({ queries })}</p>
       <h2>{title || "Problem set"}</h2>
       <p className="premise" role="status">
         {problem ??

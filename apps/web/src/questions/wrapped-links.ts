@@ -13,7 +13,8 @@ const FRAGMENT = /^\s*[\w&=?%./-]+/;
  * A soft line break of quoted-printable text, with the next line's indentation. An unencoded link
  * may be wrapped after `set=`.
  */
-const SOFT_BREAK = /(?<![?&;](?:set|answers))=\n[ \t]*|=\n[ \t]*(?==3D)/g;
+const SOFT_BREAK =
+  /(?<![?&;](?:set|answers|challenge|exercise|solution))=\n[ \t]*|=\n[ \t]*(?==3D)/g;
 
 export interface UnwrappedLine {
   /** The number of its first line in the pasted text, from 1. */
@@ -23,14 +24,14 @@ export interface UnwrappedLine {
 
 /** Splits the text, and undoes as much quoted-printable encoding as a link needs, if one has it. */
 function decodeLines(text: string): UnwrappedLine[] {
-  const isEncoded = text.replaceAll(SOFT_BREAK, "").includes("answers=3D");
+  const isEncoded = /(?:answers|solution)=3D/.test(text.replaceAll(SOFT_BREAK, ""));
   let next = 1;
   // The text has no carriage return, so one can mark each soft break until it is counted.
   return (isEncoded ? text.replaceAll(SOFT_BREAK, "\r") : text).split("\n").map((line) => {
     const [number, parts] = [next, line.split("\r")];
     next += parts.length;
     const joined = parts.join("");
-    return { number, text: isEncoded ? joined.replaceAll(/(?<=set|answers)=3D/g, "=") : joined };
+    return { number, text: isEncoded ? joined.replaceAll(/(?<=[a-z])=3D/g, "=") : joined };
   });
 }
 

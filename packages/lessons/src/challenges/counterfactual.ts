@@ -137,11 +137,15 @@ export function replayWithRule(
     new RuleTracer(),
     new GoalTracker(goal, start.atUs),
   ];
+  const isAboutRule = ({ rules }: RuleDecision): boolean => rules.some((each) => each === rule);
   // Keep only the decisions about the missing rule. Under load, the others would fill the memory.
+  // A refused PreVote stays too, because its rule is known only once its candidate has the reply.
+  const isKept = (decision: RuleDecision): boolean =>
+    isAboutRule(decision) || (decision.effect === "prevented" && decision.rules[0] === "pre-vote");
   const keepRelevant = (tracer: RuleTracer): Observer => ({
     take(observation) {
       tracer.take(observation);
-      while (tracer.decisions.at(-1)?.rules.some((each) => each === rule) === false)
+      while (tracer.decisions.length > 0 && !isKept(tracer.decisions.at(-1)!))
         tracer.decisions.pop();
       if (tracer === correct) tracker.take(observation);
     },
@@ -152,7 +156,9 @@ export function replayWithRule(
   const { run } = twins.continueTo(win);
   twins.twin.cluster.run(win.atUs + SKEW_US);
   const decisive = faulty.decisions.findLast(({ effect }) => effect === "violated");
-  const prevented = correct.decisions.filter(({ effect }) => effect === "prevented");
+  const prevented = correct.decisions
+    .filter(isAboutRule)
+    .filter(({ effect }) => effect === "prevented");
   const sinceUs = decisive?.fromUs ?? Infinity;
   const decision =
     prevented.find(({ fromUs }) => fromUs === sinceUs) ??

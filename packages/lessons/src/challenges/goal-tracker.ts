@@ -98,6 +98,13 @@ export class GoalTracker {
     return isNextElection === true && this.reached === null && this.#electionCount > countMax;
   }
 
+  /** True if the goal was reached, or describes the present state, whenever that arose. */
+  get isMet(): boolean {
+    const [goal, view] = [this.#goal, this.#fold.glance()];
+    if (goal.kind === "elect" && goal.nodeId === leaderOf(view)?.nodeId) return true;
+    return (this.reached ?? this.#findConvergence(view) ?? this.#findLogs(view)) !== null;
+  }
+
   take(observation: Observation): void {
     if (this.reached !== null || this.isPastLimit) return;
     if (IGNORED_KINDS.has(observation.body.kind)) return;
@@ -159,11 +166,8 @@ export class GoalTracker {
         if (goal.kind === "overwrite-majority")
           this.#recordMajorities(node, before.durableIndex, view);
         return null;
-      case "log-appended": {
-        if (goal.kind !== "produce-logs") return null;
-        const logs = view.nodes.map(({ entries }) => entries.map(({ term }) => term));
-        return formatLogs(logs) === goal.logs ? { text: "Every node has the required log." } : null;
-      }
+      case "log-appended":
+        return this.#findLogs(view);
       case "log-truncated":
         for (const entry of before.entries.filter(({ index }) => index >= body.fromIndex)) {
           const holders = this.#onMajority.get(`${entry.index}.${entry.term}`);
@@ -293,6 +297,12 @@ export class GoalTracker {
       }
     }
     return null;
+  }
+
+  #findLogs({ nodes }: ClusterView): Finding | null {
+    if (this.#goal.kind !== "produce-logs") return null;
+    const logs = formatLogs(nodes.map(({ entries }) => entries.map(({ term }) => term)));
+    return logs === this.#goal.logs ? { text: "Every node has the required log." } : null;
   }
 
   #findConvergence(view: ClusterView): Finding | null {

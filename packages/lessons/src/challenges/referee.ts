@@ -50,6 +50,12 @@ export function createReferee() {
       new ObservedRun(end.run, tracker).replay(end);
       return tracker.isPastLimit;
     },
+    /** Returns true if an exercise that starts at this moment would ask for what is already so. */
+    isGoalMet(start: RunWithEndTime, goal: Goal): boolean {
+      const tracker = new GoalTracker(goal, start.atUs);
+      new ObservedRun(start.run, tracker).replay(start);
+      return tracker.isMet;
+    },
     demonstrate,
     rehearse,
     /** Returns the last decision of a run that broke a rule, or null if there is none. */
