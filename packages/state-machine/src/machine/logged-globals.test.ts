@@ -110,10 +110,19 @@ test("migrate and its trial get the entry's time and random numbers", () => {
 const SavedDate = Date;
 /** Copies as rfdc does, which looks a date's constructor up in a table that it has built at load time. */
 const copyDate = (date: Date): object => (date.constructor === SavedDate ? new Date(date) : {});
+/** Copies as lodash and date-fns do. */
+const cloneDate = (date: Date): Date => new (date.constructor as DateConstructor)(+date);
 
 test.for<[string, (at: Date) => unknown, boolean]>([
   ["recognizes a date by a saved constructor", copyDate, false],
   ["does so and calls Date.now", (at) => [copyDate(at), Date.now()], false],
+  ["does so and calls new Date()", (at) => [copyDate(at), new Date()], false],
+  ["does so and calls Date()", (at) => [copyDate(at), Date()], false],
+  [
+    "copies through the constructor and calls new Date()",
+    (at) => [cloneDate(at), new Date()],
+    true,
+  ],
   ["compares with the global constructor", (at) => at.constructor === Date, true],
   ["calls new Date()", () => new Date(), true],
   ["calls Date()", () => Date(), true],
