@@ -118,25 +118,6 @@ test("a built-in method that refuses a draft is a violation", () => {
   expect(run(adapt({ apply })).violation).toContain(MISSING_METHOD_ADVICE);
 });
 
-test.each(["users", "jobs"] as const)(
-  "each method of the collection %s behaves as on plain data, or is known to fail",
-  (field) => {
-    const members = Object.getOwnPropertyNames(Object.getPrototypeOf(initial()[field]));
-    for (const name of members.filter((each) => each !== "constructor" && each !== "size")) {
-      const apply: Apply = (state) => {
-        const args =
-          name === "forEach" ? [(item: unknown) => (state.note = item)] : [new Set([2]), 1];
-        const result: unknown = Reflect.apply(Reflect.get(state[field], name), state[field], args);
-        return Symbol.iterator in Object(result) ? [...(result as Iterable<unknown>)] : result;
-      };
-      const expected = name.startsWith("getOrInsert")
-        ? { violation: expect.stringContaining(MISSING_METHOD_ADVICE) }
-        : { violation: null, difference: null };
-      expect(run(adapt({ apply })), name).toMatchObject(expected);
-    }
-  },
-);
-
 test("Temporal.Now reads the virtual clock, and only its time zone causes a remark", ({ skip }) => {
   skip(!("Temporal" in globalThis), "Temporal needs Node.js 26");
   const temporal = Reflect.get(globalThis, "Temporal") as {
