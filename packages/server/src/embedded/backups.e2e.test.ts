@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/state-machine";
+import { createReplica, defineStateMachine } from "@raftarium/state-machine";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,
@@ -169,7 +169,7 @@ describe("a backup that is interrupted between its steps", () => {
           openCount -= 1;
         }
       }
-      const create = (): StateMachine => ({ ...stateMachine.create(), snapshot });
+      const create = (): StateMachine => ({ ...createReplica(stateMachine), snapshot });
       await using node = await startNode({
         ...singleNodeOptions(),
         stateMachine: { name: "endless", create },

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/state-machine";
+import { createReplica, defineStateMachine } from "@raftarium/state-machine";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../config/load.ts";
 import { PeerConnection } from "../rpc/peer-connection.ts";
@@ -223,7 +223,10 @@ describe("a single node", () => {
   });
 
   test("a node that failed remains failed if its error listener stops it", async () => {
-    const create = (): StateMachine => ({ ...counter.create(), apply: () => expect.fail("bug") });
+    const create = (): StateMachine => ({
+      ...createReplica(counter),
+      apply: () => expect.fail("bug"),
+    });
     await using node = await startNode({
       ...singleNodeOptions(),
       stateMachine: { name: "bytes", create },
@@ -236,7 +239,7 @@ describe("a single node", () => {
 
   test("a byte-level state machine that throws stops only its node", async () => {
     const create = (): StateMachine => ({
-      ...counter.create(),
+      ...createReplica(counter),
       apply: (command) =>
         command.length > 0 ? { result: command, changes: [] } : expect.fail("bug"),
     });

@@ -2,7 +2,7 @@
 import { once, type EventEmitter } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import type { StateMachine } from "@raftarium/node";
-import { defineStateMachine } from "@raftarium/state-machine";
+import { createReplica, defineStateMachine } from "@raftarium/state-machine";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,
@@ -163,7 +163,7 @@ describe("the end of a node's lifecycle", () => {
 
   test("the last events agree with the status after a failure, which aborts the leader task", async () => {
     const create = (): StateMachine => ({
-      ...stateMachine.create(),
+      ...createReplica(stateMachine),
       apply: () => expect.fail("bug"),
     });
     await using node = await startNode({

@@ -1,7 +1,7 @@
 /** Tests the state machines that a start refuses, and the restarts that the logged clock makes safe. */
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { defineStateMachine, encodeValue } from "@raftarium/state-machine";
+import { createReplica, defineStateMachine, encodeValue } from "@raftarium/state-machine";
 import { expect, test, vi } from "vitest";
 import { singleNodeOptions } from "../testing/embedded.ts";
 import { startNode } from "./index.ts";
@@ -141,7 +141,7 @@ test.each([false, true])(
       apply: (ids, _: null, { index }) => ids.push(index),
     });
     const options = singleNodeOptions();
-    const wrapper = { name: stateMachine.name, create: () => stateMachine.create() };
+    const wrapper = { name: stateMachine.name, create: () => createReplica(stateMachine) };
     await using first = await startNode({ ...options, stateMachine: wrapper });
     for (let count = 0; count < 3; count += 1) await first.propose(encodeValue(null));
     if (hasSnapshot) await first.snapshot();

@@ -3,6 +3,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeOutcome, defineStateMachine, encodeValue } from "../index.ts";
 import { FAST_LENGTH_MIN } from "./array-draft.ts";
+import { createReplica } from "../machine/defined-replica.ts";
 
 type List = unknown[];
 type Method = (...args: unknown[]) => unknown;
@@ -20,7 +21,7 @@ const listOf = (length: number): List =>
 function replicaOf(initial: List) {
   let work: (list: List) => unknown;
   const spec = { name: "list", initial: () => initial, apply: (list: List) => work(list) };
-  const machine = defineStateMachine(spec).create();
+  const machine = createReplica(defineStateMachine(spec));
   return {
     apply(command: typeof work) {
       work = command;

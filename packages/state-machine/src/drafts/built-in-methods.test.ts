@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { CLUSTER_VERSION, EntryContext, runSteps } from "@raftarium/node";
 import type { EffectsJson } from "../effects/format.ts";
 import { decodeAnswer } from "../machine/answers.ts";
+import { defineStateMachine } from "../machine/define.ts";
 import { createReplica } from "../machine/defined-replica.ts";
 import { decodeOutcome, encodeValue } from "../values/encoding.ts";
 import { FAST_LENGTH_MIN } from "./array-draft.ts";
@@ -181,8 +182,8 @@ function expectPlainBehavior(initial: () => object, work: Work, label: string): 
   const plain = initial();
   const [value, state] = [toText(observe(plain, work)), toText(plain)];
   const run = (draft: object): unknown => observe(draft, work);
-  const spec = { name: "a", initial, apply: run, query: run };
-  const [leader, follower] = [createReplica(spec), createReplica(spec)];
+  const definition = defineStateMachine({ name: "a", initial, apply: run, query: run });
+  const [leader, follower] = [createReplica(definition), createReplica(definition)];
   const answer = runSteps(decodeAnswer(runSteps(leader.queryInSteps!(NO_COMMAND)!)));
   const { result, effects } = leader.apply(NO_COMMAND, 1, new EntryContext(1, 1, 1));
   follower.applyEffects(JSON.parse(effects!) as EffectsJson);
@@ -252,7 +253,9 @@ test.for<[string, EntryContext]>([
     observe(state, (map) => call(map, "keys")),
     observe(state, (map) => call(call(call(map, "get", "set"), "add", -0), "values")),
   ];
-  const replica = createReplica({ name: "a", initial: () => new Map([["set", new Set()]]), apply });
+  const replica = createReplica(
+    defineStateMachine({ name: "a", initial: () => new Map([["set", new Set()]]), apply }),
+  );
   expect(decodeOutcome(replica.apply(NO_COMMAND, 1, context).result)).toMatchObject({
     value: [
       { error: "TypeError" },

@@ -3,7 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { EntryContext, createRandom, runSteps, type CommandContext } from "@raftarium/node";
 import { defineStateMachine } from "../machine/define.ts";
-import type { DefinedReplica } from "../machine/defined-replica.ts";
+import { createReplica, type DefinedReplica } from "../machine/defined-replica.ts";
 import { decodeOutcome, encodeValue } from "../values/encoding.ts";
 import { SnapshotWriter } from "../machine/snapshots.ts";
 import { deepCopy, isObject } from "../values/values.ts";
@@ -24,11 +24,13 @@ class Pair<State extends object> {
   #number = 0;
 
   constructor(initial: () => State) {
-    this.replica = defineStateMachine({
-      name: "pair",
-      initial,
-      apply: (state, _command: null, context) => this.#action(state, context),
-    }).create() as DefinedReplica;
+    this.replica = createReplica(
+      defineStateMachine({
+        name: "pair",
+        initial,
+        apply: (state, _command: null, context) => this.#action(state, context),
+      }),
+    );
     this.tip = runSteps(this.replica.fork());
   }
 
@@ -381,7 +383,7 @@ test.each([
   const views = new Set<object>();
   const visit = ({ inner }: { inner: object }): void => void views.add(inner);
   const spec = { name: "views", initial: () => ({ inner: {} }), apply: visit, query: visit };
-  const machine = defineStateMachine(spec).create();
+  const machine = createReplica(defineStateMachine(spec));
   const context = new EntryContext(1, 1, TIME_MS, 0, false, each.clusterVersion);
   context.isByteLevel = each.isByteLevel;
   machine.apply(encodeValue(null), 1, context);

@@ -5,6 +5,7 @@ import { runSteps } from "@raftarium/node";
 import { AnswerWriter, decodeAnswer } from "./answers.ts";
 import { defineStateMachine } from "./define.ts";
 import { decodeValue, encodeValue, fromUtf8 } from "../values/encoding.ts";
+import { createReplica } from "./defined-replica.ts";
 
 const SHORT_STEPS = { "answers.stepValues": 2 };
 const write = (value: unknown): Uint8Array => runSteps(new AnswerWriter().write(value));
@@ -38,19 +39,21 @@ test("a circular answer is refused", () => {
 
 test("an answer shows the query's own changes, but no command that runs between its steps", () => {
   const initial = () => ({ order: [2, 1], rows: [{ n: 0 }, { n: 0 }], at: new Date(0) });
-  const machine = defineStateMachine({
-    name: "rows",
-    initial,
-    apply(state) {
-      for (const row of state.rows) row.n += 1;
-      state.rows.push({ n: 9 });
-      state.at.setTime(9);
-    },
-    query(state) {
-      state.order.reverse();
-      return { order: state.order, state };
-    },
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "rows",
+      initial,
+      apply(state) {
+        for (const row of state.rows) row.n += 1;
+        state.rows.push({ n: 9 });
+        state.at.setTime(9);
+      },
+      query(state) {
+        state.order.reverse();
+        return { order: state.order, state };
+      },
+    }),
+  );
   withKnobs(SHORT_STEPS, () => {
     const steps = machine.queryInSteps!(encodeValue(undefined))!;
     expect(steps.next().done).toBe(false);

@@ -7,16 +7,19 @@ import { describe, expect, expectTypeOf, test } from "vitest";
 import { EntryContext } from "@raftarium/node";
 import { decodeOutcome, decodeValue, defineStateMachine, encodeValue } from "../index.ts";
 import type { CommandOutcome, DefinedStateMachine, StateMachineDefinition } from "../index.ts";
+import { createReplica } from "./defined-replica.ts";
 
 /** A replica whose commands are functions, so that each test can state its own. */
 function replicaOf<State extends object>(initial: () => State) {
   let work: (state: State) => unknown = () => {};
-  const machine = defineStateMachine({
-    name: "test",
-    initial,
-    apply: (state) => work(state),
-    query: (state) => work(state),
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "test",
+      initial,
+      apply: (state) => work(state),
+      query: (state) => work(state),
+    }),
+  );
   return {
     machine,
     apply(command: (state: State) => unknown, context?: EntryContext): CommandOutcome {
@@ -60,7 +63,7 @@ describe("the encoding", () => {
       fc.property(
         fc.oneof(anyValue, fc.uint8Array(), fc.string({ unit: "binary", size: "medium" })),
         (value) => {
-          const [first, second] = [box.create(), box.create()];
+          const [first, second] = [createReplica(box), createReplica(box)];
           expect(decodeOutcome(first.apply(encodeValue(value), 1).result)).toEqual({ value });
           restore(second, snapshotOf(first));
           expect(decodeValue(second.query(encodeValue(undefined)))).toEqual(value);
@@ -350,9 +353,9 @@ test("the table shows every field, even next to a large one", () => {
 
 test("an invariant reports a violation by its result or by throwing", () => {
   const check = (invariant: () => boolean | string | undefined) =>
-    defineStateMachine({ name: "a", initial: () => ({}), apply() {}, invariant })
-      .create()
-      .checkInvariant();
+    createReplica(
+      defineStateMachine({ name: "a", initial: () => ({}), apply() {}, invariant }),
+    ).checkInvariant();
   expect([check(() => true), check(() => undefined)]).toEqual([null, null]);
   expect(check(() => false)).toContain("false");
   expect(check(() => "negative")).toBe("negative");
@@ -382,7 +385,7 @@ test.each([
   [{ initial: () => ({ at: /x/ }) }, "got an instance of RegExp"],
 ])("a mistake in a definition is explained: %#", (members, message) => {
   const spec = { name: "a", initial: () => ({}), apply() {}, ...members };
-  expect(() => defineStateMachine(spec as never).create()).toThrow(message);
+  expect(() => createReplica(defineStateMachine(spec as never))).toThrow(message);
 });
 
 test("set operations see the changes that the same command has made", () => {
@@ -402,12 +405,14 @@ test("a command that defines an accessor in the state is rejected", () => {
 });
 
 test("freesSpace decides which commands a full disk accepts, and an error in it means no", () => {
-  const machine = defineStateMachine({
-    name: "documents",
-    initial: () => ({}),
-    apply: (_state, _command: { kind: string }) => {},
-    freesSpace: ({ kind }) => kind === "delete",
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "documents",
+      initial: () => ({}),
+      apply: (_state, _command: { kind: string }) => {},
+      freesSpace: ({ kind }) => kind === "delete",
+    }),
+  );
   const commands = [{ kind: "delete" }, { kind: "add" }, null].map((each) => encodeValue(each));
   expect(commands.map((bytes) => machine.freesSpace?.(bytes))).toEqual([true, false, false]);
 });
@@ -487,7 +492,7 @@ test("a later version keeps its types if it names the members that stay the same
       number
     >
   >();
-  expect(second.create().describe(encodeValue({ add: 2 }))).toBe("add 2");
+  expect(createReplica(second).describe(encodeValue({ add: 2 }))).toBe("add 2");
   defineStateMachine({
     name: "other",
     initial: () => ({}),

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { afterEach, expect, test, vi } from "vitest";
 import { EntryContext, runSteps, type ApplyContext, type StateMachine } from "@raftarium/node";
-import type { DefinedReplica } from "./defined-replica.ts";
+import { createReplica } from "./defined-replica.ts";
 import { decodeValue, defineStateMachine, encodeValue, readStateMachineModule } from "../index.ts";
 import { checkInitialState, listInitialFields } from "./initial-state.ts";
 
@@ -13,11 +13,13 @@ const contextAt = (index: number, clusterVersion?: number): EntryContext =>
 /** Runs `read` as a wrapped definition's command, which every replica runs. */
 function evaluate(read: (context: ApplyContext) => unknown, context = contextAt(5)): unknown {
   context.isByteLevel = true;
-  const machine = defineStateMachine({
-    name: "globals",
-    initial: () => ({}),
-    apply: (_state, _command, given) => read(given),
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "globals",
+      initial: () => ({}),
+      apply: (_state, _command, given) => read(given),
+    }),
+  );
   return decodeValue(machine.apply(NO_COMMAND, context.index, context).result);
 }
 
@@ -76,9 +78,11 @@ test("the host gets its globals back, even its fake ones and after a command tha
     saved = Date.now;
     throw new Error("no");
   };
-  defineStateMachine({ name: "a", initial: () => ({}), apply })
-    .create()
-    .apply(NO_COMMAND, 5, context);
+  createReplica(defineStateMachine({ name: "a", initial: () => ({}), apply })).apply(
+    NO_COMMAND,
+    5,
+    context,
+  );
   expect([Date, Math.random, new Date().constructor]).toEqual(before);
   expect(saved()).toBeGreaterThan(TIME_MS);
 });
@@ -99,7 +103,7 @@ test("migrate and its trial get the entry's time and random numbers", () => {
   const previous = defineStateMachine({ name: "a", initial: () => ({}), apply() {} });
   const migrate = () => ({ at: Date.now(), id: Math.random() });
   const definition = defineStateMachine({ ...previous, version: 2, previous, migrate });
-  const machine = definition.create() as DefinedReplica;
+  const machine = createReplica(definition);
   machine.versions.begin(1);
   const trial = machine.prepareTrial(2, contextAt(5));
   expect(runSteps(trial())).toBe(runSteps(trial()));
@@ -131,7 +135,7 @@ test.for<[string, (at: Date) => unknown, boolean]>([
   const previous = defineStateMachine({ name: "a", initial, apply() {} });
   const migrate = ({ at }: { at: unknown }) => ({ at: convert(at as Date) });
   const definition = defineStateMachine({ ...previous, version: 2, previous, migrate });
-  const machine = definition.create() as DefinedReplica;
+  const machine = createReplica(definition);
   machine.versions.begin(1);
   const { now } = Date;
   const trial = machine.prepareTrial(2, contextAt(5));

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test, vi } from "vitest";
 import { CLUSTER_VERSION, EntryContext, runSteps, type CommandContext } from "@raftarium/node";
 import { decodeOutcome, decodeValue, encodeValue, fromUtf8 } from "../values/encoding.ts";
 import { defineStateMachine } from "./define.ts";
-import type { DefinedReplica } from "./defined-replica.ts";
+import { createReplica, type DefinedReplica } from "./defined-replica.ts";
 
 const TIME_MS = 2e12;
 const NO_COMMAND = encodeValue(undefined);
@@ -16,20 +16,20 @@ const wrapped = (): EntryContext => Object.assign(onTip(), { isByteLevel: true }
 const earlier = (): EntryContext =>
   new EntryContext(1, 1, TIME_MS, 0, false, CLUSTER_VERSION.deterministicGlobals);
 
-function createReplica(work: Work): DefinedReplica {
+function createReplicaFor(work: Work): DefinedReplica {
   const query = (state: State): unknown => work(state, undefined as never);
   const apply = (state: State, _command: void, context: CommandContext) => work(state, context);
-  return defineStateMachine({ name: "a", initial, apply, query }).create() as DefinedReplica;
+  return createReplica(defineStateMachine({ name: "a", initial, apply, query }));
 }
 
 function run(work: Work, context = onTip()): { value: unknown; state: State } {
-  const replica = createReplica(work);
+  const replica = createReplicaFor(work);
   const outcome = decodeOutcome(replica.apply(NO_COMMAND, 1, context).result);
   const value = "value" in outcome ? outcome.value : outcome.rejection.message;
   return { value, state: replica.copyState() as State };
 }
 
-const ask = (work: Work): unknown => decodeValue(createReplica(work).query(NO_COMMAND));
+const ask = (work: Work): unknown => decodeValue(createReplicaFor(work).query(NO_COMMAND));
 
 afterEach(() => {
   vi.useRealTimers();
@@ -110,7 +110,7 @@ test.for<[string, (context: CommandContext) => CommandContext]>([
   ["a proxy", (context) => new Proxy(context, {})],
   ["an assignment", (context) => Object.assign(context, { cancel: () => {} })],
 ])("the context keeps its functions if a program extends it with %s", ([, extend]) => {
-  const replica = createReplica((_state, context) => {
+  const replica = createReplicaFor((_state, context) => {
     const extended = extend(context);
     extended.schedule("key", TIME_MS, extended.random.integer(3, 3));
   });
@@ -120,17 +120,19 @@ test.for<[string, (context: CommandContext) => CommandContext]>([
 
 test("a wrapped definition's effects keep the size by which 0.18.0 has rejected commands", () => {
   const measure = (context: EntryContext): number => {
-    const replica = defineStateMachine({
-      name: "a",
-      initial: () => ({
-        list: Array.from({ length: 100 }, (_, at) => at),
-        bits: new Uint8Array(999),
+    const replica = createReplica(
+      defineStateMachine({
+        name: "a",
+        initial: () => ({
+          list: Array.from({ length: 100 }, (_, at) => at),
+          bits: new Uint8Array(999),
+        }),
+        apply({ list, bits }) {
+          list.sort((left, right) => left - right);
+          for (const at of [0, 998]) bits[at] = 1;
+        },
       }),
-      apply({ list, bits }) {
-        list.sort((left, right) => left - right);
-        for (const at of [0, 998]) bits[at] = 1;
-      },
-    }).create() as DefinedReplica;
+    );
     return replica.apply(NO_COMMAND, 1, context).effects!.length;
   };
   expect([measure(onTip()), measure(wrapped())]).toEqual([96, 1976]);
@@ -151,7 +153,7 @@ test.for<[string, () => unknown]>([
   ],
   ["fake timers", () => vi.useFakeTimers({ toFake: ["Date"] })],
 ])("dates are logged as usual under %s", ([, patch]) => {
-  const tip = createReplica(storeDate);
+  const tip = createReplicaFor(storeDate);
   patch();
   const { result, effects } = tip.apply(NO_COMMAND, 1, onTip());
   const texts = [result, encodeValue(new Date(7)), ...tip.snapshot()].map(fromUtf8);
@@ -180,14 +182,14 @@ test("a date of any year is encoded as the built-in toJSON does", () => {
 
 test("an earlier entry's result and timer keep the text of a replaced toJSON", () => {
   vi.spyOn(Date.prototype, "toJSON").mockReturnValue("local");
-  const replica = createReplica(storeDate);
+  const replica = createReplicaFor(storeDate);
   const { result } = replica.apply(NO_COMMAND, 1, earlier());
   const text = '{"$date":"local"}';
   expect([fromUtf8(result), replica.timers().first?.command]).toEqual([text, text]);
 });
 
 test("a virtual clock gives commands their context's time and queries its own, also in a fork", () => {
-  const replica = createReplica(() => new Date().getTime());
+  const replica = createReplicaFor(() => new Date().getTime());
   replica.useVirtualClock(() => ({ timeMs: TIME_MS + 5, index: 0 }));
   const fork = runSteps(replica.fork());
   const results = [

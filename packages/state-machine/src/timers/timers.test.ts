@@ -11,7 +11,7 @@ import {
 import { timestampedEntry, versionSwitchEntry } from "../replica/base/entries.ts";
 import { Replica } from "../replica/replica.ts";
 import { defineStateMachine } from "../machine/define.ts";
-import type { DefinedReplica } from "../machine/defined-replica.ts";
+import { createReplica, type DefinedReplica } from "../machine/defined-replica.ts";
 import {
   decodeOutcome,
   decodeValue,
@@ -53,7 +53,7 @@ class Rig {
       previous: first,
       migrate: (state, context) => (migrate?.(context), state),
     });
-    this.machine = second.create() as DefinedReplica;
+    this.machine = createReplica(second);
     this.replica = new Replica(this.machine, {
       nodeId: 1,
       isDefined: true,
@@ -156,11 +156,13 @@ test("a timer whose command throws is reported and removed, and its changes are 
 });
 
 test("a definition inside a byte-level state machine cannot set a timer, which would never fire", () => {
-  const machine = defineStateMachine({
-    name: "wrapped",
-    initial: () => ({}),
-    apply: (_state, command, { schedule }) => schedule("key", 0, command),
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "wrapped",
+      initial: () => ({}),
+      apply: (_state, command, { schedule }) => schedule("key", 0, command),
+    }),
+  );
   const { replicated } = new Replica(machine, {
     nodeId: 1,
     isDefined: false,
@@ -210,11 +212,13 @@ test.each([CLUSTER_VERSION.timestamps, CLUSTER_VERSION.deferredQueries])(
 );
 
 test("with the context of startRaftNode, a command that uses timers is rejected with the reason", () => {
-  const machine = defineStateMachine({
-    name: "alarm",
-    initial: () => ({}),
-    apply: (_state, _command, context) => context.schedule("a", 1, null),
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "alarm",
+      initial: () => ({}),
+      apply: (_state, _command, context) => context.schedule("a", 1, null),
+    }),
+  );
   const { result } = machine.apply(new Uint8Array(), 1, new EntryContext(1, 1));
   expect(messageOf(decodeOutcome(result))).toContain("startRaftNode logs no time");
 });

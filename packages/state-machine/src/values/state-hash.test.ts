@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { runSteps, type Steps } from "@raftarium/node";
 import { defineStateMachine, encodeValue } from "../index.ts";
 import { StateHasher } from "./state-hash.ts";
+import { createReplica } from "../machine/defined-replica.ts";
 
 const hashOf = (value: unknown) => runSteps(new StateHasher().hash({ value }));
 
@@ -84,16 +85,18 @@ test("a deep state whose references are all shared takes a bounded number of ste
 });
 
 test("commands that are applied between the steps do not change the hash", () => {
-  const machine = defineStateMachine({
-    name: "rows",
-    initial: () =>
-      new Map(Array.from({ length: 20_000 }, (_, id) => [id, { count: 0, at: new Date(0) }])),
-    apply(rows, id: number) {
-      rows.get(id)!.count += 1;
-      rows.get(id)!.at.setTime(id);
-      rows.delete(id - 100);
-    },
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "rows",
+      initial: () =>
+        new Map(Array.from({ length: 20_000 }, (_, id) => [id, { count: 0, at: new Date(0) }])),
+      apply(rows, id: number) {
+        rows.get(id)!.count += 1;
+        rows.get(id)!.at.setTime(id);
+        rows.delete(id - 100);
+      },
+    }),
+  );
   const start = () => machine.stateHash!() as Steps<number>;
   const before = runSteps(start());
   const steps = start();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { EntryContext, runSteps } from "@raftarium/node";
-import type { DefinedReplica } from "../machine/defined-replica.ts";
+import { createReplica } from "../machine/defined-replica.ts";
 import { decodeOutcome, defineStateMachine, encodeValue } from "../index.ts";
 import { checkInitialState } from "../machine/initial-state.ts";
 
@@ -15,7 +15,7 @@ type Command = (state: ReturnType<typeof initial>) => unknown;
 
 function run(command: Command, clusterVersion?: number) {
   const definition = defineStateMachine({ name: "a", initial, apply: (state) => command(state) });
-  const machine = definition.create() as DefinedReplica;
+  const machine = createReplica(definition);
   const context = new EntryContext(1, 1, 1, 0, false, clusterVersion);
   const outcome = decodeOutcome(machine.apply(encodeValue(undefined), 1, context).result);
   return { outcome, state: machine.copyState() };
@@ -168,7 +168,9 @@ test("an iterator still ends early in cluster version 3", () => {
 });
 
 test("a context that a wrapper has copied keeps the rules of cluster version 3", () => {
-  const machine = defineStateMachine({ name: "a", initial, apply: store(withGetter) }).create();
+  const machine = createReplica(
+    defineStateMachine({ name: "a", initial, apply: store(withGetter) }),
+  );
   const { index, term, timeMs, random } = new EntryContext(1, 1, 1, 0, false, 3);
   const { result } = machine.apply(encodeValue(undefined), 1, { index, term, timeMs, random });
   expect(decodeOutcome(result)).toHaveProperty("value");
@@ -179,7 +181,7 @@ test("initial(), migrate and its trial follow the same rule", () => {
   expect(() => checkInitialState({ initial: lossy })).toThrow("cannot store state.cart");
   const previous = defineStateMachine({ name: "a", initial: () => ({}), apply() {} });
   const definition = defineStateMachine({ ...previous, version: 2, previous, migrate: lossy });
-  const machine = definition.create() as DefinedReplica;
+  const machine = createReplica(definition);
   const { versions } = machine;
   versions.begin(1);
   const trial = machine.prepareTrial(2, new EntryContext(1, 1, 1));
