@@ -43,6 +43,7 @@ function query(question: Uint8Array, serializable: boolean): unknown {
   const host = {
     loop: NODE_LOOP,
     requestTimeoutMs: () => 1000,
+    electionTimeoutMaxMs: () => 300,
     observing: () => false,
   } as Partial<ServiceHost>;
   const requests = new RpcTracker(
@@ -71,6 +72,7 @@ function query(question: Uint8Array, serializable: boolean): unknown {
     hosted as Parameters<typeof stateMachineService>[0],
     new ReadPath(requests, writes),
     writes,
+    host as ServiceHost,
   );
   const call = { ...CALL, request: { question, serializable } };
   let received: unknown = "nothing";
@@ -140,7 +142,12 @@ test("proposals leave the peer stream once a result has exceeded 1 MiB", () => {
   const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
   const write = vi.fn<WritePath["write"]>();
   const hosted = { machine, replica, commandBytesMax: 10 };
-  const service = stateMachineService(hosted as never, null as never, { write } as never);
+  const service = stateMachineService(
+    hosted as never,
+    null as never,
+    { write } as never,
+    null as never,
+  );
   const sharesStream = [2 ** 20, 2 ** 20 + 1, 1].map((resultBytes, at) => {
     replica.replicated.apply(new Uint8Array(resultBytes).fill(97), at + 1);
     service.propose({ ...CALL, request: { command: Uint8Array.of(1) } } as never, () => undefined);

@@ -11,6 +11,7 @@ import { decodedText } from "@raftarium/bytes";
 import { knob } from "@raftarium/knobs";
 import { failed } from "../base/errors.ts";
 import { describeBlockedSwitch, differenceText } from "./reports.ts";
+import { runQuery, type QueryHost } from "./slow-queries.ts";
 import type { HostedCustom } from "../request-path/host.ts";
 import type { ReadPath } from "../request-path/reads.ts";
 import type { WriteOperation, WritePath } from "../request-path/writes.ts";
@@ -50,6 +51,7 @@ export function stateMachineService(
   { machine, isDefined, commandBytesMax, replica, node }: HostedCustom,
   reads: ReadPath,
   writes: WritePath,
+  host: QueryHost,
 ): ServiceHandlers<typeof StateMachineService> {
   // Every node sees every result, including those of commands that other nodes proposed.
   let hasLargeResults = false;
@@ -93,8 +95,7 @@ export function stateMachineService(
         try {
           // An answer in steps shows the state as it was at the first one.
           const cursor = withCursor ? formatCursor(replica.history.head) : "";
-          const steps = machine.queryInSteps?.(question) ?? null;
-          return { answer: steps === null ? machine.query(question) : yield* steps, cursor };
+          return { answer: yield* runQuery({ machine, isDefined }, host, question), cursor };
         } catch (error) {
           // A state machine that throws on a client's query must not crash the node.
           replica.exceptions.record("query", error);
