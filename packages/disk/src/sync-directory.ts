@@ -45,6 +45,8 @@ export async function syncAncestors(directory: string): Promise<void> {
     if ((await stat(path)).dev !== dev) return;
     const error = await syncDirectoryIfPossible(path);
     if (error !== null && error.code !== "EROFS")
-      throw new Error(`expected to sync ${path}, got ${error.message}`);
+      throw Object.assign(new Error(`expected to sync ${path}, got ${error.message}`), {
+        code: error.code,
+      });
   }
 }
