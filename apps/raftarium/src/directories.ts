@@ -2,30 +2,28 @@
 import { randomUUID } from "node:crypto";
 import { lstatSync, mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 
-const { data, cache } = await findDirectories();
+// Import env-paths dynamically, because it looks up the home directory on import and throws if there
+// is none.
+const paths = await import("env-paths").then(
+  ({ default: envPaths }) => envPaths("raftarium", { suffix: "" }),
+  () => null,
+);
 
 /**
  * The default directory for cluster data: `$XDG_DATA_HOME/raftarium` or `~/.local/share/raftarium`
  * on Linux, `~/Library/Application Support/raftarium` on macOS, and `%LOCALAPPDATA%\raftarium\Data`
  * on Windows.
  */
-export const DATA_DIR = data;
+export const DATA_DIR = findDirectory("data");
 
 /** The cache directory, whose contents can be deleted at any time. */
-export const CACHE_DIR = cache;
+export const CACHE_DIR = findDirectory("cache");
 
-async function findDirectories(): Promise<{ readonly data: string; readonly cache: string }> {
-  try {
-    // Import env-paths dynamically, because it looks up the home directory on import and throws if
-    // there is none.
-    const { default: envPaths } = await import("env-paths");
-    return envPaths("raftarium", { suffix: "" });
-  } catch {
-    const directory = privateTempDir();
-    return { data: join(directory, "data"), cache: join(directory, "cache") };
-  }
+function findDirectory(kind: "data" | "cache"): string {
+  // An empty HOME gives relative paths, with which the working directory would select executables.
+  return paths !== null && isAbsolute(paths[kind]) ? paths[kind] : join(privateTempDir(), kind);
 }
 
 /**

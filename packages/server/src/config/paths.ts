@@ -1,6 +1,6 @@
 /** Expands `~` and environment variables in configured paths, such as `~/raft` and `$HOME/raft`. */
 import { homedir } from "node:os";
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 
 /** The environment in which a path is expanded. */
 export interface PathContext {
@@ -22,12 +22,12 @@ export interface ExpandedPath {
 const VARIABLE = /\\\$|\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
 
 /**
- * Returns the home directory, or null if HOME is unset and the user has no passwd entry, as in some
- * containers.
+ * Returns the home directory, or null if HOME is empty or relative, or if it is unset and the user has
+ * no passwd entry, as in some containers.
  */
 export function homeDirectoryOrNull(): string | null {
   try {
-    return homedir();
+    return isAbsolute(homedir()) ? homedir() : null;
   } catch {
     return null;
   }
