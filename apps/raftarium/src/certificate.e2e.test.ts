@@ -125,7 +125,7 @@ test("a renewal with a new key keeps the whole subject and every kind of name", 
   expect(load("node").subjectAltName).toBe(`${subjectAltName}, DNS:lb`);
 });
 
-test("a renewal changes only the serial number, the validity and the signature, also behind a link", async (context) => {
+test("a renewal keeps the subject, the key and the extensions, also behind a link", async (context) => {
   const extend = (...extensions: string[]): string => `-addext ${extensions.join(" -addext ")}`;
   const shared = [
     "certificatePolicies=1.2.3.4",
@@ -173,6 +173,78 @@ test("a renewal changes only the serial number, the validity and the signature, 
   }
 });
 
+test("a new CA refuses a key from before it, even beside a certificate that it has signed", async () => {
+  await run("ca");
+  await run("node pi1");
+  const leaked = read("pi1.key");
+  const expectRefusal = async (): Promise<void> => {
+    const files = readAll();
+    expect(await run("node pi2 pi1")).toBe(64);
+    expect(output).toContain(`delete ${pathOf("pi1.key")}`);
+    expect(readAll()).toEqual(files);
+  };
+  const oldCa = read("ca.crt");
+  for (const file of ["ca.crt", "ca.key"]) fs.rmSync(pathOf(file));
+  await run("ca");
+  fs.appendFileSync(pathOf("ca.crt"), oldCa);
+  await expectRefusal();
+  fs.rmSync(pathOf("pi1.crt"));
+  await expectRefusal();
+  fs.rmSync(pathOf("pi1.key"));
+  expect(await run("node pi1"), output).toBe(0);
+  fs.writeFileSync(pathOf("pi1.key"), leaked);
+  await expectRefusal();
+});
+
+test("a renewed CA still verifies a certificate that names its serial number, and is not shortened", async (context) => {
+  openssl(context, `${REQUEST} -subj /CN=CA -keyout ca.key -out ca.crt -set_serial 0xff01`);
+  openssl(
+    context,
+    `${REQUEST} -CA ca.crt -CAkey ca.key -subj /CN=db -keyout db.key -out db.crt ` +
+      "-addext basicConstraints=CA:FALSE -addext authorityKeyIdentifier=keyid,issuer:always",
+  );
+  const { validTo } = load("ca");
+  expect(await run("ca --days 1"), output).toBe(0);
+  expect(load("ca").validTo).toBe(validTo);
+  expect(await run("ca --days 10000"), output).toBe(0);
+  expect((load("ca").validToDate.getTime() - Date.now()) / DAY_MS).toBeCloseTo(10_000, 1);
+  openssl(context, "verify -check_ss_sig -CAfile ca.crt db.crt");
+  // The added keyUsage still permits revocation lists, and the use of the CA as a server's certificate.
+  for (const purpose of ["crlsign", "sslserver"])
+    openssl(context, `verify -purpose ${purpose} -CAfile ca.crt ca.crt`);
+});
+
+test("a renewed CA gets no key identifier that could contradict its certificates", async (context) => {
+  const create =
+    "req -x509 -key ca.key -subj /CN=CA -out ca.crt -addext authorityKeyIdentifier=none";
+  await run("ca");
+  openssl(context, create);
+  await run("node pi1");
+  openssl(context, `${create} -addext subjectKeyIdentifier=none`);
+  expect(await run("ca"), output).toBe(0);
+  openssl(context, "verify -CAfile ca.crt pi1.crt");
+});
+
+test.for([
+  ["node", "serverAuth", "Key Agreement"],
+  ["client", "clientAuth", "Key Encipherment"],
+])(
+  "a new key of a %s keeps only the usages that fit its type",
+  async ([kind, purpose, kept], context) => {
+    await run("ca");
+    openssl(
+      context,
+      `${REQUEST} -CA ca.crt -CAkey ca.key -subj /CN=a -keyout a.key -out a.crt -addext basicConstraints=CA:FALSE ` +
+        `-addext extendedKeyUsage=${purpose} -addext keyUsage=critical,keyEncipherment,keyAgreement`,
+    );
+    fs.rmSync(pathOf("a.key"));
+    expect(await run(`${kind} a`), output).toBe(0);
+    expect(openssl(context, "x509 -in a.crt -noout -ext keyUsage")).toBe(
+      `X509v3 Key Usage: critical\n    Digital Signature, ${kept}\n`,
+    );
+  },
+);
+
 test("a renewal with a new key and a new CA inherits neither key identifier", async (context) => {
   const readIdentifiers = (): string[] =>
     ["subjectKeyIdentifier", "authorityKeyIdentifier"].map((extension) =>
@@ -217,22 +289,24 @@ test.for(["ca", "root"])(
   },
 );
 
-test("a CA that is restricted to servers issues no client certificate", async (context) => {
+test("a CA that is restricted to servers only renews a certificate for servers", async (context) => {
+  const forServers = "-addext extendedKeyUsage=serverAuth";
+  openssl(context, `${REQUEST} -subj /CN=CA -keyout ca.key -out ca.crt ${forServers}`);
+  for (const line of ["client ann", "node pi1"])
+    expect([await run(line), output]).toEqual([64, expect.stringContaining("INVALID_PURPOSE")]);
   openssl(
     context,
-    `${REQUEST} -subj /CN=CA -keyout ca.key -out ca.crt -addext extendedKeyUsage=serverAuth`,
+    `${REQUEST} -CA ca.crt -CAkey ca.key -subj /CN=web -keyout web.key -out web.crt ` +
+      `-addext basicConstraints=CA:FALSE ${forServers}`,
   );
-  expect([await run("client ann"), output]).toEqual([
-    64,
-    expect.stringContaining("INVALID_PURPOSE"),
-  ]);
+  expect(await run("node web"), output).toBe(0);
 });
 
 test("an intermediate CA follows its certificates in their files, and is not renewed", async (context) => {
   openssl(context, `${REQUEST} -subj /CN=root -keyout root.key -out root.crt`);
   const signed = "-CA root.crt -CAkey root.key -subj /CN=team -keyout ca.key -out ca.crt";
   openssl(context, `${REQUEST} ${signed}`);
-  await run("node pi1");
+  for (const line of ["node pi1", "node pi1"]) expect(await run(line), output).toBe(0);
   openssl(context, "verify -CAfile root.crt -untrusted pi1.crt pi1.crt");
   expect([await run("ca"), output]).toEqual([64, expect.stringContaining("a single root CA")]);
 });

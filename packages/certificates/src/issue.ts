@@ -31,11 +31,14 @@ export interface CertificateProfile {
   readonly notAfter?: Date;
 }
 
+export type Validity = Record<"notBefore" | "notAfter", Date>;
+
 export const DAY_MS = 24 * 60 * 60 * 1000;
 const COMMON_NAME = "2.5.4.3";
 const SHA256_WITH_RSA = { algorithm: "1.2.840.113549.1.1.11", parameters: null };
 const ECDSA_WITH_SHA256 = { algorithm: "1.2.840.10045.4.3.2" };
 const USAGES = { serverAuth: x509.id_kp_serverAuth, clientAuth: x509.id_kp_clientAuth };
+const { digitalSignature, nonRepudiation, keyCertSign, cRLSign } = x509.KeyUsageFlags;
 
 /** Writes a certificate to `PATH.crt`, and its key in PKCS #8 to `PATH.key`. */
 export function issueCertificate(
@@ -58,21 +61,45 @@ export function signCertificate(
 ): X509Certificate {
   const { notBefore = new Date(), notAfter = new Date(notBefore.getTime() + 30 * DAY_MS) } =
     profile;
-  const signatureAlgorithm = new x509.AlgorithmIdentifier(
-    issuer.privateKey.asymmetricKeyType === "rsa" ? SHA256_WITH_RSA : ECDSA_WITH_SHA256,
-  );
   const tbsCertificate = new x509.TBSCertificate({
     version: x509.Version.v3,
     // The first byte keeps the number positive and its encoding minimal.
     serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
-    signature: signatureAlgorithm,
     issuer: nameOf(issuer),
     validity: new x509.Validity({ notBefore, notAfter }),
     subject: nameOf(subject),
     subjectPublicKeyInfo: AsnConvert.parse(publicKeyOf(subject), x509.SubjectPublicKeyInfo),
     extensions: extensionsOf(subject, issuer, profile),
   });
-  const signature = sign("sha256", derOf(tbsCertificate), issuer.privateKey);
+  return signWith(issuer.privateKey, tbsCertificate);
+}
+
+/**
+ * Extends the validity period of a root CA, and keeps whatever its certificates may refer to. That
+ * includes the serial number, although RFC 5280 wants it unique, because Easy-RSA's certificates name it.
+ */
+export function renewAuthority(
+  root: X509Certificate,
+  privateKey: KeyObject,
+  { notBefore, notAfter }: Validity,
+): X509Certificate {
+  const tbsCertificate = decode(root);
+  tbsCertificate.validity = new x509.Validity({
+    notBefore: root.validFromDate < notBefore ? root.validFromDate : notBefore,
+    notAfter: root.validToDate > notAfter ? root.validToDate : notAfter,
+  });
+  // A CA without keyUsage may also have signed revocation lists, or served TLS itself.
+  const usage = new x509.KeyUsage(keyCertSign | cRLSign | digitalSignature);
+  addExtension(tbsCertificate.extensions!, x509.id_ce_keyUsage, usage, { critical: true });
+  return signWith(privateKey, tbsCertificate);
+}
+
+function signWith(privateKey: KeyObject, tbsCertificate: x509.TBSCertificate): X509Certificate {
+  const signatureAlgorithm = new x509.AlgorithmIdentifier(
+    privateKey.asymmetricKeyType === "rsa" ? SHA256_WITH_RSA : ECDSA_WITH_SHA256,
+  );
+  tbsCertificate.signature = signatureAlgorithm;
+  const signature = sign("sha256", derOf(tbsCertificate), privateKey);
   const signatureValue = Uint8Array.from(signature).buffer;
   const certificate = new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue });
   return new X509Certificate(derOf(certificate));
@@ -109,11 +136,13 @@ function extensionsOf(
   const extensions = new x509.Extensions(
     [...kept].filter(({ extnID }) => !outdated.includes(extnID)),
   );
-  const add = (extnID: string, value: object, { critical = false } = {}): void => {
-    if (extensions.some((each) => each.extnID === extnID)) return;
-    const extnValue = new OctetString(derOf(value));
-    extensions.push(new x509.Extension({ extnID, critical, extnValue }));
-  };
+  const keyUsage = extensions.find(({ extnID }) => extnID === x509.id_ce_keyUsage);
+  if (keyUsage !== undefined && !isSameKey(subject)) {
+    const previous = AsnConvert.parse(keyUsage.extnValue, x509.KeyUsage).toNumber();
+    const usage = digitalSignature | (previous & permittedUsages(subject.privateKey));
+    keyUsage.extnValue = new OctetString(derOf(new x509.KeyUsage(usage)));
+  }
+  const add = addExtension.bind(null, extensions);
   const constraints = new x509.BasicConstraints({ cA: isAuthority });
   add(x509.id_ce_basicConstraints, constraints, { critical: true });
   // Strict verifiers, such as Python's, require the key identifiers and a CA's key usage.
@@ -121,7 +150,7 @@ function extensionsOf(
   const keyIdentifier = new x509.KeyIdentifier(keyIdOf(issuer));
   add(x509.id_ce_authorityKeyIdentifier, new x509.AuthorityKeyIdentifier({ keyIdentifier }));
   if (isAuthority) {
-    add(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign), { critical: true });
+    add(x509.id_ce_keyUsage, new x509.KeyUsage(keyCertSign), { critical: true });
   }
   if (hosts.length > 0) {
     const names = hosts.map(
@@ -139,6 +168,30 @@ function extensionsOf(
   return extensions;
 }
 
+/** Adds an extension, unless it is already there. */
+function addExtension(
+  extensions: x509.Extensions,
+  extnID: string,
+  value: object,
+  { critical = false } = {},
+): void {
+  if (extensions.some((each) => each.extnID === extnID)) return;
+  const extnValue = new OctetString(derOf(value));
+  extensions.push(new x509.Extension({ extnID, critical, extnValue }));
+}
+
+/** Only an RSA key can encipher (RFC 8813), and only an EC key can agree on a key (RFC 3279). */
+function permittedUsages({ asymmetricKeyType }: KeyObject): number {
+  const { keyEncipherment, dataEncipherment, keyAgreement } = x509.KeyUsageFlags;
+  return (
+    nonRepudiation |
+    (asymmetricKeyType === "rsa" ? keyEncipherment | dataEncipherment : keyAgreement)
+  );
+}
+
+const isSameKey = ({ certificate, privateKey }: Subject): boolean =>
+  certificate?.checkPrivateKey(privateKey) === true;
+
 function nameOf({ commonName, certificate }: Subject): x509.Name {
   if (certificate !== undefined) return decode(certificate).subject;
   const value = new x509.AttributeValue({ utf8String: commonName });
@@ -152,8 +205,7 @@ const publicKeyOf = ({ privateKey }: Subject): Uint8Array =>
   createPublicKey(privateKey).export({ type: "spki", format: "der" });
 
 function keyIdOf(subject: Subject): Uint8Array {
-  const isSameKey = subject.certificate?.checkPrivateKey(subject.privateKey) === true;
-  const certificate = isSameKey ? subject.certificate : undefined;
+  const certificate = isSameKey(subject) ? subject.certificate : undefined;
   const value = certificate && findExtension(certificate, x509.id_ce_subjectKeyIdentifier);
   if (value === undefined) return createHash("sha256").update(publicKeyOf(subject)).digest();
   return new Uint8Array(AsnConvert.parse(value, x509.SubjectKeyIdentifier).buffer);

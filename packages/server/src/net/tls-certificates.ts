@@ -1,5 +1,6 @@
 /** Loads and validates the node's TLS certificates: one for clients, and one for its peers. */
 import { X509Certificate } from "node:crypto";
+import { verifyByHandshake } from "@raftarium/certificates/verify";
 import { endpointsOf } from "@raftarium/node";
 import {
   CLIENT_AUTH,
@@ -9,6 +10,7 @@ import {
   allowsUsage,
   coversHost,
   createIdentityCheck,
+  explainTlsError,
   hasExtendedKeyUsage,
   type TlsFiles,
 } from "@raftarium/grpc/tls";
@@ -69,7 +71,6 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
   const opened = openCertificates(config);
   if (opened === null) return loaded;
   const { certFile } = peerFilesOf(config);
-  const own = config.peers.find(({ id }) => id === config.id);
   const found = new Set([...warnings, ...opened.clients.warnings, ...opened.peers.warnings]);
   const certificate = certificateOf(opened.peers);
   if (!allowsUsage(certificate, CLIENT_AUTH)) {
@@ -78,13 +79,39 @@ export function checkCertificates(loaded: LoadedConfig): LoadedConfig {
         "before you add a member, replace it by one with extendedKeyUsage=serverAuth,clientAuth",
     );
   }
-  if (own !== undefined && !coversAddress(certificate, own.address)) {
-    found.add(
-      `${certFile}: expected the certificate to name ${splitAddress(own.address).host}, where peers dial this ` +
-        "node, found other names in subjectAltName; peers will reject it",
-    );
-  }
+  const wrongHost = checkOwnHost(certificate, config);
+  if (wrongHost !== null) found.add(`${certFile}: ${wrongHost}; peers will reject it`);
   return { ...loaded, warnings: [...found] };
+}
+
+/**
+ * Returns the reason why a peer with this node's CA file would reject its certificate, or null. A node
+ * starts anyway, because its peers may trust other CAs, and it reloads a corrected file.
+ *
+ * @param isIdKnown false for the file that the pods of a StatefulSet share
+ */
+export async function findPeerRejection(
+  config: NodeConfig,
+  isIdKnown: boolean,
+): Promise<string | null> {
+  const peers = openCertificates(config)?.peers;
+  if (peers === undefined || isSingleNodeCluster(config)) return null;
+  const { certFile, trustedCaFile } = peerFilesOf(config);
+  const { asServer, asClient } = await verifyByHandshake(peers.context);
+  const code = asServer ?? asClient;
+  const wrongHost = isIdKnown ? checkOwnHost(certificateOf(peers), config) : null;
+  const reason =
+    code === null
+      ? wrongHost
+      : (explainTlsError(code, "this node") ??
+        `expected a certificate that TLS accepts, got ${code}; replace it`);
+  return reason && `peers that trust ${trustedCaFile} would reject ${certFile}: ${reason}`;
+}
+
+function checkOwnHost(certificate: X509Certificate, config: NodeConfig): string | null {
+  const own = config.peers.find(({ id }) => id === config.id);
+  if (own === undefined || coversAddress(certificate, own.address)) return null;
+  return `expected the certificate to name ${splitAddress(own.address).host}, where peers dial this node, found other names in subjectAltName`;
 }
 
 /**
