@@ -55,7 +55,8 @@ class Pair<State extends object> {
     this.effects = effects!;
     expect(this.replica.applyEffects(JSON.parse(this.effects))).toBe(true);
     // An observed node describes every entry, and would stop if that threw.
-    expect(describeEffects(JSON.parse(this.effects)).length > 0).toBe(this.effects !== "[]");
+    const changes = this.replica.readState((state) => describeEffects(JSON.parse(effects!), state));
+    expect(changes.length > 0).toBe(this.effects !== "[]");
     expect(textOf(this.replica.snapshot())).toBe(textOf(this.tip.snapshot()));
     const outcome = decodeOutcome(result);
     return "value" in outcome ? outcome.value : outcome.rejection.message;

@@ -15,7 +15,14 @@ import { versionSwitchEntry } from "./base/entries.ts";
 import { Replica } from "./replica.ts";
 import { createTimerDescriber, describeBatchCommand } from "./batches/views.ts";
 
-const initial = () => ({ total: 0, seats: new Map<string, object>(), queue: [1, 2] });
+const initial = () => ({
+  total: 0,
+  seats: new Map<string, object>(),
+  queue: [1, 2],
+  long: Array.from({ length: 20 }, (_, at) => at),
+  users: [{ tags: new Set(["a", "b"]) }, { tags: new Set(["a"]) }],
+  counts: new Map([["a", 1]]),
+});
 type Action = (state: ReturnType<typeof initial>, context: CommandContext) => unknown;
 
 const ACTIONS: Record<string, Action> = {
@@ -59,7 +66,7 @@ test("an entry's view has each command's outcome and changes, even if describe t
       {
         description: '"rotate"',
         returned: "2",
-        changes: ["queue.splice(0, 1)", "queue[1] = 11", "queue.length = 2"],
+        changes: ["shift 1 item from queue", "push 11 onto queue, leaving 2 items"],
       },
       { description: '"schedule"', returned: "", changes: ['set the timer "t"'] },
     ],
@@ -72,6 +79,38 @@ test("an entry's view has each command's outcome and changes, even if describe t
     timerKey: '"t"',
     changes: ['postpone the timer "t"'],
   });
+});
+
+test.each<[Action, ...string[]]>([
+  [({ users }) => users[0]!.tags.add("vip"), 'add "vip" to users[0].tags'],
+  [({ users }) => users[0]!.tags.delete("a"), 'remove "a" from users[0].tags'],
+  [({ users }) => users[1]!.tags.delete("a"), "remove each remaining item from users[1].tags"],
+  [({ counts }) => counts.set("vip", 0), "counts.vip = 0"],
+  [({ queue }) => queue.push(3, 4), "push 3, 4 onto queue, leaving 4 items"],
+  [({ queue }) => queue.pop(), "pop from queue, leaving 1 item"],
+  [({ queue }) => queue.shift(), "shift 1 item from queue, leaving 1 item"],
+  [({ queue }) => queue.unshift(0), "queue = [0, 1, 2]"],
+  [({ long }) => long.unshift(7, 8), "unshift 7, 8 onto long, leaving 22 items"],
+  [
+    ({ users }) => users.unshift({ tags: new Set() }),
+    "unshift {tags: Set {}} onto users, leaving 3 items",
+  ],
+  [({ long }) => long.splice(1, 0, 7), "move items of long", "long[1] = 7, leaving 21 items"],
+  [({ long }) => long.push((long[0] = 9)), "long[0] = 9", "long[20] = 9, leaving 21 items"],
+])("%s is described as %j", (action, ...expected) => {
+  ACTIONS["change"] = action;
+  const { replica, entries } = runBatch(["change"]);
+  expect(replica.replicated.intent!(entries[0]!)!.batch!.commands[0]!.changes).toEqual(expected);
+});
+
+test("a 0 in a container that the state lacks is described as either of its meanings", () => {
+  ACTIONS["create"] = ({ seats }) => void seats.set("s", new Set());
+  ACTIONS["change"] = ({ seats }) => void (seats.get("s") as Set<string>).add("vip");
+  const { replica, entries } = runBatch(["create", "change"]);
+  const describe = () => describeBatchCommand(entries, 1, replica.defined!).changes;
+  expect(describe()).toEqual(['add "vip" to seats.s if it is a Set, or else seats.s.vip = 0']);
+  replica.replicated.apply(entries[0]!, 2, new EntryContext(2, 1));
+  expect(describe()).toEqual(['add "vip" to seats.s']);
 });
 
 test("each part of a large batch has a view, wherever the batch is divided", () => {

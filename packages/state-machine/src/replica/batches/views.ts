@@ -3,6 +3,7 @@ import { concatenateBytes, labelOf } from "@raftarium/bytes";
 import { readCommand, type StateMachine } from "@raftarium/node";
 import type { BatchCommandView, BatchView, PendingTimersView } from "@raftarium/node";
 import { describeEffects } from "../../effects/describe.ts";
+import type { DefinedReplica } from "../../machine/defined-replica.ts";
 import type { VersionedMachine } from "../../machine/versions.ts";
 import { dueTime, encodeTimerCommand, type Timer } from "../../timers/timers.ts";
 import { formatRejection, formatValue, shortenError } from "../../values/display.ts";
@@ -10,7 +11,8 @@ import { isRejection } from "../../values/encoding.ts";
 import { parseEffects, readBatchBody, readBatchPart } from "../base/batch-format.ts";
 import type { BatchBody, BatchCommand, BatchPart } from "../base/batch-format.ts";
 
-type Describer = Pick<StateMachine<unknown>, "describe">;
+type Describer = Pick<StateMachine<unknown>, "describe"> &
+  Partial<Pick<DefinedReplica, "readState">>;
 
 /** Every view of a node includes its newest entries and its timers, so these lists must stay short. */
 const [COMMANDS_MAX, TIMERS_MAX] = [5, 20];
@@ -67,11 +69,13 @@ function describeCommands(
     const description = machine.describe(command);
     if (result === null) return { description, changes: [] };
     const error = formatRejection(result);
+    const describeChanges = (state?: object): string[] =>
+      effects === null ? ["…"] : describeEffects(effects[executed.indexOf(logged)]!, state);
     return {
       description,
       ...(error === "" ? { returned: labelOf(result) } : { error }),
       ...(timerKey !== null && { timerKey: formatValue(timerKey) }),
-      changes: effects === null ? ["…"] : describeEffects(effects[executed.indexOf(logged)]!),
+      changes: machine.readState?.(describeChanges) ?? describeChanges(),
     };
   });
 }
