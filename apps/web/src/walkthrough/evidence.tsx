@@ -91,11 +91,7 @@ export function Evidence(step: WalkthroughStep) {
   const { isCodeOpen } = useStore(walkthroughStore);
   const statement = statementOf(step);
   if (statement === null)
-    return (
-      <p className="evidence muted">
-        This is a fault, a timeout or another event outside the rules of Raft.
-      </p>
-    );
+    return <p className="evidence muted">No rule of Raft decides this step.</p>;
   const { label, title, text, source } = statement;
   const challenge = CHALLENGES.find(({ missingRule }) => missingRule === rule);
   const nodes = view.nodes.filter((node) => decisions.some(({ nodeId }) => nodeId === node.nodeId));

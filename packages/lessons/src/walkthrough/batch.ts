@@ -17,9 +17,20 @@ import { applyDecision } from "./apply.ts";
 import { decided, type Moment, type Selector, type TimedDecision } from "./decision.ts";
 import { FollowedEntry } from "./entry.ts";
 
-/** @param command is undefined if its entry does not list it */
-function describeRun(name: string, command: BatchCommandView | undefined): Decision {
-  if (command !== undefined && isSkippedCommand(command)) {
+/** The changes are unknown if the entry's view does not list the command. */
+type CommandOutcome = Pick<BatchCommandView, "returned" | "error"> | BatchCommandView;
+
+/** @param command is undefined if its outcome is unknown */
+function describeRun(name: string, command: CommandOutcome | undefined): Decision {
+  const action = `runs apply for ${name}`;
+  const reason =
+    ". The leader does that on its own copy of the state, before it appends the outcome";
+  if (command === undefined) {
+    const note = "The outcome is unknown, because the recording lacks it.";
+    return { action, reason, note, mark: mark("outcome unknown") };
+  }
+  const isListed = "changes" in command;
+  if (isListed && isSkippedCommand(command)) {
     return {
       action: `does not run ${name}`,
       reason: ", because it is a duplicate or its session has expired",
@@ -27,13 +38,12 @@ function describeRun(name: string, command: BatchCommandView | undefined): Decis
       mark: mark("skipped it"),
     };
   }
-  const hasThrown = command?.error !== undefined;
+  const hasThrown = command.error !== undefined;
+  const changes = isListed ? formatChanges(command) : "The recording lacks its changes";
   return {
-    action: `runs apply for ${name}${hasThrown ? ", which throws" : ""}`,
-    reason: ". The leader does that on its own copy of the state, before it appends the outcome",
-    note:
-      command &&
-      sentences(`The command ${formatCommandOutcome(command)}`, formatChanges(command)).join(" "),
+    action: `${action}${hasThrown ? ", which throws" : ""}`,
+    reason,
+    note: sentences(`The command ${formatCommandOutcome(command)}`, changes).join(" "),
     mark: hasThrown ? mark("rejected it", "no") : mark("ran it"),
   };
 }
@@ -68,12 +78,14 @@ export function describeRunAndAppend(
 /** Adds to the application of an entry that the node does not run the command again. */
 export function withStoredOutcome(
   applied: Decision,
-  command: BatchCommandView | undefined,
+  command: CommandOutcome | undefined,
 ): Decision {
   const note =
-    command?.error === undefined
-      ? "No node runs apply again. Each makes the changes that the entry stores."
-      : "The entry stores the command's error, so the state does not change.";
+    command === undefined
+      ? "No node runs apply again, because the entry stores the outcome."
+      : command.error === undefined
+        ? "No node runs apply again. Each makes the changes that the entry stores."
+        : "The entry stores the command's error, so the state does not change.";
   return applied.rule === "apply" ? { ...applied, note } : applied;
 }
 
@@ -95,24 +107,36 @@ export function describeIgnoredBatch({ nodeId }: Moment, index: LogIndex): Decis
 export function timerSelector(subject: Extract<ReplaySubject, { kind: "timer" }>): Selector {
   const { key, index, term } = subject;
   let entry: FollowedEntry | null = null;
-  let command: BatchCommandView | undefined;
+  const name = "the due timer's command";
+  let listed: BatchCommandView | undefined;
+  let fired: CommandOutcome | undefined;
   let isApplied = false;
+  // An entry's view lists only its first commands, and one timer may fire twice in an entry.
+  const findOutcome = (): CommandOutcome | undefined =>
+    fired && listed?.error !== fired.error ? fired : (listed ?? fired);
   return {
+    // The leader reports the timer only when it applies the entry, after the step of its run.
+    prune: (decisions) =>
+      decisions.map((each, at) =>
+        at === 0 ? { ...each, ...describeRun(name, findOutcome()) } : each,
+      ),
     take(moment) {
       const { body, before } = moment;
+      if (body.kind === "timer-fired" && body.index === index && body.key === key)
+        fired = body.error === "" ? { returned: body.returned } : { error: body.error };
       if (entry === null) {
         const isLeader = before.role === "leader" && before.term === term;
         if (!isLeader || body.kind !== "log-appended") return [];
         if (!body.entries.some((each) => each.index >= index)) return [];
         const { batch } = body.entries.find((each) => each.index === index)?.intent ?? {};
-        command = batch?.commands.find(({ timerKey }) => timerKey === key);
+        listed = batch?.commands.findLast(({ timerKey }) => timerKey === key);
         entry = new FollowedEntry(index, term);
-        return describeRunAndAppend(moment, "the due timer's command", command, subject);
+        return describeRunAndAppend(moment, name, listed, subject);
       }
       if (entry.fate !== "committed") return decided(moment, entry.take(moment));
       const applied = isApplied ? null : applyDecision(moment, index);
       isApplied ||= applied !== null;
-      return decided(moment, applied && withStoredOutcome(applied, command));
+      return decided(moment, applied && withStoredOutcome(applied, findOutcome()));
     },
   };
 }

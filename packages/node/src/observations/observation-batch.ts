@@ -57,12 +57,12 @@ export class ObservationBatch {
   }
 
   /**
-   * Returns the newest appended entries that fit in a view, and a summary of the older ones as one
-   * index range per term.
+   * Removes and returns the newest appended entries that fit in a view, and a summary of the older
+   * ones as one index range per term.
    */
-  appended(): { readonly runs: readonly EntryRun[]; readonly entries: readonly Entry[] } {
+  takeAppended(): { readonly runs: readonly EntryRun[]; readonly entries: readonly Entry[] } {
     this.#compact();
-    return { runs: this.#runs, entries: this.#entries };
+    return { runs: this.#runs.splice(0), entries: this.#entries.splice(0) };
   }
 
   #compact(): void {

@@ -232,3 +232,13 @@ test("observers are notified when peers expect a node at another address, and wh
   emitter.tick();
   expect(labels().join(" ")).not.toContain("is excluded");
 });
+
+test("a timer that fires is reported after its batched entry, which is reported once", () => {
+  const { emitter, kinds } = observedNode();
+  emitter.setBatching(true);
+  emitter.emitFromCore(appended(1, 1, 1));
+  const timer = { index: 1, key: "t", command: "", returned: "", error: "", isLastReported: false };
+  emitter.observe({ kind: "timer-fired", ...timer });
+  emitter.flush();
+  expect(kinds()).toEqual(["log-appended", "timer-fired"]);
+});

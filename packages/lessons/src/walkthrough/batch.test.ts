@@ -1,0 +1,33 @@
+/** Tests what the walkthrough of a timer says about its outcome. */
+import type { BatchCommandView, ObservationBody } from "@raftarium/observer";
+import { clusterOf } from "@raftarium/observer/testing";
+import { expect, test } from "vitest";
+import { WalkthroughBuilder } from "./builder.ts";
+
+const SUCCEEDED = { description: "{}", timerKey: '"t"', returned: "1", changes: ["a = 1"] };
+const THREW = "The command threw Error: no. The recording lacks its changes.";
+
+test.each<[string, BatchCommandView[], string | null, string]>([
+  ["lists it", [SUCCEEDED], "", "The command returned 1. Its changes: a = 1."],
+  ["does not list it", [], "Error: no", THREW],
+  ["lists only its earlier run", [SUCCEEDED], "Error: no", THREW],
+  [
+    "does not list it, and no report follows",
+    [],
+    null,
+    "The outcome is unknown, because the recording lacks it.",
+  ],
+])("a timer has its true outcome if the view of its entry %s", (_, commands, error, note) => {
+  const timer = { key: '"t"', index: 1 };
+  const subject = { kind: "timer", ...timer, term: 1, fromUs: 0 } as const;
+  const builder = new WalkthroughBuilder(subject, clusterOf([{ role: "leader", term: 1 }]));
+  const batch = { commands, count: 6, rejectedCount: 1, skippedCount: 0, timerCount: 6 };
+  const intent = { writes: [], conditional: false, batch };
+  const entries = [{ index: 1, term: 1, kind: "command", description: "", intent }] as const;
+  const bodies: ObservationBody[] = [{ kind: "log-appended", entries }];
+  const report = { ...timer, command: "{}", returned: "1", isLastReported: false };
+  if (error !== null) bodies.push({ kind: "timer-fired", ...report, error });
+  for (const [at, body] of bodies.entries())
+    builder.take({ nodeId: 1, incarnation: 1, sequence: at + 1, timeUs: at + 1, body });
+  expect(builder.finish().steps[0]!.note).toBe(note);
+});
