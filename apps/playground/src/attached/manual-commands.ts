@@ -21,6 +21,9 @@ const SIGNALS: Readonly<Record<Exclude<ProcessAction, "start">, string>> = {
   stop: "",
 };
 
+/** A checkout runs the sources, and has no `raftarium` command. */
+const NODE_COMMAND = import.meta.url.endsWith(".ts") ? "pnpm raft-node" : "raftarium node";
+
 function commandOf(
   action: ProcessAction,
   address: string,
@@ -30,7 +33,7 @@ function commandOf(
   if (action === "start" && reported?.configFile === "") return "the program that embeds this node";
   if (action === "start" && isEtcd) return "etcd, with the same options as before";
   if (action === "start")
-    return `raftarium node --config ${shellQuote(reported?.configFile ?? "FILE")}`;
+    return `${NODE_COMMAND} --config ${shellQuote(reported?.configFile ?? "FILE")}`;
   const port = address.slice(address.lastIndexOf(":") + 1);
   return `kill ${SIGNALS[action]}${reported?.pid ?? `$(lsof -t -i tcp:${port} -s tcp:listen)`}`;
 }

@@ -134,6 +134,7 @@ export function createClusterController(options: ClusterOptions) {
     /** Resends the settings to an attached node, on which they expire unless renewed. */
     renew: sendSettings,
     route: connections.route,
+    isEmpty: connections.isEmpty,
     leader: connections.leader,
     setLeaving: connections.setDraining,
     ...createStoreActions(connections),

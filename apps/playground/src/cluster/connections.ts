@@ -1,11 +1,21 @@
 /** Holds the connections to running nodes and routes requests to them. */
-import { leaderOf, type Observation } from "@raftarium/observer";
+import { leaderOf, nodeById, type ClusterNode, type Observation } from "@raftarium/observer";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { openNodeLink, type NodeLink } from "./node-link.ts";
 import type { ProcessController, AttachedLinkOptions } from "./processes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
 export type NodeConnections = ReturnType<typeof createNodeConnections>;
+
+/** Returns true if the node has lost its data directory, or is new and has received nothing yet. */
+export function hasNoData(node: ClusterNode | undefined): boolean {
+  return (
+    node?.known === true &&
+    node.program === undefined &&
+    node.lastIndex === 0 &&
+    node.configuration.voters.length === 0
+  );
+}
 
 /**
  * Creates an empty set of connections.
@@ -25,6 +35,7 @@ export function createNodeConnections(
     supervisor.views().some((view) => view.nodeId === nodeId && view.health === "running");
   const to = (nodeId: number) => (isRunning(nodeId) ? links.get(nodeId) : undefined);
   const leaderId = () => leaderOf(stream.view())?.nodeId;
+  const isEmpty = (nodeId: number): boolean => hasNoData(nodeById(stream.view(), nodeId));
 
   function close(nodeId: number): void {
     links.get(nodeId)?.close();
@@ -66,19 +77,23 @@ export function createNodeConnections(
      * completes the message "cannot … node 3".
      */
     require: requireLink,
+    isEmpty,
     /** Returns the id of the leader according to the latest observations. */
     leaderId,
     /** Returns the connection to the leader, or undefined if no leader is known. */
     leader: () => to(leaderId() ?? 0),
     /**
-     * Returns the connection to a running node. For `null`, picks the leader, or else any running
-     * node. With `allowsPaused`, the named node may be paused, so that calls wait until it resumes.
+     * Returns the connection to a running node. For `null`, picks the leader, or else a running
+     * node, if possible one with data. With `allowsPaused`, the named node may be paused, so that calls wait until it resumes.
      */
     route: (nodeId: number | null, allowsPaused = false): NodeLink => {
       if (nodeId !== null && allowsPaused && supervisor.view(nodeId).health === "paused")
         return links.get(nodeId) ?? requireLink(nodeId, "call");
       if (nodeId !== null) return requireLink(nodeId, "call");
-      const others = supervisor.views().map((view) => view.nodeId);
+      const others = supervisor
+        .views()
+        .map((view) => view.nodeId)
+        .toSorted((a, b) => Number(isEmpty(a)) - Number(isEmpty(b)));
       const candidates = [leaderId() ?? 0, ...others].filter((each) => !draining.has(each));
       const link = candidates.map(to).find((each) => each !== undefined);
       if (link !== undefined) return link;

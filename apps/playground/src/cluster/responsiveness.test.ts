@@ -33,3 +33,22 @@ test("only a running process is reported as silent, and as running once it respo
   stop();
   expect(reports).toEqual(["2 silent", "3 silent", "3 running"]);
 });
+
+test("a process has more time for its first response than for later ones", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const processes = [{ ...RUNNING, nodeId: 1 }];
+  const reports: string[] = [];
+  const ping = () => new Promise((resolve) => setTimeout(resolve, 8500));
+  onTestFinished(
+    monitorResponsiveness(
+      () => processes,
+      ping,
+      ({ health }) => reports.push(health),
+    ),
+  );
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(reports).toEqual([]);
+  await vi.advanceTimersByTimeAsync(6000);
+  expect(reports).toEqual(["silent"]);
+});

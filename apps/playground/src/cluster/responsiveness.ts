@@ -4,6 +4,8 @@ import type { ProcessView } from "@raftarium/supervisor";
 const CHECK_INTERVAL_MS = 1000;
 /** Counting checks instead of time keeps a stall of the playground from being blamed on a node. */
 const MISSED_CHECKS_MAX = 5;
+/** On a busy host, a process takes longer to respond for the first time. */
+const FIRST_MISSED_CHECKS_MAX = 15;
 const CAUSE = "its process is running, but may be in an endless loop";
 
 /**
@@ -18,14 +20,17 @@ export function monitorResponsiveness(
 ): () => void {
   // A pause or a restart replaces the view, and so restarts the count.
   const missedCounts = new WeakMap<ProcessView, number>();
+  const responded = new WeakSet<ProcessView>();
 
   async function check(process: ProcessView): Promise<void> {
     const missed = (missedCounts.get(process) ?? -1) + 1;
+    const missedMax = responded.has(process) ? MISSED_CHECKS_MAX : FIRST_MISSED_CHECKS_MAX;
     missedCounts.set(process, missed);
-    if (missed === MISSED_CHECKS_MAX) report({ ...process, health: "silent", cause: CAUSE });
+    if (missed === missedMax) report({ ...process, health: "silent", cause: CAUSE });
     if (missed > 0) return;
     await ping(process.nodeId);
-    const wasSilent = missedCounts.get(process)! >= MISSED_CHECKS_MAX;
+    const wasSilent = missedCounts.get(process)! >= missedMax;
+    responded.add(process);
     missedCounts.delete(process);
     if (wasSilent && processes().includes(process)) report(process);
   }

@@ -11,7 +11,6 @@ import { STUB_WEB_UI } from "../testing/playground.ts";
 import { bundleNode } from "./bundle.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
-const WAIT_OPTIONS = { timeout: 60_000 };
 
 async function start(dataDir: string, ...more: string[]) {
   const reports: string[] = [];
@@ -38,15 +37,23 @@ test("two empty nodes found no cluster beside the third, until the playground st
 
   for (const name of ["node-1", "node-2"]) rmSync(join(dataDir, name), { recursive: true });
   const { reports, stream, ready, url } = await start(dataDir);
-  await expect.poll(() => reports.join(), WAIT_OPTIONS).toMatch(/backup\.md.*start over/);
+  await ready;
+  expect(reports.join()).toMatch(/backup\.md.*Start over/);
   const empty = stream.view().nodes.filter(({ nodeId }) => nodeId < 3);
   expect(empty.map(({ configuration }) => configuration.voters)).toEqual([[], []]);
+
+  const { client } = connectPlayground(url);
+  const read = { key: "fruit", serializable: true };
+  expect(await client.range(read)).toMatchObject({ value: { header: { memberId: 3n } } });
+  const atEmptyNode = { headers: { "raftarium-node-id": "1" }, attemptsMax: 1 };
+  expect(await client.range(read, atEmptyNode)).toMatchObject({
+    outcome: "failed",
+    message: expect.stringContaining("half or more of the voters have no data"),
+  });
 
   const path = "raftarium.playground.v1.PlaygroundService/StartOver";
   const headers = { "content-type": "application/json" };
   expect((await fetch(`${url}/${path}`, { method: "POST", headers, body: "{}" })).status).toBe(200);
-  await ready;
-  const { client } = connectPlayground(url);
   expect(await client.put({ key: "fruit" })).toMatchObject({ outcome: "ok" });
 }, 180_000);
 

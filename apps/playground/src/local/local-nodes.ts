@@ -1,11 +1,12 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
 import { EDITED, leaderOf, nodeById, votersOf, type ClusterView } from "@raftarium/observer";
-import { unavailable } from "../base/errors.ts";
+import { failedPrecondition, unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
+import { hasNoData } from "../cluster/connections.ts";
 import type { StoredMember } from "./members-file.ts";
 import { MembershipManager } from "./membership.ts";
-import { withOutput } from "./node-output.ts";
+import { reportFailingTimers, withOutput } from "./node-output.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { PlaygroundAssets, StartOptions } from "../assets.ts";
 import { replaceLostNodes } from "./replacement.ts";
@@ -16,8 +17,8 @@ const nowMs = () => performance.now();
 /** The nodes of a playground, local or attached, and the operations on them. */
 export interface NodeSet extends Pick<GatewayBackend, "cluster" | "membership" | "directory"> {
   /**
-   * Starts or discovers the nodes. For local nodes, resolves once there is a leader and rejects if
-   * one fails to start.
+   * Starts or discovers the nodes. For local nodes, resolves once there is a leader or a
+   * majority has lost its data, and rejects if one fails to start.
    */
   start(): Promise<void>;
   /**
@@ -91,20 +92,26 @@ export async function prepareLocalNodes(
         if (isClosed) throw unavailable(`cannot start node ${nodeId}: its cluster has ended`);
         await controller.restart(nodeId);
       };
-      const cluster = { ...controller, restart };
+      const isLost = (view: ClusterView): boolean => lacksMajority(view, directory.nodes());
+      const problem =
+        `half or more of the voters have no data in ${directory.path}. Recover from a remaining node ` +
+        "(docs/guides/backup.md), or press Start over in the web UI, which keeps the old data of a --data-dir";
+      const route: typeof controller.route = (...args) => {
+        const link = controller.route(...args);
+        // The node would advise its own replacement, which needs the missing majority.
+        if (controller.isEmpty(link.nodeId) && isLost(stream.view()))
+          throw failedPrecondition(`cannot call node ${link.nodeId}: ${problem}`);
+        return link;
+      };
+      const cluster = { ...controller, restart, route };
       const membership = new MembershipManager({ cluster, stream, directory, specOf, report });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
       });
-      void stream
-        .when((view) => lacksMajority(view, directory.nodes()))
-        .then(() =>
-          report(
-            `Half or more of the voters have no data in ${directory.path}. If no leader is elected, recover ` +
-              "from a remaining node (docs/guides/backup.md). To start over instead, stop the playground, " +
-              "and delete that whole directory or choose another --data-dir.",
-          ),
-        );
+      const majorityLost = stream
+        .when(isLost)
+        .then(() => report(`The cluster has no leader, and ${problem}.`));
+      reportFailingTimers(stream, report);
       const leaderElected = known.then(() => stream.when((view) => leaderOf(view) !== undefined));
       return {
         cluster,
@@ -113,9 +120,12 @@ export async function prepareLocalNodes(
         known,
         async start() {
           const resume = membership.prepareResume();
-          await Promise.all([cluster.start(), leaderElected]);
-          resume();
-          replaceLostNodes({ cluster, stream, membership, report, nowMs });
+          const started = cluster.start();
+          const resumed = Promise.all([started, leaderElected]).then(() => {
+            resume();
+            replaceLostNodes({ cluster, stream, membership, report, nowMs });
+          });
+          await Promise.race([resumed, Promise.all([started, majorityLost])]);
         },
         async close() {
           isClosed = true;
@@ -133,6 +143,6 @@ export function lacksMajority(view: ClusterView, members: readonly StoredMember[
   const nodes = votersOf(view)
     .filter((id) => !joiningIds.includes(id))
     .map((id) => nodeById(view, id));
-  const empty = nodes.filter((node) => node?.known && node.configuration.voters.length === 0);
+  const empty = nodes.filter(hasNoData);
   return empty.length > 0 && 2 * empty.length >= nodes.length && leaderOf(view) === undefined;
 }
