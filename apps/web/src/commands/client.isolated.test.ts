@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 
 /** Creates a fake playground that fails puts with the given errors in order, then succeeds. */
-function fakePlayground(errors: (ConnectError | null)[]) {
+function fakePlayground(errors: (ConnectError | null)[], leader?: Promise<void>) {
   const sent: string[] = [];
   let sessions = 40n;
   const transport = createRouterTransport(({ service }) => {
@@ -28,10 +28,15 @@ function fakePlayground(errors: (ConnectError | null)[]) {
         return { header: { revision: 7n } };
       },
     });
-    service(SessionService, { openSession: () => ({ session: (sessions += 1n) }) });
+    service(SessionService, {
+      async openSession() {
+        await leader;
+        return { session: (sessions += 1n) };
+      },
+    });
   });
   const sendRequest = createRequestSender(transport, KV_PROTOCOL);
-  const put = (once: boolean) => {
+  const put = (once: boolean, signal = AbortSignal.timeout(5000)) => {
     const request = {
       ...REQUEST_DEFAULTS,
       operation: "put",
@@ -39,7 +44,7 @@ function fakePlayground(errors: (ConnectError | null)[]) {
       requestId: "r1",
       once,
     } as const;
-    return sendRequest(request, AbortSignal.timeout(5000));
+    return sendRequest(request, signal);
   };
   return { put, sent };
 }
@@ -74,6 +79,17 @@ test("the next write opens a new session after the server rejects the old one", 
   expect(await put(true)).toMatchObject({ outcome: "failed", message: "gone" });
   expect(await put(true)).toMatchObject({ outcome: "ok", once: { session: 42 } });
   expect(sent).toEqual(["41:1", "42:1"]);
+});
+
+test("a write that stops waiting for the session does not end another write", async () => {
+  let elect = (): void => {};
+  const { put } = fakePlayground([], new Promise((resolve) => (elect = resolve)));
+  const stop = new AbortController();
+  const [first, second] = [put(true, stop.signal), put(true)];
+  stop.abort();
+  expect(await first).toMatchObject({ outcome: "failed" });
+  elect();
+  expect(await second).toMatchObject({ outcome: "ok" });
 });
 
 test("a put on full disks names its cause once, with the node's advice", async () => {

@@ -117,8 +117,8 @@ export function createRequestSender<Reply>(
     retryMs: RETRY_MS,
   });
 
-  /** This tab's client session, opened on first use. */
-  const sessions = new WeakMap<AbortSignal, Promise<Outcome<WriteSession>>>();
+  /** This tab's client session. Until there is one, each write opens its own, so that it can stop alone. */
+  const sessions = new WeakMap<AbortSignal, Outcome<WriteSession>>();
 
   return async (request, callerSignal) => {
     const startedMs = performance.now();
@@ -139,14 +139,13 @@ export function createRequestSender<Reply>(
     const send = async () => {
       if (operation === "get") return protocol.read(client, request, once);
       if (!request.once) return protocol.write(client, request, once);
-      if (!sessions.has(ended)) sessions.set(ended, openSession(client, { signal }));
-      const opened = await sessions.get(ended)!;
+      const opened = sessions.get(ended) ?? (await openSession(client, { signal }));
       if (opened.outcome !== "ok") {
-        sessions.delete(ended);
         // The write was never sent, so it has definitely failed, even if it is unknown whether the
         // session was opened.
         return { ...opened, outcome: "failed" as const };
       }
+      sessions.set(ended, opened);
       const result = await protocol.write(opened.value, request, options);
       // A failed precondition means that the session was closed or evicted, so let the next write
       // open a new one.

@@ -5,7 +5,6 @@ import { KEYS_PER_PAGE_MAX, toKeyRow, keyRangeOf } from "@raftarium/protocol/key
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import type { ClusterCommands } from "./types.ts";
-import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
 /** The call needs a timeout, because a paused node never responds. */
 const TIMEOUT_MS = 4000;
@@ -13,18 +12,22 @@ const TIMEOUT_MS = 4000;
 export function createKeyReader(transport: Transport): ClusterCommands["readKeys"] {
   const kv = createClient(KV, transport);
   return async (nodeId, query, callerSignal) => {
-    const signal = AbortSignal.any([callerSignal, AbortSignal.timeout(TIMEOUT_MS)]);
     const headers = { [NODE_ID_HEADER]: String(nodeId), [REQUEST_ID_HEADER]: STORE_TAB_REQUEST_ID };
     const range = {
       ...keyRangeOf(query),
       limit: BigInt(query.limit ?? KEYS_PER_PAGE_MAX),
       serializable: true,
     };
+    const read = () => {
+      const signal = AbortSignal.any([callerSignal, AbortSignal.timeout(TIMEOUT_MS)]);
+      return kv.range(range, { signal, headers });
+    };
     try {
-      const response = await withConcurrencyLimit(
-        () => kv.range(range, { signal, headers }),
-        signal,
-      );
+      // Even a frozen node answers, so these reads share one connection instead of queuing behind
+      // blocked writes (see concurrency-limit.ts).
+      const response = await ("locks" in navigator
+        ? navigator.locks.request("raftarium.keys", { signal: callerSignal }, read)
+        : read());
       const rows = response.kvs.map(toKeyRow);
       return {
         rows,

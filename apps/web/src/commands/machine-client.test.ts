@@ -10,6 +10,12 @@ test.each([
     true,
     "The command is not valid JSON: line 1: expected JSON, got add: 2}",
   ],
+  [
+    "query",
+    '{"add":2',
+    true,
+    "The query is not valid JSON: line 1: unexpected end of JSON: is the query complete?",
+  ],
   ["command", "add apples 2", false, null],
   ["command", "", true, "Enter a command to propose."],
   ["query", "", true, null],

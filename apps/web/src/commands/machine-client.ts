@@ -41,7 +41,8 @@ export function validateMachineInput(
     if (usesJson) parseJson(text);
     return null;
   } catch (error) {
-    return `The ${kind} is not valid JSON: ${(error as Error).message}`;
+    // The parser's hints are meant for files.
+    return `The ${kind} is not valid JSON: ${(error as Error).message.replace("file truncated", `${kind} complete`)}`;
   }
 }
 

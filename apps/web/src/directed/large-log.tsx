@@ -10,6 +10,7 @@ import {
 } from "@raftarium/observer";
 import { countColumns } from "@raftarium/scene";
 import { useRef, type CSSProperties, type ReactNode } from "react";
+import { isBookkeeping } from "../panels/log/entry-outcomes.ts";
 import { cellLabel, cellText, hasSnapshot, nodeStatus } from "../panels/log/log-model.ts";
 import { useSize } from "../stage/measure.ts";
 import { formatIndexRange, formatShortIndex } from "../ui/format.ts";
@@ -186,7 +187,12 @@ export function LargeLog({
         );
   const frames = marks.filter((mark) => mark.kind === "column");
   const isNarrow = ({ from }: LogColumn) =>
-    cells === "writes" && !nodes.some((node) => entryAt(node, from)?.intent?.writes[0]);
+    cells === "writes"
+      ? !nodes.some((node) => entryAt(node, from)?.intent?.writes[0])
+      : nodes.every((node) => {
+          const entry = entryAt(node, from);
+          return node.stateMachine && (entry ? isBookkeeping(entry) : from > node.lastIndex);
+        });
   const widths = columns.map((column) => (isNarrow(column) ? 0.22 : 1));
   const style = {
     "--rows": nodes.length,

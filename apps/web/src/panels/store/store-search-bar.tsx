@@ -8,14 +8,14 @@ function statusText({ page, isLoading, prefix }: StoreSearch, isTruncated: boole
   if (isLoading) return "looking…";
   if (page === null) return isTruncated ? `${prefix === "" ? "" : "of "}the first 100 keys` : "";
   const { unresponsive, count, cursor, table } = page;
+  const silent = `no answer from node ${unresponsive.join(", ")}`;
+  if (table.rows.length === 0 && page.isUncertain) return `unknown: ${silent}`;
   const [first, last] = [cursor.before + 1, cursor.before + table.rows.length];
   const found =
     count === 0
       ? "no such key"
       : `${number.format(first)} to ${number.format(last)} of ${number.format(count)}`;
-  return unresponsive.length === 0
-    ? found
-    : `${found}; no answer from node ${unresponsive.join(", ")}`;
+  return unresponsive.length === 0 ? found : `${found}; ${silent}`;
 }
 
 interface Props extends StoreSearch {

@@ -61,3 +61,13 @@ test("a page of keys omits keys that some node has not returned yet, and lists t
   expect(page.table.rows[0]?.cells.map(({ state }) => state)).toEqual(["same", "older"]);
   expect(page).toMatchObject({ count: 9, next: { before: 2 }, unresponsive: [3] });
 });
+
+test.each([
+  [[], true],
+  [[2], true],
+  [[1], false],
+])("if the nodes %j find no key, the page is uncertain: %s", (nodeIds, isUncertain) => {
+  const view = clusterOf([{ appliedIndex: 9 }, { appliedIndex: 8 }]);
+  const responses = new Map(nodeIds.map((id) => [id, { rows: [], count: 0, revision: 1 }]));
+  expect(storePageOf(view, responses, FIRST_PAGE)).toMatchObject({ count: 0, isUncertain });
+});

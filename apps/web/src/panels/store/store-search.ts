@@ -26,6 +26,8 @@ export interface StorePage {
   readonly next: PageCursor | null;
   /** The ids of the nodes that did not respond, which the table omits. */
   readonly unresponsive: readonly number[];
+  /** True if no node that has applied the most entries responded, so that keys may be missing. */
+  readonly isUncertain: boolean;
 }
 
 type Responses = ReadonlyMap<number, KeyPage>;
@@ -61,7 +63,11 @@ export function storePageOf(
       other.revision - revision || Number(b === leaderId) - Number(a === leaderId),
   );
   const found = nodes.find(({ nodeId }) => nodeId === furthest?.[0])?.rows.length ?? 0;
+  const appliedIndex = Math.max(...view.nodes.map((node) => node.appliedIndex));
   return {
+    isUncertain: !view.nodes.some(
+      (node) => responses.has(node.nodeId) && node.appliedIndex === appliedIndex,
+    ),
     table: { ...table, nodes: view.nodes.filter(({ nodeId }) => responses.has(nodeId)) },
     fetched: nodes.flatMap(({ rows }) => rows),
     count: cursor.before + (furthest?.[1].count ?? 0),

@@ -10,6 +10,7 @@ import {
   useTimeline,
   useThrottledView,
 } from "../../state/hooks.ts";
+import { hasNoData } from "../../state/lost-data.ts";
 import { nodeStatus } from "../log/log-model.ts";
 import { BytesLabel } from "./bytes-label.tsx";
 import { findBytes, type StorePage } from "./store-search.ts";
@@ -36,7 +37,9 @@ function PendingValue({ value }: { readonly value: string | null }) {
   return value === null ? (
     <em>to be deleted</em>
   ) : (
-    <em translate="no">→ {sanitizeForDisplay(formatValueLabel(value))}</em>
+    <em>
+      not applied yet: <span translate="no">{sanitizeForDisplay(formatValueLabel(value))}</span>
+    </em>
   );
 }
 
@@ -118,7 +121,9 @@ export function StoreGrid() {
   const search = useStoreSearch(view, isTruncated);
   const table = search.page?.table ?? storeTableOf(view, search.prefix);
   if (view.nodes.length === 0) return <NoClusterData />;
-  if (table.rows.length === 0 && search.prefix === "") {
+  if (table.rows.length === 0 && search.prefix === "" && search.page === null) {
+    // A node that is starting, or has lost its data, cannot tell what the store holds.
+    if (view.nodes.every(({ appliedIndex }) => appliedIndex === 0)) return <NoClusterData />;
     if (customMachineOf(view) !== undefined) {
       return <p className="empty">The state machine has no rows to show yet. Propose a command.</p>;
     }
@@ -156,7 +161,8 @@ function Stores({ nodes, rows }: StoreTable) {
             </th>
             {nodes.map((node) => (
               <th scope="col" key={node.nodeId} className={!hasProcess(node) ? "faint" : ""}>
-                <b>Node {node.nodeId}</b> <span>{nodeStatus(node)}</span>
+                <b>Node {node.nodeId}</b>{" "}
+                <span>{hasNoData(node) ? "no data" : nodeStatus(node)}</span>
                 <small>applied {node.appliedIndex}</small>
               </th>
             ))}

@@ -3,7 +3,7 @@
  * keys are fetched by the page, and again after the nodes have applied more entries.
  */
 import { bytesOf, labelStartsWith } from "@raftarium/bytes";
-import { customMachineOf, type ClusterView } from "@raftarium/observer";
+import { customMachineOf, nodeById, type ClusterView } from "@raftarium/observer";
 import { useEffect, useEffectEvent, useState } from "react";
 import { useCommands } from "../../state/hooks.ts";
 import { FIRST_PAGE, fetchPage, type PageCursor, type StorePage } from "./store-search.ts";
@@ -59,11 +59,19 @@ export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSe
     );
   const usesObservedKeys = !(isTruncated || isUndecided) || !canFetch || query === INITIAL_QUERY;
   const applied = view.nodes.map((node) => `${node.health} ${node.appliedIndex}`).join();
-  const isCurrent = found?.query === query && found.applied === applied;
+  // A running node that gave no answer is asked again, although it has applied nothing since.
+  const isCurrent =
+    found?.query === query &&
+    found.applied === applied &&
+    found.page.unresponsive.every((id) => nodeById(view, id)?.health !== "running");
   const load = useEffectEvent(async (requested: Query, signal: AbortSignal) => {
     const cursor = requested.cursors.at(-1) ?? FIRST_PAGE;
     const page = await fetchPage(view, commands, { prefix: requested.prefix, cursor }, signal);
-    if (!signal.aborted) setFound({ query: requested, page: { ...page, cursor }, applied });
+    if (signal.aborted) return;
+    // The keys of the last page may have been deleted.
+    if (page.table.rows.length === 0 && !page.isUncertain && requested.cursors.length > 1)
+      setQuery({ ...requested, cursors: requested.cursors.slice(0, -1) });
+    else setFound({ query: requested, page: { ...page, cursor }, applied });
   });
   useEffect(() => {
     if (usesObservedKeys || isCurrent) return undefined;
