@@ -1,6 +1,6 @@
 /** Tries the pending timers of a user's state machine, which may not be due until after a run. */
 import { EntryContext, type ApplyContext } from "@raftarium/node";
-import { dueTime, encodeTimerCommand, type Timer } from "@raftarium/state-machine";
+import { dueTime, encodeTimerCommand, isJob, type Timer } from "@raftarium/state-machine";
 import { TIMER_JUMP_MS_MAX, type MachineError } from "./machine.ts";
 import type { ObservedMachine } from "./observed-machine.ts";
 
@@ -38,8 +38,9 @@ export class TimerTrial {
     const limitMs = this.#last.timeMs + TIMER_JUMP_MS_MAX;
     for (let left = FIRINGS_PER_TIMER * timers.size + FURTHER_FIRINGS; left > 0; left -= 1) {
       const timer = timers.earliest(timers.failingCount + 1).find((each) => each.failure === null);
-      if (timer === undefined || timer.atMs > limitMs) break;
-      this.#fire([timer]);
+      const next = timer !== undefined && timer.atMs <= limitMs ? [timer] : timers.find(isJob, 1);
+      if (next.length === 0) break;
+      this.#fire(next);
     }
     this.#last = { ...this.#last, timeMs: this.#last.timeMs + PATIENCE_MS };
     // The success of one timer may be what another one waits for.
@@ -56,11 +57,8 @@ export class TimerTrial {
       // An earlier timer may have canceled or replaced this one.
       if (replica.timers!.get(timer.key) !== timer) return [];
       const { index, term, timeMs } = this.#last;
-      const context = new EntryContext(
-        index + 1,
-        term,
-        Math.max(timeMs, Math.ceil(dueTime(timer))),
-      );
+      const dueMs = isJob(timer) ? timeMs : Math.ceil(dueTime(timer));
+      const context = new EntryContext(index + 1, term, Math.max(timeMs, dueMs));
       context.timerKey = timer.key;
       this.#last = context;
       const error = replica.release.rejectionOf(replica.apply(encodeTimerCommand(timer), context));

@@ -1,9 +1,10 @@
-/** Runs a `ReplicaCoordinator` with the host's clocks, peers and files. */
+/** Runs a `ReplicaCoordinator` and a `JobRunner` with the host's clocks, peers and files. */
 import { knob } from "@raftarium/knobs";
 import type { DefinedReplica } from "@raftarium/state-machine";
 import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import type { HostedCustom, ServiceHost } from "../request-path/host.ts";
 import { createClusterClock } from "./cluster-clock.ts";
+import { JobRunner } from "./job-runner.ts";
 import { observeDivergence } from "./reports.ts";
 import { replicaClient, type Enter } from "./replica-service.ts";
 import { observeTimers } from "./timer-reports.ts";
@@ -13,7 +14,7 @@ const STATE_CHUNK_BYTES = knob("replica.stateChunkBytes", 256 * 1024, [200, 1000
 export function startCoordinator(
   hosted: HostedCustom,
   host: ServiceHost,
-): { readonly coordinator: ReplicaCoordinator; close(): void } {
+): { readonly coordinator: ReplicaCoordinator; readonly jobs: JobRunner | null; close(): void } {
   const { node, replica } = hosted;
   let isClosed = false;
   let keptIndex: number | null = null;
@@ -27,7 +28,8 @@ export function startCoordinator(
     const machine = hosted.machine as DefinedReplica;
     machine.useVirtualClock(() => ({ timeMs: clock.wallMs(), index: 0, seed: randomSeed() }));
   }
-  const { memory } = host;
+  const { memory, loop, log } = host;
+  const defer = (task: () => void): void => loop.soon(() => enter(task));
   const coordinator = new ReplicaCoordinator(node, replica, {
     stateChunkBytes: STATE_CHUNK_BYTES.value,
     peer: (nodeId) => replicaClient(host, nodeId, enter),
@@ -37,12 +39,25 @@ export function startCoordinator(
     electionTimeoutMaxMs: () => host.electionTimeoutMaxMs(),
     wallMs: () => clock.wallMs(),
     randomSeed,
-    defer: (task) => host.loop.soon(() => enter(task)),
+    defer,
     after: (delayMs, task) => clock.after(delayMs, () => enter(task)),
     memory: memory && { ...memory, collect: (done) => memory.collect(() => enter(done)) },
     keepState,
     log: (level, message, fields) => host.log?.[level](fields ?? {}, message),
   });
+
+  const jobs =
+    replica.defined &&
+    new JobRunner({
+      replica,
+      coordinator,
+      leadingTerm: () => (coordinator.isLeading ? node.basicStatus().term : null),
+      nowMs: () => loop.nowMs(),
+      after: (delayMs, task) => loop.after(delayMs, () => enter(task)),
+      defer,
+      enter,
+      log,
+    });
 
   function* backupChunks(): Generator<Uint8Array> {
     if (isClosed) throw new Error("the node has stopped");
@@ -55,20 +70,25 @@ export function startCoordinator(
 
   function keepState(index: number, done: (error: Error | null) => void): void {
     // The retries of one repair must not fill the disk.
-    if (keptIndex === index) return host.loop.soon(() => enter(() => done(null)));
+    if (keptIndex === index) return defer(() => done(null));
     host.keepBackup(index, backupChunks(), (error) => {
       if (error === null) keptIndex = index;
       enter(() => done(error));
     });
   }
 
-  const stopTicks = host.onTimeAdvance(() => coordinator.tick());
+  const stopTicks = host.onTimeAdvance(() => {
+    coordinator.tick();
+    jobs?.tick();
+  });
   replica.listeners.add(observeTimers(hosted, host));
   const stopObserving = observeDivergence(replica, node, host);
   return {
     coordinator,
+    jobs,
     close() {
       isClosed = true;
+      jobs?.close();
       stopTicks();
       stopObserving();
       coordinator.close();
