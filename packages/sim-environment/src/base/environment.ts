@@ -10,6 +10,7 @@ import type { InvariantChecker } from "@raftarium/checker";
 import type { Replica, ReplicaNode, ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import type { Observation } from "@raftarium/observer";
 import type { createRaft } from "@raftarium/raft";
+import type { JobRunner } from "@raftarium/services";
 import type { StateMachineObserver } from "../checks/state-machine-agreement.ts";
 import type { CauseMonitor } from "../checks/monitor.ts";
 import type { ConfigurationChain } from "../checks/configuration-chain.ts";
@@ -52,7 +53,7 @@ export interface HostedMachine {
   readonly machine: StateMachine;
   readonly isDefined: boolean;
   wallMs(): number;
-  onStarted(node: ReplicaNode, coordinator: ReplicaCoordinator): void;
+  onStarted(node: ReplicaNode, coordinator: ReplicaCoordinator, jobs: JobRunner | null): void;
 }
 
 /** Number of ticks that a process has counted across all its incarnations. */

@@ -61,7 +61,7 @@ export function startServer(parts: ServerParts): NodeServer {
       forwarded.methods.set(path, { path, read, write, handle });
     }
   });
-  running.custom?.onStarted(running.node as ReplicaNode, services.coordinator!);
+  running.custom?.onStarted(running.node as ReplicaNode, services.coordinator!, services.jobs);
   return {
     host,
     services,

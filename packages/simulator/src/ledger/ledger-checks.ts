@@ -171,11 +171,11 @@ export class LedgerChecks implements ClientChecks {
     { nodeId, machine, replica }: ReplicaProcess,
     running: readonly ReplicaProcess[],
   ): void {
-    const { bookings, migrationCount, duplicateId, notes, reminders } = readLedger(machine);
+    const { bookings, migrationCount, duplicateId, notes, reminders, mails } = readLedger(machine);
     if (notes.violation !== undefined)
       this.fail(`node ${nodeId} has wrong notes: ${notes.violation}`, nodeId);
-    if (reminders.violation !== undefined)
-      this.fail(`on node ${nodeId}, ${reminders.violation}`, nodeId);
+    const violation = reminders.violation ?? mails?.violation;
+    if (violation !== undefined) this.fail(`on node ${nodeId}, ${violation}`, nodeId);
     if (duplicateId !== undefined)
       this.fail(`node ${nodeId} applied command ${duplicateId} twice`, nodeId);
     const failedId = this.#failedIds.find((id) => bookings.has(id));

@@ -9,6 +9,7 @@ import {
 } from "@raftarium/state-machine";
 import type { StateMachine } from "@raftarium/node";
 import type { VersionedMachine } from "@raftarium/state-machine/replica";
+import { editMails, recordMail, type MailCommand, type Mails } from "./ledger-mails.ts";
 import { createNotes, editNotes, editNotesInvalidly, type Notes } from "./ledger-notes.ts";
 import { editReminders, migrateReminders, remind } from "./ledger-reminders.ts";
 import type { ReminderCommand, Reminders } from "./ledger-reminders.ts";
@@ -39,6 +40,8 @@ export interface Ledger {
   last: Booking | null;
   notes: Notes;
   reminders: Reminders;
+  /** Only a ledger that uses jobs has this field. */
+  mails?: Mails;
   migrationCount: number;
   /** Only a migration that differs from that of the other releases sets this field. */
   isMarked?: true;
@@ -62,14 +65,16 @@ export function createLedger(
   release: LedgerRelease,
   isBugTriggered: () => boolean,
   usesTimers = false,
+  usesJobs = false,
 ): DefinedStateMachine {
   const { version, isRefactored, migration } = release;
   const apply = (
     state: Ledger,
-    command: LedgerCommand | ReminderCommand,
+    command: LedgerCommand | ReminderCommand | MailCommand,
     context: CommandContext,
   ): number | void => {
     if ("reminder" in command) return remind(state.reminders, command, context);
+    if ("mail" in command) return recordMail(state.mails!, command, context);
     const { id, amount: given } = command;
     const { timeMs: atMs, random } = context;
     const bug = isBugTriggered() ? release.bug : null;
@@ -77,6 +82,7 @@ export function createLedger(
       given < 0 ? bug !== "accepts refunds" : bug === "rejects payments" && given === 1;
     editNotes(state.notes, random);
     if (usesTimers) editReminders(state.reminders, id, context);
+    if (usesJobs) editMails((state.mails ??= { pending: new Map() }), id, context);
     if (isRefused) {
       if (random.happens(0.5)) throw new Error(isRefactored ? "refused" : "invalid amount");
       editNotesInvalidly(state.notes, random);

@@ -1,0 +1,47 @@
+/**
+ * The part of the ledger that uses jobs. It mirrors them in the state, so it notices a job whose command
+ * is applied twice, or after the job was canceled or replaced. A lost job stays in the mirror.
+ */
+import type { CommandContext } from "@raftarium/state-machine";
+
+export interface Mails {
+  /** The id of the command that has enqueued each key's job. */
+  readonly pending: Map<string, number>;
+  /** The first violation that a command has found. */
+  violation?: string;
+}
+
+export interface MailCommand {
+  /** A handler may return a `bounce`, which throws until its `afterMs`. */
+  readonly type: (typeof MAIL_TYPES)[number] | "bounce";
+  readonly id: number;
+  readonly mail: string;
+  readonly afterMs?: number;
+}
+
+export const MAIL_TYPES = ["receipt", "invoice"] as const;
+/** Few keys make commands replace and cancel jobs whose handlers are running. */
+const KEY_COUNT = 5;
+
+/** Enqueues or cancels a job, as the id of a client's command determines. */
+export function editMails({ pending }: Mails, id: number, context: CommandContext): void {
+  const mail = `mail ${id % KEY_COUNT}`;
+  if (id % 7 === 0) {
+    context.cancel(mail);
+    pending.delete(mail);
+  } else {
+    context.enqueue(mail, { type: MAIL_TYPES[id % MAIL_TYPES.length], id, mail });
+    pending.set(mail, id);
+  }
+}
+
+export function recordMail(
+  mails: Mails,
+  { id, mail, afterMs = 0 }: MailCommand,
+  { timeMs }: CommandContext,
+): void {
+  if (timeMs < afterMs) throw new Error("this bounce fails at first");
+  if (mails.pending.get(mail) === id) mails.pending.delete(mail);
+  else
+    mails.violation ??= `the job of command ${id} was applied twice, or after it was canceled or replaced`;
+}
