@@ -1,13 +1,11 @@
-/** One of the three HTTP servers of a job queue: `node server.mjs ID [BASE_PORT] [--bootstrap] [--work]`. */
-import { on } from "node:events";
+/** One of the three HTTP servers of a job queue: `node server.mjs ID [BASE_PORT] [--bootstrap]`. */
 import { createServer } from "node:http";
 import { parseArgs } from "node:util";
 import { RaftError, startNode } from "raftarium/server";
 import queue from "./queue.mjs";
 
 const BODY_CHARACTERS_MAX = 64 * 1024;
-const flag = { type: "boolean", default: false };
-const options = { bootstrap: flag, work: flag };
+const options = { bootstrap: { type: "boolean", default: false } };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 const id = Number(positionals[0]);
 const basePort = Number(positionals[1] ?? 7300);
@@ -28,28 +26,10 @@ node.on("error", (error) => {
   process.exit(1);
 });
 
-function takeJob(signal) {
+function takeJob() {
   // Version 1 of the queue needs the time, and applies commands until every server is upgraded.
   const time = node.status().version < 2 ? { nowMs: Date.now() } : {};
-  return node.propose({ type: "take", ...time }, { signal });
-}
-
-async function runWaitingJobs(signal) {
-  for (let job = await takeJob(signal); job !== null; job = await takeJob(signal)) {
-    // The real work goes here. It must be idempotent, because a job runs again after it has expired.
-    console.log(`running ${job.id}: ${job.payload}`);
-    await node.propose({ type: "finish", id: job.id }, { signal });
-  }
-}
-
-if (values.work) {
-  node.whileLeader(async (signal) => {
-    // The iterator buffers events from now on, so no job is missed.
-    const events = on(node, "applied", { signal });
-    await runWaitingJobs(signal);
-    for await (const [{ command }] of events)
-      if (command.type === "add" || command.type === "expire") await runWaitingJobs(signal);
-  });
+  return node.propose({ type: "take", ...time });
 }
 
 /** Returns the status and the body of the response. */

@@ -1,13 +1,11 @@
-/** Runs the outbox, the projection and the event stream of the embedding guide as they are written. */
+/** Runs the projection and the event stream of the embedding guide as they are written. */
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
 import { defineStateMachine, startCluster } from "../../../apps/raftarium/libraries/server.ts";
+import { runExample } from "./examples.ts";
 import { codeBlocks } from "./markdown.ts";
 
 const timing = { requestTimeoutMs: 120_000 };
@@ -15,15 +13,6 @@ const POLL = { timeout: 60_000, interval: 10 };
 
 const textOf = (name: string): string =>
   codeBlocks.find(({ annotations }) => annotations.get("example") === name)!.text;
-
-/** Runs a block with the variables that it assumes, and returns the value of an expression. */
-async function runExample<Value>(name: string, scope: object, result = ""): Promise<Value> {
-  const file = join(tmpdir(), `${name}.mjs`);
-  const parameters = Object.keys(scope).join();
-  writeFileSync(file, `export default ({ ${parameters} }) => {${textOf(name)} return ${result} };`);
-  const module = (await import(file)) as { default: (scope: object) => Value };
-  return module.default(scope);
-}
 
 const bank = defineStateMachine({
   name: "bank",
@@ -38,29 +27,6 @@ const bank = defineStateMachine({
 
 test.each(["projection", "event-stream"])("the %s takes at most 15 lines", (name) => {
   expect(textOf(name).trimEnd().split("\n").length).toBeLessThanOrEqual(15);
-});
-
-test("the outbox sends a mail that is queued again in the batch that marks it as sent", async () => {
-  const stateMachine = await runExample<ReturnType<typeof defineStateMachine>>(
-    "outbox-machine",
-    { defineStateMachine },
-    "outbox",
-  );
-  await using cluster = await startCluster({ nodes: 1, stateMachine, timing });
-  const node = cluster.node(1);
-  const queue = () => node.propose({ type: "queue", mail: { to: "ann" } });
-  let sentCount = 0;
-  const propose: typeof node.propose = (command, options) => {
-    const proposed = node.propose(command, options);
-    if (sentCount < 3) void queue();
-    return proposed;
-  };
-  const [subscribe, whileLeader] = [node.subscribe.bind(node), node.whileLeader.bind(node)];
-  const send = (): number => (sentCount += 1);
-  await runExample("outbox-task", { node: { propose, subscribe, whileLeader }, send });
-  await queue();
-  await expect.poll(() => sentCount, POLL).toBe(3);
-  await expect.poll(() => node.query(), POLL).toEqual([]);
 });
 
 test("the projection and the event stream resume at another node after the leader's crash", async () => {
