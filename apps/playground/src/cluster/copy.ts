@@ -64,10 +64,9 @@ export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterC
       return { cluster: name, nodes, ...copiedSettingsToWire(readSettings(options)) };
     }
     // Waiting cannot help, because only cluster time ends a delayed write.
-    const writer = stream.view().nodes.find(hasDelayedWrite);
-    if (writer !== undefined) {
-      const found = `node ${writer.nodeId} waits for its slow disk`;
-      throw copyError(`expected no write in flight, but ${found}; step past that write first`);
+    if (stream.view().nodes.some(hasDelayedWrite)) {
+      const advice = "step past each write to disk in the pending events first";
+      throw copyError(`expected no write in flight, but a slow disk delays one; ${advice}`);
     }
     if (performance.now() > untilMs) {
       const reason = "expected it to be idle, but clients are writing";
