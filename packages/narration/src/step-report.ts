@@ -50,6 +50,12 @@ export class StepReport {
     } else if (body.kind === "votes-changed" && body.refusal !== undefined) {
       const refusal = { rejected: [body.refusal.from], refusals: [body.refusal] };
       this.#add(`Node ${nodeId} learned that ${formatRefusals(refusal).join()}`);
+    } else if (body.kind === "timer-held") {
+      const [first] = nodeById(before, nodeId)?.delayedEvents ?? [];
+      const isLeft = body.delayed?.events.some(({ id }) => id === first?.id);
+      if (first === undefined || isLeft === true) return;
+      const receipt = `received a forwarded ${first.kind} from node ${first.source}`;
+      this.#add(`Node ${nodeId} ${first.kind === "write" ? "finished a write to disk" : receipt}`);
     } else if (!isImplied(observation)) {
       const event = describeObservation(observation, before);
       if (event === null) return;

@@ -43,6 +43,8 @@ describe("pendingEventsOf", () => {
     expect(pendingEventsOf(frozen(...reports)).map(nameOf)).toEqual(["write 2", "timer 1"]);
     const done = frozen(...reports, [2, createHeldReport(null)]);
     expect(pendingEventsOf(done).map(nameOf)).toEqual(["timer 1"]);
+    const thawed = frozen(...reports, [0, { kind: "speed-changed", speed: 1, frozen: false }]);
+    expect(pendingEventsOf(thawed).map(nameOf)).not.toContain("write 2");
   });
 
   test("pending events are sorted by time, with messages before simultaneous timers and held messages last", () => {

@@ -201,6 +201,8 @@ export class Fold {
     } else if (body.kind === "speed-changed") {
       this.#view.speed = body.speed;
       this.#view.frozen = body.frozen;
+      for (const { nodeId, delayedEvents } of body.frozen ? [] : this.#drafts.values())
+        if (delayedEvents !== undefined) delete this.#draftOf(nodeId).delayedEvents;
       if (body.defaultSpeed === undefined) delete this.#view.defaultSpeed;
       else this.#view.defaultSpeed = body.defaultSpeed;
       if (body.extraDelayMs === undefined) delete this.#view.extraDelayMs;

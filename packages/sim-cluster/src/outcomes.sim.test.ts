@@ -94,6 +94,14 @@ test("a leader that waits for its disk keeps its tally, and a fast write is no w
   expect(said(a)).not.toContain("disk");
 });
 
+test("a new leader that waits for its disk says who has elected it", () => {
+  const { sim, a, said } = start();
+  sim.act(slowDisk(a, 100));
+  sim.act({ kind: "transfer-leadership", nodeId: a });
+  while (sim.node(a).role !== "leader") sim.run(0.005);
+  expect(said(a)).toContain("waits for its disk; elected by");
+});
+
 test("a vote counts once the candidate has received it", () => {
   const { sim, leaderId, a, b, said } = start();
   const electedBy = (...voters: number[]): string =>

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { createUiRecording } from "../../state/recording.ts";
 import { describeEventsSince } from "./step-text.ts";
 
-test("the steps give the reasons why a stale node gets no vote and rejects an append", () => {
+function start() {
   const [driver, recording] = [new SessionDriver(), createUiRecording()];
   const act = (action: ClusterAction, seconds = 0): string => {
     const { version } = recording.view();
@@ -17,6 +17,21 @@ test("the steps give the reasons why a stale node gets no vote and rejects an ap
   };
   driver.begin({ seed: 42, nodeCount: 3, actions: [] }, "leader", { speed: 1, frozen: false });
   const leaderId = driver.session.cluster!.leaderId!;
+  return { driver, act, leaderId };
+}
+
+test("the step of a delayed write is announced, although a campaign's requests are not", () => {
+  const { driver, act, leaderId } = start();
+  const nodeId = leaderId === 1 ? 2 : 1;
+  act({ kind: "disk", nodeId, disk: { delayMs: 20, fail: false, full: false } }, 1);
+  driver.send({ kind: "speed", speed: { speed: 1, frozen: true } });
+  act({ kind: "transfer-leadership", nodeId });
+  const steps = Array.from({ length: 20 }, () => act({ kind: "step", step: { what: "next" } }));
+  expect(steps).toContain(`Node ${nodeId} finished a write to disk.`);
+});
+
+test("the steps give the reasons why a stale node gets no vote and rejects an append", () => {
+  const { driver, act, leaderId } = start();
   const [staleId, voterId] = [1, 2, 3].filter((nodeId) => nodeId !== leaderId) as [number, number];
   act({ kind: "crash", nodeId: staleId }, 1);
   const put = { key: "k", value: "v", serializable: false, once: false, timeoutMs: 900 };
