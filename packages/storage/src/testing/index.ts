@@ -4,3 +4,4 @@
 export { MemoryDisk } from "./memory-disk.ts";
 export type { MemoryDiskOptions } from "./memory-disk.ts";
 export type { MemoryDiskOperation } from "./memory-file.ts";
+export type { Rng } from "./memory-inode.ts";
