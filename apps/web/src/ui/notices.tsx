@@ -39,6 +39,21 @@ export function Notices() {
       area.current?.lastElementChild?.scrollIntoView({ block: "nearest" });
     shownId.current = Math.max(shownId.current, newestId);
   }, [newestId]);
+  useEffect(() => {
+    const element = area.current;
+    if (newestId === 0 || !element?.parentElement) return undefined;
+    let { offsetTop } = element;
+    // On a phone, a stage that grows would push a visible notice behind the bottom bar.
+    const observer = new ResizeObserver(() => {
+      const shift = element.offsetTop - offsetTop;
+      offsetTop += shift;
+      const formerTop = element.getBoundingClientRect().top - shift;
+      if (shift > 0 && formerTop >= 0 && formerTop < innerHeight)
+        element.scrollIntoView({ block: "nearest" });
+    });
+    observer.observe(element.parentElement);
+    return () => observer.disconnect();
+  }, [newestId]);
   return (
     <>
       <div ref={area} className="notices" role="status" aria-live="polite">
