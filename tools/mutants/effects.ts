@@ -14,6 +14,34 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
     from: "2 * (durationMs + electionMs)",
     to: "0",
   }),
+  mutant("a pause inside a command delays the failovers of later leaders", {
+    file: "replica/batches/slow-commands.ts",
+    from: "this.#readyMs < expiryMs",
+    to: "expiryMs > -1",
+  }),
+  mutant("a slow timer that is always due starves the clients", {
+    file: "replica/batches/batch-proposer.ts",
+    from: "if (restMs > 0) this.#restEndMs = this.#host.ports.monotonicMs() + restMs;",
+    to: "this.#restEndMs = -Infinity;",
+  }),
+  {
+    ...mutant("a preferred voter that has run a slow command takes the leadership back", {
+      file: "replica/coordinator.ts",
+      from: "this.#slowCommands.isAwaiting",
+      to: "false",
+    }),
+    overrides: { priorities: true },
+  },
+  mutant("a timer fires before its delay has passed by the clock of Date", {
+    file: "replica/batches/batch-proposer.ts",
+    from: "TIMER_MARGIN_MS = 2 * TURN_MS_MAX",
+    to: "TIMER_MARGIN_MS = 0",
+  }),
+  mutant("a leader whose clock the majority contradicts runs commands", {
+    file: "replica/leader.ts",
+    from: "this.#isYielding = this.#seekRightClock();",
+    to: "",
+  }),
   mutant("a batch is applied although its tip belongs to an earlier term", {
     file: "replica/batches/batch-applier.ts",
     from: "term !== entryTerm || ",

@@ -27,6 +27,7 @@ export function startCoordinator(
   if (host.isPlayground === true && hosted.isDefined) {
     const machine = hosted.machine as DefinedReplica;
     machine.useVirtualClock(() => ({ timeMs: clock.wallMs(), index: 0, seed: randomSeed() }));
+    replica.hasVirtualTime = true;
   }
   const { memory, loop, log } = host;
   const defer = (task: () => void): void => loop.soon(() => enter(task));

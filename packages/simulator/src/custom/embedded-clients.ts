@@ -54,14 +54,15 @@ export class EmbeddedClients {
     });
   }
 
-  /** Makes a request that is never aborted, and ignores its outcome. */
+  /** Makes a request that is never aborted. */
   callPatiently<I extends DescMessage, O extends DescMessage>(
     request: LocalRequest<I, O>,
     process: VirtualProcess,
     timeoutMs: number,
+    onResponse: () => void = ignore,
   ): void {
     process.inside((running) =>
-      this.clientOf(running).call(request, { timeoutMs })(ignore, ignore),
+      this.clientOf(running).call(request, { timeoutMs })(onResponse, ignore),
     );
   }
 

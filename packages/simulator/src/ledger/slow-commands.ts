@@ -1,23 +1,30 @@
 /**
  * Gives some of a ledger's commands and timers a duration, for which they block the leader that runs
- * them. In the end it checks that such a command commits after at most a majority has run it.
+ * them. In the end it checks that such a command commits after at most a majority has run it, and that
+ * neither a periodic one nor a pause has lasting effects.
  */
-import { decodeValue, encodeValue } from "@raftarium/state-machine";
+import type { EntryContext } from "@raftarium/node";
+import { decodeValue, type Timer, type TimerQueue } from "@raftarium/state-machine";
 import type { Replica } from "@raftarium/state-machine/replica";
-import { StateMachineService } from "@raftarium/protocol/machine";
 import type { CustomMachineHost } from "@raftarium/sim-environment/base/environment";
 import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
-import type { VirtualProcess } from "@raftarium/sim-environment/environment/process";
 import type { RunContext } from "../clients/run-context.ts";
-import { EmbeddedClients } from "../custom/embedded-clients.ts";
-import type { HealedMembers } from "../custom/hosted-machine.ts";
-import type { ReminderCommand } from "./ledger-reminders.ts";
+import type { HealedVoters } from "./healed-voters.ts";
+import { PERIODIC_ID, type ReminderCommand } from "./ledger-reminders.ts";
 import type { LedgerCommand } from "./ledger.ts";
 
 /** The longest command that the manual promises to commit. */
 const DURATION_US_MAX = 30_000_000;
+/** In a run with slow commands, the others take up to this long, so that a turn has several. */
+const BRIEF_US_MAX = 4000;
 /** No client's command has this id. It sets a reminder that is due after 500 ms. */
 const CHECKED_ID = 1_000_004;
+/** The first leader that runs this command is paused inside it. */
+const PAUSED_ID = 1_000_005;
+/** The ids from this one belong to the proposals that compete with the periodic timer. */
+const COMPETING_ID = 1_000_010;
+/** The time, in addition to a few election timeouts, for which the manual lets a pause delay a failover. */
+const RETRY_US = 10_000_000;
 
 export class SlowCommands {
   readonly #rng: Rng;
@@ -34,6 +41,13 @@ export class SlowCommands {
   #checkedNumber = Infinity;
   /** The nodes that have its effects, from the log or from a snapshot. */
   readonly #appliedIds = new Set<number>();
+  /** The duration of the copy that a new leader makes. */
+  #copyUs = 0;
+  #periodic = { durationUs: 0, runCount: 0 };
+  /** The duration of the pause inside the next run of its command. */
+  #pauseUs = 0;
+  /** How far the leader's clock was ahead of `timeMs` when a command began, by its id and its `timeMs`. */
+  readonly #leadsUs = new Map<string, number>();
 
   constructor(rng: Rng, run: RunContext) {
     this.#rng = rng;
@@ -51,19 +65,33 @@ export class SlowCommands {
   watch({ nodeId, block }: CustomMachineHost, replica: Replica): void {
     const machine = replica.defined!;
     const fork = machine.fork.bind(machine);
-    const spendTime = (bytes: Uint8Array): void => {
-      const { id } = decodeValue(bytes) as LedgerCommand;
-      if (this.#isChecked(bytes)) {
-        this.#runnerIds.add(nodeId);
-        block(this.#checked!.durationUs);
-      } else if (createRng(this.#seed, id).happens(this.#slowShare)) {
-        this.#run.counts.add("slow commands: run");
-        block(this.#rng.integer(0, 3 * this.#electionUs));
-      }
+    let turn = { startUs: 0, spentUs: 0 };
+    const spendTime = (bytes: Uint8Array, context: EntryContext, timers: TimerQueue): void => {
+      const command = decodeValue(bytes) as LedgerCommand;
+      const { id } = command;
+      const isTimer = "reminder" in command;
+      const { timeMs, timerKey } = context;
+      const startUs = this.#run.timeline.nowUs();
+      if (startUs !== turn.startUs) turn = { startUs, spentUs: 0 };
+      if (timerKey === undefined) this.#leadsUs.set(`${id} ${timeMs}`, turn.spentUs);
+      else if (isTimer) this.#checkNotEarly(nodeId, id, timers.get(timerKey)!, timeMs);
+      const durationUs = this.#chooseDuration(nodeId, bytes, id, isTimer);
+      turn.spentUs += durationUs;
+      if (durationUs > 0) block(durationUs);
     };
+    const copyUs = (): number => this.#copyUs;
+    const { tickUs } = this.#run.swarm;
     machine.fork = function* () {
       const tip = yield* fork();
-      return { ...tip, apply: (...args) => (spendTime(args[0]), tip.apply(...args)) };
+      for (let leftUs = copyUs(); leftUs > 0; leftUs -= tickUs) {
+        block(tickUs);
+        yield;
+      }
+      const apply: typeof tip.apply = (bytes, index, context) => {
+        spendTime(bytes, context as EntryContext, tip.timers());
+        return tip.apply(bytes, index, context);
+      };
+      return { ...tip, apply };
     };
     replica.listeners.add({
       onCommand: (number, bytes) => {
@@ -76,54 +104,103 @@ export class SlowCommands {
     });
   }
 
-  /** Runs one slow command or timer on the healed members, and then crashes their leader. */
-  check(healed: HealedMembers): void {
-    const { swarm, chain, counts, checker, log } = this.#run;
-    const { voters, votersOutgoing } = chain.committed.configuration;
-    const running = healed.members().filter(({ nodeId }) => voters.includes(nodeId));
-    const majority = Math.floor(voters.length / 2) + 1;
-    // Without these features, any voter can depose a leader. A bare majority cannot.
-    const isPromised = swarm.preVote && swarm.checkQuorum !== false && votersOutgoing.length === 0;
-    if (!isPromised || running.length <= majority) return;
+  /** Runs one slow command or timer, and then fails the leader. Returns false if no further check may follow. */
+  checkCommit(voters: HealedVoters): boolean {
+    const { swarm, counts } = this.#run;
+    const { running, majority, count } = voters;
     const rng = this.#rng;
     const durationUs = rng.happens(0.1) ? DURATION_US_MAX : rng.integer(1, 20) * this.#electionUs;
     const isTimer = rng.happens(0.5);
     const kind = isTimer ? "timer" : "command";
     const name = `a ${kind} of ${durationUs / 1000} ms`;
-    log?.(`the healed members get ${name}`);
+    this.#run.log?.(`the healed members get ${name}`);
     this.#checked = { isTimer, durationUs };
-    this.#propose(running, majority * durationUs);
-    // A waiting copy replaces a blocked voter. The original then exits, with its caller and its tolerance.
-    const hasMoved = (): boolean => running.some(({ isCopy }) => isCopy);
-    const isOver = (): boolean =>
-      hasMoved() || running.every(({ nodeId }) => this.#appliedIds.has(nodeId));
-    if (!healed.expect(`${name} to commit`, isOver, majority * durationUs + 1_000_000)) return;
-    if (hasMoved()) return counts.add("slow commands: blocked voter replaced by its copy");
+    // This copy outlasts the time after which a successor returns the leadership to a preferred voter.
+    if (swarm.priorities) this.#copyUs = 15 * this.#electionUs;
+    const blockedUs = majority * (durationUs + 2 * this.#copyUs);
+    voters.propose(CHECKED_ID, rng.pick(running), blockedUs + 100 * this.#electionUs);
+    const isApplied = (): boolean => running.every(({ nodeId }) => this.#appliedIds.has(nodeId));
+    if (!voters.expect(`${name} to commit`, isApplied, blockedUs + 1_000_000)) return false;
+    this.#copyUs = 0;
     const { size } = this.#runnerIds;
-    counts.add(`slow commands: ${kind} run by ${size} of ${voters.length} voters`);
-    if (size > majority) {
-      const explanation = `expected at most ${majority} voters to run ${name}, found ${size}`;
-      return checker.report({ invariant: "progress", explanation, nodeIds: [...this.#runnerIds] });
+    counts.add(`slow commands: ${kind} run by ${size} of ${count} voters`);
+    if (size <= majority) return voters.expectFailover(name);
+    voters.fail(`expected at most ${majority} voters to run ${name}, found ${size}`);
+    return false;
+  }
+
+  /** Pauses a leader inside a command whose caller gives up, and later fails the next leader. */
+  checkPause(voters: HealedVoters): void {
+    // Twice this pause exceeds the bound for a failover.
+    this.#pauseUs = 12 * this.#electionUs;
+    if (!voters.wait(this.#electionUs)) return;
+    const { leader } = voters;
+    if (leader === undefined) return;
+    voters.propose(PAUSED_ID, leader, this.#electionUs);
+    if (!voters.wait(this.#pauseUs + RETRY_US + 10 * this.#electionUs)) return;
+    if (voters.expectFailover("a pause inside a command"))
+      this.#run.counts.add("slow commands: failover after a pause");
+  }
+
+  /** Starts a slow timer that is always due, and checks that the proposals of each voter still commit. */
+  checkPeriodicTimer(voters: HealedVoters): void {
+    const { running, majority } = voters;
+    const durationUs = this.#rng.integer(1, 6) * this.#electionUs;
+    const periodic = { durationUs, runCount: 0 };
+    this.#periodic = periodic;
+    const name = `a timer of ${durationUs / 1000} ms that is always due`;
+    // A proposal may just miss the end of one firing, and each firing takes a majority of runs.
+    const runCountMax = 2 * majority;
+    const patienceUs = (runCountMax + 1) * (durationUs + 10 * this.#electionUs);
+    voters.propose(PERIODIC_ID, this.#rng.pick(running), patienceUs);
+    if (!voters.expect(`${name} to fire`, () => periodic.runCount > 0, patienceUs)) return;
+    for (const [at, process] of running.entries()) {
+      let isAnswered = false;
+      periodic.runCount = 0;
+      voters.propose(COMPETING_ID + at, process, 10 * patienceUs, () => (isAnswered = true));
+      const isOver = (): boolean => isAnswered || periodic.runCount > runCountMax;
+      if (!voters.expect(`a proposal to commit beside ${name}`, isOver, patienceUs)) return;
+      if (!isAnswered)
+        return voters.fail(`expected a proposal to commit within ${runCountMax} runs of ${name}`);
     }
-    const leader = running.find((process) => process.isLeader());
-    leader?.pause();
-    const isReplaced = (): boolean => running.some((each) => each !== leader && each.isLeader());
-    healed.expect(`a failover of the usual speed after ${name}`, isReplaced, 0);
-    leader?.resume();
+    periodic.runCount = 0;
+    if (voters.expect(`${name} to fire again`, () => periodic.runCount > 0, patienceUs))
+      this.#run.counts.add("slow commands: proposals beside a periodic timer");
+  }
+
+  #chooseDuration(nodeId: number, bytes: Uint8Array, id: number, isTimer: boolean): number {
+    if (this.#isChecked(bytes)) {
+      this.#runnerIds.add(nodeId);
+      return this.#checked!.durationUs;
+    }
+    if (id === PERIODIC_ID && isTimer) {
+      this.#periodic.runCount += 1;
+      return this.#periodic.durationUs;
+    }
+    if (id === PAUSED_ID) {
+      const pauseUs = this.#pauseUs;
+      this.#pauseUs = 0;
+      return pauseUs;
+    }
+    if (this.#slowShare === 0) return 0;
+    if (!createRng(this.#seed, id).happens(this.#slowShare))
+      return this.#rng.integer(0, BRIEF_US_MAX);
+    this.#run.counts.add("slow commands: run");
+    return this.#rng.integer(0, 3 * this.#electionUs);
+  }
+
+  /** Checks that a timer's delay has also passed by the `Date` that the command which set it could read. */
+  #checkNotEarly(nodeId: number, id: number, { atMs, setMs }: Timer, timeMs: number): void {
+    const earlyMs = atMs + (this.#leadsUs.get(`${id} ${setMs}`) ?? 0) / 1000 - timeMs;
+    if (atMs <= setMs || earlyMs <= 0) return;
+    const explanation = `node ${nodeId} fires the timer of command ${id} ${earlyMs} ms early by the clock of Date`;
+    this.#run.checker.report({ invariant: "state-machine safety", explanation, nodeIds: [nodeId] });
   }
 
   #isChecked(bytes: Uint8Array): boolean {
     if (this.#checked === null) return false;
     const command = decodeValue(bytes) as LedgerCommand | ReminderCommand;
+    if ("mail" in command) return false;
     return command.id === CHECKED_ID && "reminder" in command === this.#checked.isTimer;
-  }
-
-  /** Proposes the checked command as an embedding program does. */
-  #propose(nodes: readonly VirtualProcess[], blockedUs: number): void {
-    const message = { command: encodeValue({ id: CHECKED_ID, amount: 1 }) };
-    const { propose: method } = StateMachineService.method;
-    const request = { kind: "proposal", action: "propose", method, message } as const;
-    const timeoutMs = (blockedUs + 100 * this.#electionUs) / 1000;
-    new EmbeddedClients(this.#run, true).callPatiently(request, this.#rng.pick(nodes), timeoutMs);
   }
 }

@@ -26,6 +26,7 @@ export interface Poll {
   readonly trialVersion: number;
   readonly switchObstacle: string;
   readonly lacksRoom: boolean;
+  readonly hasTip?: boolean;
 }
 
 export interface Report {

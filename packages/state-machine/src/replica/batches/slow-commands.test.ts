@@ -28,11 +28,32 @@ function warnAbout(command: unknown, run: Partial<CommandRun> = {}, describe?: (
     bytes: encodeValue(command),
     timerKey: null,
     durationMs: ELECTION_MS / 2,
-    copyMs: 0,
     ...run,
   });
   return names;
 }
+
+test.each([
+  ["ends after the time for a retry", 250, 4 * ELECTION_MS + 5000 + 100],
+  ["counts each silence of the leader as one election timeout", 30_000, 13 * 30_000],
+])("the tolerance for a command that nobody retries %s", (_name, intervalMs, expectedMs) => {
+  let [nowMs, toleratedMs] = [0, 0];
+  const slowCommands = new SlowCommands(
+    {
+      tolerateSilence: (ms) => void (toleratedMs = ms),
+      configuration: () => ({ voters: [1, 2, 3], votersOutgoing: [] }) as never,
+    },
+    { defined: null, listeners: { add() {} } },
+    { monotonicMs: () => nowMs, electionTimeoutMaxMs: () => ELECTION_MS, log() {} },
+  );
+  slowCommands.add({ bytes: encodeValue(SIGN_UP), timerKey: "nightly", durationMs: 12_000 });
+  expect(toleratedMs).toBe(2 * (12_000 + ELECTION_MS));
+  while (slowCommands.isAwaiting && nowMs < 1e6) {
+    nowMs += intervalMs;
+    slowCommands.onLeaderReady();
+  }
+  expect([nowMs, toleratedMs]).toEqual([expectedMs, 0]);
+});
 
 test("a warning shows only the type and the size of a slow command by default", () => {
   expect(warnAbout(SIGN_UP)).toEqual(['the command "signUp" of 50 bytes']);

@@ -5,15 +5,18 @@
  * other voters can no longer depose the leader.
  */
 import { compareBytes } from "@raftarium/bytes";
-import { readCommand } from "@raftarium/node";
+import { LINK_BYTES_PER_SECOND_MIN, readCommand } from "@raftarium/node";
 import { votersOf } from "@raftarium/raft";
 import type { VersionedMachine } from "../../machine/versions.ts";
+import { INTERVAL_MS } from "../base/polls.ts";
 import type { CoordinatorPorts, ReplicaNode } from "../base/ports.ts";
 
 /** A pause inside `apply` looks like a slow command, and may have any length. */
 const DURATION_MS_MAX = 30_000;
-/** The time for an election and for a client's retry, in election timeouts. */
+/** The time in which waiting clients reach a leader, in election timeouts. */
 const RETRY_ELECTIONS = 4;
+/** A remote client may need this much longer, because it replaces its connection to a blocked node. */
+const RECONNECT_MS = 5000;
 
 /** One run of a command on the tip. */
 export interface CommandRun {
@@ -21,14 +24,12 @@ export interface CommandRun {
   readonly bytes: Uint8Array;
   readonly timerKey: string | null;
   readonly durationMs: number;
-  /** The time that this leader needed for its tip, which a successor needs too. */
-  readonly copyMs: number;
 }
 
 interface Awaited {
   readonly command: Uint8Array;
   readonly silenceMs: number;
-  /** The time by which a majority would have run the command, if anybody had retried it. */
+  /** The `#readyMs` by which a majority would have run the command, if anybody had retried it. */
   readonly expiryMs: number;
 }
 
@@ -48,6 +49,9 @@ export class SlowCommands {
   readonly #ports: Ports;
   readonly #nowMs: () => number;
   #awaited: Awaited[] = [];
+  /** The total time for which leaders were ready to run a retry. It omits elections, copies and blocks. */
+  #readyMs = 0;
+  #lastReadyAtMs = 0;
 
   constructor(node: Node, replica: Replica, ports: Ports) {
     this.#node = node;
@@ -56,8 +60,7 @@ export class SlowCommands {
     this.#nowMs = ports.workMs ?? (() => ports.monotonicMs());
     replica.listeners.add({
       onCommand: (_number, committed) => {
-        if (this.#awaited.length > 0)
-          this.#keep(({ command }) => compareBytes(command, committed) !== 0);
+        if (this.isAwaiting) this.#keep(({ command }) => compareBytes(command, committed) !== 0);
       },
     });
   }
@@ -65,6 +68,20 @@ export class SlowCommands {
   /** The duration from which a command can delay a heartbeat beyond a follower's election timeout. */
   get thresholdMs(): number {
     return this.#ports.electionTimeoutMaxMs() / 6;
+  }
+
+  /** True while a slow command that this node has run may still commit. */
+  get isAwaiting(): boolean {
+    return this.#awaited.length > 0;
+  }
+
+  /**
+   * Returns the time that clients get after a timer of this duration has committed. If it can cause an
+   * election, its next firing would otherwise depose the leader before their proposals commit.
+   */
+  restMsAfter(durationMs: number): number {
+    const electionMs = this.#ports.electionTimeoutMaxMs();
+    return durationMs < electionMs / 2 ? 0 : Math.min(2 * durationMs, RETRY_ELECTIONS * electionMs);
   }
 
   /** Records a run that has reached the threshold. */
@@ -75,16 +92,23 @@ export class SlowCommands {
     const electionMs = this.#ports.electionTimeoutMaxMs();
     if (run.durationMs >= electionMs / 2) this.#warn(run, command);
     const durationMs = Math.min(run.durationMs, DURATION_MS_MAX);
-    const majority = Math.floor(votersOf(this.#node.configuration()).length / 2) + 1;
-    const attemptMs = durationMs + run.copyMs + RETRY_ELECTIONS * electionMs;
-    const expiryMs = this.#nowMs() + majority * attemptMs;
+    const retryCount = Math.floor(votersOf(this.#node.configuration()).length / 2);
+    const transferMs = (1000 * command.length) / LINK_BYTES_PER_SECOND_MIN;
+    const retryMs = RETRY_ELECTIONS * electionMs + RECONNECT_MS + transferMs;
+    const expiryMs = this.#readyMs + retryCount * retryMs;
+    this.#lastReadyAtMs = this.#nowMs();
     this.#awaited.push({ command, silenceMs: 2 * (durationMs + electionMs), expiryMs });
     this.#tolerate();
   }
 
-  /** Must be called periodically. */
-  expire(): void {
-    this.#keep(({ expiryMs }) => this.#nowMs() < expiryMs);
+  /** Must be called periodically while a leader, which may be this node, has a tip and is not blocked. */
+  onLeaderReady(): void {
+    if (!this.isAwaiting) return;
+    const nowMs = this.#nowMs();
+    const gapMsMax = Math.max(2 * INTERVAL_MS, this.#ports.electionTimeoutMaxMs());
+    this.#readyMs += Math.min(nowMs - this.#lastReadyAtMs, gapMsMax);
+    this.#lastReadyAtMs = nowMs;
+    this.#keep(({ expiryMs }) => this.#readyMs < expiryMs);
   }
 
   #keep(isAwaited: (awaited: Awaited) => boolean): void {
