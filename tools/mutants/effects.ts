@@ -34,8 +34,8 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
   },
   mutant("a timer fires before its delay has passed by the clock of Date", {
     file: "replica/batches/batch-proposer.ts",
-    from: "TIMER_MARGIN_MS = 2 * TURN_MS_MAX",
-    to: "TIMER_MARGIN_MS = 0",
+    from: "(this.#longTurns.get(timer.setMs) ?? TIMER_MARGIN_MS)",
+    to: "0",
   }),
   mutant("a leader whose clock the majority contradicts runs commands", {
     file: "replica/leader.ts",
