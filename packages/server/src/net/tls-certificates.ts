@@ -99,7 +99,11 @@ export async function findPeerRejection(
   const { certFile, trustedCaFile } = peerFilesOf(config);
   const { asServer, asClient } = await verifyByHandshake(peers.context);
   const code = asServer ?? asClient;
-  const wrongHost = isIdKnown ? checkOwnHost(certificateOf(peers), config) : null;
+  const certificate = certificateOf(peers);
+  const wrongHost =
+    isIdKnown && config.peers.some(({ id }) => id === config.id)
+      ? (checkOwnHost(certificate, config) ?? checkNodeCertificate(certificate, config, peers, []))
+      : null;
   const reason =
     code === null
       ? wrongHost
@@ -108,10 +112,14 @@ export async function findPeerRejection(
   return reason && `peers that trust ${trustedCaFile} would reject ${certFile}: ${reason}`;
 }
 
+/** Applies a dialing peer's check. One matching endpoint is enough, because a peer tries each. */
 function checkOwnHost(certificate: X509Certificate, config: NodeConfig): string | null {
   const own = config.peers.find(({ id }) => id === config.id);
-  if (own === undefined || coversAddress(certificate, own.address)) return null;
-  return `expected the certificate to name ${splitAddress(own.address).host}, where peers dial this node, found other names in subjectAltName`;
+  if (own === undefined) return null;
+  const hosts = endpointsOf(own.address).map((endpoint) => splitAddress(endpoint).host);
+  const fields = certificate.toLegacyObject();
+  if (hosts.some((host) => createIdentityCheck(host)(host, fields) === undefined)) return null;
+  return `expected the certificate to name ${hosts.join(" or ")}, where peers dial this node, found other names in subjectAltName`;
 }
 
 /**
