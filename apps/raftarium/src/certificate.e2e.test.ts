@@ -4,6 +4,7 @@ import { X509Certificate } from "node:crypto";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { beforeEach, expect, onTestFinished, test, vi, type TestContext } from "vitest";
 import { certificate } from "./certificate.ts";
 import { init } from "./init.ts";
@@ -300,6 +301,47 @@ test("a CA that is restricted to servers only renews a certificate for servers",
       `-addext basicConstraints=CA:FALSE ${forServers}`,
   );
   expect(await run("node web"), output).toBe(0);
+});
+
+test("node --check refuses a certificate for another host, except in the file that pods share", async () => {
+  for (const line of ["ca", "node pi1"]) await run(line);
+  function check(host: string, ...flags: string[]) {
+    const peers = [host, "pi2"].map((name, at) => ({ id: at + 1, address: `${name}:7101` }));
+    const tls = { certFile: "pi1.crt", keyFile: "pi1.key", trustedCaFile: "ca.crt" };
+    const settings = { cluster: "c", id: 1, listen: "0.0.0.0:7101", dataDir: "data", peers, tls };
+    fs.writeFileSync(pathOf("node.yaml"), JSON.stringify(settings));
+    const main = fileURLToPath(import.meta.resolve("@raftarium/app-node/main"));
+    const args = [main, "--check", "--config", "node.yaml", ...flags];
+    return spawnSync(process.execPath, args, { cwd: directory, encoding: "utf8" });
+  }
+  expect(check("pi1")).toMatchObject({ status: 0, stderr: "" });
+  expect(check("pi3")).toMatchObject({
+    status: 64,
+    stderr: expect.stringContaining("would reject pi1.crt: expected the certificate to name pi3"),
+  });
+  expect(check("pi3", "--kubernetes")).toMatchObject({ status: 0, stderr: "" });
+});
+
+test("a key with which no handshake succeeds is refused with its certificate's name", async (context) => {
+  await run("ca");
+  openssl(
+    context,
+    `${REQUEST.replace("P-256", "secp256k1")} -CA ca.crt -CAkey ca.key -subj /CN=db -keyout db.key -out db.crt ` +
+      "-addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:db",
+  );
+  expect(await run("node db")).toBe(64);
+  expect(output).toMatch(/TLS rejects one for CN=db.*HANDSHAKE_FAILURE/);
+});
+
+test("a CA whose key has a passphrase, or is elsewhere, is left to the tool that created it", async (context) => {
+  const request = REQUEST.replace("-noenc", "-passout pass:secret");
+  openssl(context, `${request} -subj /CN=CA -keyout ca.key -out ca.crt`);
+  const refusal = [64, expect.stringContaining("use the tool that created")];
+  expect([await run("ca"), output]).toEqual(refusal);
+  fs.rmSync(pathOf("ca.key"));
+  expect([await run("ca"), output]).toEqual(refusal);
+  // An interrupted command leaves the same files.
+  expect(output).toContain("create a new CA");
 });
 
 test("an intermediate CA follows its certificates in their files, and is not renewed", async (context) => {

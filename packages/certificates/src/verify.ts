@@ -23,6 +23,10 @@ export async function verifyByHandshake(
   try {
     const [[served]] = await Promise.all([accepted, once(client, "secureConnect")]);
     return { asServer: rejectionBy(client), asClient: rejectionBy(served) };
+  } catch (error) {
+    // The handshake itself fails if TLS cannot sign with the key, such as one on secp256k1.
+    const { code, message } = error as NodeJS.ErrnoException;
+    return { asServer: code ?? message, asClient: code ?? message };
   } finally {
     near.destroy();
     far.destroy();
