@@ -137,7 +137,7 @@ test("a proposal waits during a tie, and gets the tie's error when it expires", 
   expect(done.mock.lastCall?.[0]).toBe(tie);
 });
 
-test("proposals leave the peer stream once a result has exceeded 1 MiB", () => {
+test("proposals leave the peer stream only while results above 1 MiB are frequent", () => {
   const machine = throwingMachine;
   const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
   const write = vi.fn<WritePath["write"]>();
@@ -148,10 +148,12 @@ test("proposals leave the peer stream once a result has exceeded 1 MiB", () => {
     { write } as never,
     null as never,
   );
-  const sharesStream = [2 ** 20, 2 ** 20 + 1, 1].map((resultBytes, at) => {
+  const [small, large] = [Array<number>(16).fill(1), 2 ** 20 + 1];
+  const sharesStream = [...small, 2 ** 20, large, large, ...small].map((resultBytes, at) => {
     replica.replicated.apply(new Uint8Array(resultBytes).fill(97), at + 1);
     service.propose({ ...CALL, request: { command: Uint8Array.of(1) } } as never, () => undefined);
     return write.mock.lastCall![0].mayShareStream!();
   });
-  expect(sharesStream).toEqual([true, false, false]);
+  expect(sharesStream.slice(16, 20)).toEqual([true, true, false, false]);
+  expect(sharesStream.at(-1)).toBe(true);
 });

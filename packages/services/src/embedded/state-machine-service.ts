@@ -12,6 +12,7 @@ import { knob } from "@raftarium/knobs";
 import { failed } from "../base/errors.ts";
 import { describeBlockedSwitch, differenceText } from "./reports.ts";
 import { runQuery, type QueryHost } from "./slow-queries.ts";
+import { SmallResults } from "./small-results.ts";
 import type { HostedCustom } from "../request-path/host.ts";
 import type { ReadPath } from "../request-path/reads.ts";
 import type { WriteOperation, WritePath } from "../request-path/writes.ts";
@@ -42,7 +43,7 @@ export function findProposalObstacle({ node, replica }: HostedCustom): RpcError 
 }
 
 /**
- * After a larger result, proposals are forwarded in their own calls. On the peer stream, such a result
+ * While larger results are frequent, proposals are forwarded in their own calls. On the peer stream, such a result
  * cannot be canceled, and delays the responses to the follower's other requests.
  */
 const STREAM_RESULT_BYTES_MAX = knob("forwarding.streamResultBytesMax", 1024 * 1024, [8, 64]);
@@ -53,14 +54,8 @@ export function stateMachineService(
   writes: WritePath,
   host: QueryHost,
 ): ServiceHandlers<typeof StateMachineService> {
-  // Every node sees every result, including those of commands that other nodes proposed.
-  let hasLargeResults = false;
-  replica.listeners.add({
-    onCommand(_number, _command, result: Uint8Array | undefined) {
-      hasLargeResults ||= (result?.length ?? 0) > STREAM_RESULT_BYTES_MAX.value;
-    },
-  });
-  const mayShareStream = (): boolean => !hasLargeResults;
+  const smallResults = new SmallResults(replica, STREAM_RESULT_BYTES_MAX);
+  const mayShareStream = (): boolean => smallResults.areUsual;
   const proposal = (command: Uint8Array): WriteOperation<Propose["output"], Uint8Array> => ({
     method: StateMachineService.method.propose,
     kind: "command",
