@@ -67,7 +67,7 @@ export class WriterCheck {
       `cannot open the data: expected that of ${this.#own}, found that of ${writer}. A definition ` +
         "inside { name, create } counts as byte-level. The data directory is intact. To change between " +
         "them, run the earlier code, save a backup with node.backup(path), and pass it as restoreFrom to a " +
-        "node with an empty dataDir (docs/guides/upgrade-a-state-machine.md#unwrap-a-definition)",
+        "node with an empty dataDir (docs/reference/byte-level-state-machines.md#unwrap-a-definition)",
     );
     throw Object.assign(error, { name: "WriterError" });
   }
