@@ -1,5 +1,5 @@
 /** Tests the checks of a state machine module's exports. */
-import { expect, test } from "vitest";
+import { expect, expectTypeOf, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine } from "./define.ts";
 import { readStateMachineModule } from "./module.ts";
@@ -21,7 +21,8 @@ test("a definition's replica is built by this release, and not by the module's l
   expect(readStateMachineModule(exports, "machine.js").create().rows(1)).toMatchObject(ROWS);
 });
 
-test("a wrapper can still call a definition's create", () => {
+test("a wrapper can still call a definition's create, which its type omits", () => {
+  expectTypeOf(definition).not.toHaveProperty("create");
   const wrapped = definition as unknown as { create(): StateMachine };
   const exports = { default: () => wrapped.create() };
   expect(readStateMachineModule(exports, "machine.js").create().rows(1)).toMatchObject(ROWS);

@@ -14,6 +14,7 @@ import { BatchWriter, toCommandNumber } from "./base/batch-format.ts";
 import { versionSwitchEntry } from "./base/entries.ts";
 import { Replica } from "./replica.ts";
 import { createTimerDescriber, describeBatchCommand } from "./batches/views.ts";
+import { createReplica } from "../machine/defined-replica.ts";
 
 const initial = () => ({
   total: 0,
@@ -37,14 +38,16 @@ const ACTIONS: Record<string, Action> = {
 
 /** Returns a replica, and the entries of a batch whose commands name actions. */
 function runBatch(commands: readonly (string | Uint8Array)[], timerKeys: readonly string[] = []) {
-  const machine = defineStateMachine({
-    name: "views",
-    initial,
-    apply: (state, name: string, context) => ACTIONS[name]!(state, context),
-    describe(): string {
-      throw new Error("a bug in describe");
-    },
-  }).create();
+  const machine = createReplica(
+    defineStateMachine({
+      name: "views",
+      initial,
+      apply: (state, name: string, context) => ACTIONS[name]!(state, context),
+      describe(): string {
+        throw new Error("a bug in describe");
+      },
+    }),
+  );
   const replica = new Replica(machine, { nodeId: 1, isDefined: true, monotonicMs: () => 0 });
   const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: 1 };
   replica.replicated.apply(versionSwitchEntry(versions, 1, 1000), 1, new EntryContext(1, 1));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { defineStateMachine, encodeValue } from "../../index.ts";
-import type { VersionedMachine } from "../../machine/versions.ts";
 import { SlowCommands, type CommandRun } from "./slow-commands.ts";
+import { createReplica } from "../../machine/defined-replica.ts";
 
 const ELECTION_MS = 600;
 const SIGN_UP = { type: "signUp", user: "ann", password: "secret" };
@@ -17,7 +17,7 @@ function warnAbout(command: unknown, run: Partial<CommandRun> = {}, describe?: (
   const names: unknown[] = [];
   const slowCommands = new SlowCommands(
     { tolerateSilence() {}, configuration: () => ({ voters: [1], votersOutgoing: [] }) as never },
-    { defined: definition.create() as unknown as VersionedMachine, listeners: { add() {} } },
+    { defined: createReplica(definition), listeners: { add() {} } },
     {
       monotonicMs: () => 0,
       electionTimeoutMaxMs: () => ELECTION_MS,
