@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { createMemoryGauge, findOldGenerationBytes } from "./memory.ts";
+import { createMemoryGauge, findOldGenerationBytes, formatHeapFlag } from "./memory.ts";
 
 const MIB = 1024 * 1024;
 
@@ -14,6 +14,20 @@ test.each([
   [200, "--max-heap-size=200", 150],
 ])("of a heap of %i MiB with the flags '%s', lasting objects get %i MiB", (total, flags, old) => {
   expect(findOldGenerationBytes(total * MIB, flags, 10_000)).toBe(old * MIB);
+});
+
+test.each([
+  [250, "", "--max-old-space-size=250"],
+  [250, "--max-heap-size=200 --max-old-space-size=100", "--max-old-space-size=250"],
+  [250, "--max-heap-size=200 --max-semi-space-size=3", "--max-heap-size=262"],
+  [
+    250,
+    "--max-old-space-size-percentage=1 --max-old-space-size=100",
+    "--max-old-space-size-percentage=3",
+  ],
+  [10_001, "--max-old-space-size-percentage=50", null],
+])("the advice for %i MiB under the flags '%s' is %s", (neededMib, flags, advice) => {
+  expect(formatHeapFlag(neededMib, flags, 10_000)).toBe(advice);
 });
 
 test("a collection emits no warning, and the host program's warnings continue", async () => {

@@ -87,6 +87,8 @@ export interface MemoryUse {
   readonly kind: "heap" | "process";
   readonly usedBytes: number;
   readonly limitBytes: number;
+  /** Returns the flag that raises the limit to this size, or null if the process needs more memory. */
+  formatFlag(neededMib: number): string | null;
 }
 
 export interface MemoryGauge {

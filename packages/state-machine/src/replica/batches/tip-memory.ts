@@ -97,10 +97,12 @@ export class TipMemory {
 }
 
 /** @param use the memory with one copy of the state, which is an upper bound for the size of the second */
-function explainShortage({ kind, usedBytes, limitBytes }: MemoryUse): string {
-  const neededMib = Math.ceil((PEAK_FACTOR * usedBytes) / USABLE_SHARE / MIB);
-  const needed = `${neededMib} MiB for the leader's two copies of the state, found ${formatSize(limitBytes)}`;
-  return kind === "heap"
-    ? `expected a heap of ${needed}; restart the voters with --max-old-space-size=${neededMib}`
-    : `expected a memory limit of ${needed}; give the voters' processes more memory`;
+function explainShortage(use: MemoryUse): string {
+  const neededMib = Math.ceil((PEAK_FACTOR * use.usedBytes) / USABLE_SHARE / MIB);
+  const flag = use.formatFlag(neededMib);
+  return (
+    `expected ${use.kind === "heap" ? "a heap" : "a memory limit"} of ${neededMib} MiB for the leader's two ` +
+    `copies of the state, found ${formatSize(use.limitBytes)}; ` +
+    (flag === null ? "give the voters' processes more memory" : `restart the voters with ${flag}`)
+  );
 }
