@@ -8,7 +8,7 @@ import type * as Server from "../../apps/raftarium/libraries/server.ts";
 
 type State = Record<string, unknown>;
 /** Release 0.2.0 passes only the index. */
-type Context = Partial<Server.MigrationContext<Command>>;
+type Context = Partial<Omit<Server.MigrationContext<Command>, "enqueue">>;
 
 export interface Command {
   readonly name: string;
