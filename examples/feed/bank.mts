@@ -1,4 +1,5 @@
 /** The state machine. Each deposit's result names the account that it has changed, for the consumers. */
+import { randomUUID } from "node:crypto";
 import { defineStateMachine, type EmbeddedNode } from "raftarium/server";
 
 export interface Deposit {
@@ -31,7 +32,7 @@ export const bank = defineStateMachine({
     if (cents <= 0n || balanceCents > BALANCE_CENTS_MAX)
       throw new RangeError(`expected a positive amount that the account can hold, got ${cents}`);
     balances.set(name, balanceCents);
-    return { account: { name, balanceCents }, confirmationCode: crypto.randomUUID() };
+    return { account: { name, balanceCents }, confirmationCode: randomUUID() };
   },
   query: (balances, _query: "accounts"): Account[] =>
     Array.from(balances, ([name, balanceCents]) => ({ name, balanceCents })),
