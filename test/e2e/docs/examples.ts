@@ -9,7 +9,7 @@ export async function runExample<Value>(name: string, scope: object, result = ""
   const { text } = codeBlocks.find(({ annotations }) => annotations.get("example") === name)!;
   const file = join(tmpdir(), `${name}.mjs`);
   const parameters = Object.keys(scope).join();
-  writeFileSync(file, `export default ({ ${parameters} }) => {${text} return ${result} };`);
-  const module = (await import(file)) as { default: (scope: object) => Value };
+  writeFileSync(file, `export default async ({ ${parameters} }) => {${text} return ${result} };`);
+  const module = (await import(file)) as { default: (scope: object) => Promise<Value> };
   return module.default(scope);
 }

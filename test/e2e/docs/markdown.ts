@@ -10,7 +10,7 @@
  *     ```sh serves                  the last command prints its address, and is then interrupted
  *     ```sh watches                 the last command prints something, and exits with 0 on Ctrl-C
  *     ```sh skip="ten minutes"      do not run, for this reason; options are checked against --help
- *     ```js example=projection      embedding.test.ts runs the block by this name
+ *     ```js example=feed            examples.ts runs the block by this name
  *     ```yaml file=node4.yaml       save the block under this file name
  */
 import { readFileSync } from "node:fs";
