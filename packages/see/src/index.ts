@@ -7,6 +7,7 @@ export {
   formatCheckedParts,
   formatMissingOutput,
   isUnexplained,
+  listSuspicions,
   mainFinding,
   verdictOf,
   type Verdict,

@@ -205,3 +205,48 @@ test("a pass names the violations that several files may hide, and one file has 
   expect(noteOf(split(cluster, SHARED))).toContain("a stale read");
   expect(noteOf([`${cluster.lines.join("\n")}\n`])).toBe("");
 });
+
+test.each([
+  { files: [[0, 1, 2]], shiftsUs: SHARED },
+  { files: [[2, 1, 0]], shiftsUs: ABSENT },
+  { files: [[1, 0], [2]], shiftsUs: SHARED },
+])("logs that were joined are inconclusive, and accuse no node: %j", ({ files, shiftsUs }) => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  cluster.replicate(0, [[1, "x"]], [1, 2]);
+  cluster.elect(1, 2, [0, 2]);
+  cluster.replicate(
+    1,
+    [
+      [1, "x"],
+      [2, "y"],
+    ],
+    [0, 2],
+  );
+  const logs = split(cluster, shiftsUs);
+  expect(readFiles(files.map((nodes) => nodes.map((node) => logs[node]).join("")))).toMatchObject({
+    findings: [],
+    skipped: [{ reason: expect.stringMatching("as cat joins them") }],
+  });
+});
+
+test("joined logs still prove two leaders in one term", () => {
+  const cluster = new PrintedCluster();
+  for (const node of [0, 1]) cluster.elect(node, 1, [2]);
+  expect(verdictOf([readFiles([split(cluster, SHARED).join("")])])).toBe("violation");
+});
+
+test("nodes that run one after another, and send in vain, are not taken for joined logs", () => {
+  const cluster = new PrintedCluster(0);
+  for (const node of [0, 1]) {
+    cluster.start(node, 2);
+    cluster.state(node, { role: "Candidate", term: 1, vote: node });
+    cluster.send(
+      node,
+      1 - node,
+      { Term: 1, CandidateId: node, LastLogIndex: 0, LastLogTerm: 0 },
+      false,
+    );
+  }
+  expect(cluster.runs[0]!.skipped).toEqual([]);
+});

@@ -1,6 +1,8 @@
 /** Summarizes the results of the checks: the verdict, and the most important finding. */
+import { INVARIANTS } from "@raftarium/checker";
 import { formatList } from "@raftarium/observer";
 import { ALL_LOGS } from "./checks/missing-output.ts";
+import { RULE_STATEMENTS } from "./rules/statements.ts";
 import type { Finding, Run } from "./run.ts";
 
 /**
@@ -28,7 +30,7 @@ export function formatMissingOutput({ missing, unordered = [] }: Run): string {
     missing.length > 0 &&
       `Some rules were not checked, because the output lacks ${missing.join(", and ")}.`,
     unordered.length > 0 &&
-      `The clocks of several files prove no order, so these violations may be hidden: ${unordered.join("; ")}. To check them, let all nodes and clients append to one file.`,
+      `The clocks of several files prove no order, so these violations may be hidden: ${unordered.join("; ")}. To check them, let all nodes and clients append to one file while they run.`,
   ];
   return notes.filter(Boolean).join(" ");
 }
@@ -55,6 +57,12 @@ export function verdictOf(runs: readonly Run[], hasFailed = false): Verdict {
   return explainInconclusive(runs, hasFailed) === null ? "no violation" : "inconclusive";
 }
 
+/** Returns the names of the invariants and rules that runs without a violation may have broken. */
+export function listSuspicions(runs: readonly Run[]): readonly Finding["name"][] {
+  const names = new Set(runs.flatMap(({ findings }) => findings.map(({ name }) => name)));
+  return [...names].filter((name) => name in INVARIANTS || name in RULE_STATEMENTS);
+}
+
 const but = (reason: string): string => `no violation was found, but ${reason}`;
 
 /** Returns why runs without a violation do not pass, or null if they do. */
@@ -75,6 +83,7 @@ export function explainInconclusive(runs: readonly Run[], hasFailed: boolean): s
 export function formatCheckedParts(runs: readonly Run[]): string | null {
   const withState = runs.filter(({ nodes, isChecked }) => isChecked && nodes.length > 0);
   if (withState.length === 0 || runs.some(({ skipped }) => skipped.length > 0)) return null;
+  if (listSuspicions(runs).length > 0) return null;
   const parts = ["elections"];
   if (withState.some(({ missing }) => !missing.includes(ALL_LOGS))) parts.push("logs");
   if (withState.some(({ known }) => known.messages)) parts.push("messages");
