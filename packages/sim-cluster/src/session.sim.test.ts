@@ -1,6 +1,6 @@
 /** Tests playback, replay and branching of an interactive session. */
 import { readActions } from "@raftarium/faults/read-actions";
-import { leaderOf, pendingEventsOf } from "@raftarium/observer";
+import { clusterDurationMs, leaderOf, pendingEventsOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { SessionDriver } from "./testing/session-driver.ts";
 import { PUT_REQUEST } from "./testing/observed-cluster.ts";
@@ -26,6 +26,16 @@ test("a session fast-forwards to the first leader and then plays at the requeste
   expect(Math.abs(driver.view.timeUs - shownUs - 2_000_000)).toBeLessThan(400_000);
   // The burst of observations during fast-forwarding must not trigger sampling.
   expect(driver.view.omittedCount).toBe(0);
+});
+
+test("a request's duration is its cluster time, even if the simulation stalls during it", () => {
+  const driver = new SessionDriver().begin(RUN, "leader").wait(1);
+  driver.send({ kind: "ask", id: 1, request: PUT_REQUEST }).wait(0.1);
+  driver.nowMs += 1000;
+  driver.wait(3);
+  const { answer } = driver.response(1) as { readonly answer: { readonly tookUs: number } };
+  const request = driver.view.requests.get(PUT_REQUEST.requestId)!;
+  expect(clusterDurationMs(request)).toBeCloseTo(answer.tookUs / 1000);
 });
 
 test("replaying a session's recorded actions reproduces its trace hash", () => {

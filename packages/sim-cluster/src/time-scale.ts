@@ -17,6 +17,8 @@ export interface TimeSegment {
    * 20 is twenty times slower, and 0 makes the segment pass instantly.
    */
   readonly stretch: number;
+  /** True if the segment continues at the same speed, after the simulation had fallen behind. */
+  readonly isAfterLag?: boolean;
 }
 
 export class TimeScale {
@@ -44,10 +46,11 @@ export class TimeScale {
 
   /** Starts a new segment of the time scale at virtual time `nowUs` and display time `shownUs`. */
   set(nowUs: number, shownUs: number, stretch: number): void {
-    const { fromUs } = this.#last;
-    const next = { fromUs: nowUs, shownUs, stretch };
-    if (fromUs === nowUs && this.#segments.length > 1) this.#segments.pop();
-    this.#segments.push(next);
+    const last = this.#last;
+    const replaces = last.fromUs === nowUs && this.#segments.length > 1;
+    const isAfterLag = stretch > 0 && stretch === last.stretch && (!replaces || last.isAfterLag);
+    if (replaces) this.#segments.pop();
+    this.#segments.push({ fromUs: nowUs, shownUs, stretch, ...(isAfterLag && { isAfterLag }) });
   }
 
   segmentAt(virtualUs: number): TimeSegment {
@@ -104,7 +107,7 @@ export class TimeScale {
       case "durable-advanced":
         return this.#waitingOf(body);
       case "request-finished":
-        return { ...body, durationUs: this.shown(nowUs) - this.shown(nowUs - body.durationUs) };
+        return { ...body, durationUs: this.#shownDuration(nowUs - body.durationUs, nowUs) };
       case "load-changed": {
         const latencyMs = body.load.latencyMs * this.segmentAt(nowUs).stretch;
         return { ...body, load: { ...body.load, latencyMs } };
@@ -112,6 +115,16 @@ export class TimeScale {
       default:
         return body;
     }
+  }
+
+  /** At a steady speed, omits the time by which a busy computer fell behind. It is no cluster time. */
+  #shownDuration(fromUs: number, toUs: number): number {
+    const since = this.#segments.findLast(
+      (each) => each.fromUs <= fromUs || (each.fromUs <= toUs && each.isAfterLag !== true),
+    );
+    return since !== undefined && since.fromUs <= fromUs
+      ? Math.round((toUs - fromUs) * since.stretch)
+      : this.shown(toUs) - this.shown(fromUs);
   }
 
   #waitingOf<T extends { readonly waitingSinceUs?: number }>(value: T): T {
