@@ -126,7 +126,7 @@ export interface LessonStep {
   readonly facts?: readonly StepFact[];
   /**
    * A condition that may hold briefly before the step completes. The names that it binds can still
-   * be used in the result.
+   * be used in the tasks' conditions and the result.
    */
   readonly meanwhile?: Condition;
   /**

@@ -215,3 +215,13 @@ test("a crash with heartbeats in flight says that they will reset the timers", (
   expect(resultAfter(0)).not.toContain("in flight");
   expect(resultAfter(5)).toContain("in flight");
 });
+
+test("Reconnect is offered for a wrongly isolated node only while its return would not depose the leader", () => {
+  const student = start("ask-first");
+  student.act({ kind: "partition", groups: [[5], [1, 2, 3, 4]] });
+  student.wait(0.1);
+  expect(student.progress.attempt.obstacle?.wayOut).toMatchObject({ label: "Reconnect" });
+  student.wait(5);
+  expect(student.progress.attempt.obstacle?.wayOut).toBe("restart");
+  expect(student.obstacle).toContain("Node 5 has begun a later term");
+});

@@ -109,7 +109,8 @@ function checkTasks(
   const neededTasks = new Set(attempt.neededTasks);
   // From the step's event on, the lesson freezes time, which is no action of the user.
   const isAtEvent = attempt.eventNames !== undefined || attempt.obstacle?.names !== undefined;
-  let context: TaskContext = { view, start, names, earlyRequestIds, deliveries };
+  const known = { ...names, ...attempt.transientNames };
+  let context: TaskContext = { view, start, names: known, earlyRequestIds, deliveries };
   let isReady = true;
   const done = step.tasks.map((task, index) => {
     if (!isReady && task.request !== undefined) {

@@ -1,5 +1,7 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
+import { formatDuration } from "@raftarium/bytes";
 import {
+  clusterDurationMs,
   nodesStoringEntry,
   formatList,
   nodeById,
@@ -104,11 +106,14 @@ function propertiesOf(
     case "token":
       return { itself: String(binding.revision) };
     case "request": {
-      const { description, nodeId, index, stale } = view.requests.get(binding.requestId) ?? {};
+      const request = view.requests.get(binding.requestId);
+      const { description, nodeId, index, stale } = request ?? {};
+      const tookMs = request === undefined ? null : clusterDurationMs(request);
       return {
         itself: description ?? "the request",
         node: String(nodeId ?? "?"),
         index: String(index ?? "?"),
+        took: tookMs === null ? "?" : formatDuration(tookMs),
         read: stale?.read ?? "nothing",
         committed: stale?.committed ?? "nothing",
       };

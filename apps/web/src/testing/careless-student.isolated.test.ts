@@ -48,6 +48,8 @@ const TOO_LONG_S = 5.5;
 const LONG_S = 3;
 /** The cluster seconds that outlast an election. */
 const A_WHILE_S = 1;
+/** The cluster seconds after which an election may still be under way. */
+const A_MOMENT_S = 0.15;
 
 type Rng = ReturnType<typeof createRng>;
 
@@ -102,6 +104,22 @@ const HABITS: Readonly<Record<string, Habit>> = {
   "acts before pressing Next": { isAhead: true, speed: 1 },
   "skips the optional actions": { skips: isOptionalAction },
   "does the first action twice": { repeats: true },
+  "acts at once, without waiting": { speed: 1, order: (_, actions) => actions },
+  "acts after a moment, without waiting": {
+    speed: 1,
+    waitsS: A_MOMENT_S,
+    order: (_, actions) => actions,
+  },
+  "does only the first action": {
+    speed: 1,
+    waitsS: TOO_LONG_S,
+    order: (_, actions) => actions.slice(0, 1),
+  },
+};
+
+/** The habits that have exposed a false statement of a lesson. */
+const HABIT_IN_CI: Readonly<Record<string, string>> = {
+  "new-members": "does only the first action",
 };
 
 /** Redirects a move that names a node to the next one. */
@@ -267,8 +285,7 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
     await page.idle();
     const { problem } = controller.state.get();
     expect(page.progress.results.length, `${title}: ${problem}`).toBe(at + 1);
-    // A request to change the voters is retried until it succeeds, which may be in a later step.
-    for (const kind of ownMoves) if (kind !== "set-voters") ownMoves.delete(kind);
+    ownMoves.clear();
     if (habit.isAhead === true && at < lesson.steps.length) await doItems(page, habit, rng, at + 1);
     controller.next();
     await page.idle();
@@ -279,12 +296,39 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
 describe.each(LESSONS)("lesson $name", (lesson) => {
   const tasks = stepsOf(lesson).flatMap((step) => step.tasks);
   const names = Object.keys(HABITS).filter((name) => tasks.some(HABITS[name]!.skips ?? Boolean));
-  test.each(names)("shows only what is true to a student who %s", async (name) => {
-    const rng = createRng(SEED)
-      .fork(LESSONS.indexOf(lesson))
-      .fork(Object.keys(HABITS).indexOf(name));
-    expect(await takeLesson(lesson, HABITS[name]!, rng)).toEqual([]);
-  });
+  // The lessons take the habits in turn. The nightly suite runs all combinations.
+  const sampled = [HABIT_IN_CI[lesson.name] ?? names[LESSONS.indexOf(lesson) % names.length]!];
+  test.each(process.env["TEST_SCALE"] === undefined ? sampled : names)(
+    "shows only what is true to a student who %s",
+    async (name) => {
+      const rng = createRng(SEED)
+        .fork(LESSONS.indexOf(lesson))
+        .fork(Object.keys(HABITS).indexOf(name));
+      expect(await takeLesson(lesson, HABITS[name]!, rng)).toEqual([]);
+    },
+  );
+});
+
+test("a put that is slower than its prediction shows its own duration, and no verdict", async () => {
+  const page = new LessonPage(
+    LESSONS.find(({ name }) => name === "two-data-centers")!,
+    () => 50,
+  );
+  await page.idle();
+  while (page.progress.at < 3) {
+    page.controller.performStep();
+    await page.idle();
+    page.controller.next();
+    await page.idle();
+  }
+  await doItems(page, { speed: 1, order: () => [0, 1, 2] }, createRng(SEED));
+  const disk = { delayMs: 130, fail: false, full: false };
+  for (const { nodeId } of page.view.nodes)
+    await perform(page, { kind: "act", action: { kind: "disk", nodeId, disk } });
+  await doItems(page, { speed: 1, order: () => [3], waitsS: A_WHILE_S }, createRng(SEED));
+  expect(checkResult(page, page.progress)).toEqual([]);
+  expect(spansToText(page.progress.results[3]!.pieces)).toContain("Yours took 210 ms.");
+  expect(predictionChoiceOf(choosePrediction(page.progress, 1))!.isRight).toBeNull();
 });
 
 describe("a write at real time, with a frame every 400 ms", () => {

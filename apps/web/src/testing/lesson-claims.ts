@@ -262,6 +262,13 @@ const CLIENT_CLAIMS: readonly Claim[] = [
     /node \d committed the write (?:without waiting|as before)/giu,
     (run, id) => run.leads(id) && run.last("sites") !== undefined,
   ],
+  [
+    /(?:took|takes) [\d.]+ m?s\b/gu,
+    (run, ms, tenths) =>
+      tenths === undefined
+        ? Math.abs(tookMs(run) - ms) < 2
+        : Math.abs(tookMs(run) - ms * 1000 - tenths * 100) < 100,
+  ],
   [/where node \d leads/gu, (run, id) => run.leads(id) && isCommitted(run, "fig")],
   [
     /forwarded the put to node \d, which then waited/gu,
@@ -337,7 +344,7 @@ const PREDICTION_CLAIMS: readonly Claim[] = [
   ],
   [/Node \d overwrites entries/gu, hasEntryOfLeader],
   [
-    /Node \d overwrites .* at index \d+ it has term \d+, not \d+/gu,
+    /Node \d overwrites .* At index \d+ it has term \d+, not \d+/gu,
     (run, id, index, _, term) => run.termAt(id, index) === term,
   ],
   [

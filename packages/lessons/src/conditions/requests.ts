@@ -1,5 +1,11 @@
 /** Conditions on client requests. A task binds the request that it asks for to a name. */
-import { hasProcess, nodeById, type RequestOutcome, type RequestView } from "@raftarium/observer";
+import {
+  clusterDurationMs,
+  hasProcess,
+  nodeById,
+  type RequestOutcome,
+  type RequestView,
+} from "@raftarium/observer";
 import { isProgram } from "@raftarium/protocol/headers";
 import { bindName, holds, type Condition, type ConditionContext } from "../condition.ts";
 import { bindingOf, resolveNode, type LessonContext, type NodeRef } from "../names.ts";
@@ -40,6 +46,15 @@ function requestOf(name: string, { view, names }: LessonContext): RequestView | 
 
 export function requestSucceeded(name: string): Condition {
   return holds((context) => requestOf(name, context)?.outcome === "ok");
+}
+
+/** Holds if the cluster time that the named request took is known, and satisfies the predicate. */
+export function requestTook(name: string, predicate: (ms: number) => boolean): Condition {
+  return holds((context) => {
+    const request = requestOf(name, context);
+    const ms = request === undefined ? null : clusterDurationMs(request);
+    return ms !== null && predicate(ms);
+  });
 }
 
 /** Holds if the named request has finished or can no longer receive a response. */

@@ -52,10 +52,13 @@ const PROMOTE = "Promote again";
 const promoteAgain: Task = {
   text: "Make all five nodes voters.",
   button: PROMOTE,
-  isDone: knowNewVoters("heir"),
+  // The first request may still be retried, and then makes them voters without the user.
+  isDone: all(isBound("askedAgain"), knowNewVoters("heir")),
   moves: (context) => [setVoters(NEW_VOTERS, context)],
   control: () => ({ kind: "lesson", name: PROMOTE }),
+  isOptional: true,
   isOrdered: true,
+  needsTime: true,
 };
 
 /** Holds if there is a second request, or if the first one has ended without changing the voters. */

@@ -1,6 +1,6 @@
 /** A lesson on placing nodes in data centers. */
 import { DEFAULT_ROUND_TRIP_MS, type SiteLayout } from "@raftarium/faults";
-import { all, any, holds, not } from "../condition.ts";
+import { all, any, holds, not, type Condition } from "../condition.ts";
 import {
   candidatesAtLeast,
   converged,
@@ -8,13 +8,16 @@ import {
   nodeHasHealth,
   noLeader,
 } from "../conditions/nodes.ts";
-import { writtenInTermOf, requestSucceeded } from "../conditions/requests.ts";
+import { writtenInTermOf, requestSucceeded, requestTook } from "../conditions/requests.ts";
 import {
   fact,
+  otherwise,
   stepRequirement,
   stillLeads,
+  when,
   type Lesson,
   type SetupAction,
+  type StepOutcome,
   type StepRequirement,
 } from "../lesson.ts";
 import { resolveNodeId } from "../names.ts";
@@ -57,6 +60,33 @@ const keepsRoundTrip = stepRequirement(
 function keepsSites(...layouts: readonly SiteLayout[]): readonly StepRequirement[] {
   const text = `This step needs the layout ${layouts.at(-1)!.join(" + ")}.`;
   return [stepRequirement(any(...layouts.map(hasLayout)), text), keepsRoundTrip];
+}
+
+/** Holds if the named put evidently took none of these numbers of round trips. */
+function tookOtherThan(name: string, ...tripCounts: readonly number[]): Condition {
+  return requestTook(name, (ms) =>
+    tripCounts.every((count) => Math.abs(ms / (count * DEFAULT_ROUND_TRIP_MS) - 1) >= 0.25),
+  );
+}
+
+/** Adds the duration of the named put to a result, unless a freeze or a new speed has hidden it. */
+function withDuration(
+  name: string,
+  tripCounts: readonly number[],
+  text: string,
+): readonly StepOutcome[] {
+  const timed = `${text} Yours took {${name}.took}.`;
+  return [
+    when(
+      tookOtherThan(name, ...tripCounts),
+      `${timed} A put may also wait for an election, or for a slow node or link.`,
+    ),
+    when(
+      requestTook(name, () => true),
+      timed,
+    ),
+    otherwise(text),
+  ];
 }
 
 export const sitesLesson: Lesson = {
@@ -141,18 +171,21 @@ export const sitesLesson: Lesson = {
     {
       title: "Add a third data center",
       text: `Spread the same five nodes over three sites, with a round trip of ${ONE_TRIP} between any two.`,
-      prediction: predict(
-        "With 2 + 2 + 1 nodes, how long will a put at the leader take?",
-        wrongOption(
-          "A few milliseconds, because the leader has a neighbor.",
-          "Two nodes are not a quorum. The third copy must be in another site.",
+      prediction: {
+        ...predict(
+          "With 2 + 2 + 1 nodes, how long will a put at the leader take?",
+          wrongOption(
+            "A few milliseconds, because the leader has a neighbor.",
+            "Two nodes are not a quorum. The third copy must be in another site.",
+          ),
+          rightOption(`About ${ONE_TRIP}, because a second site must store it.`),
+          wrongOption(
+            `Roughly ${TWO_TRIPS}, because there are two other sites.`,
+            "The leader sends to all followers in parallel, so their round trips overlap.",
+          ),
         ),
-        rightOption(`About ${ONE_TRIP}, because a second site must store it.`),
-        wrongOption(
-          `Roughly ${TWO_TRIPS}, because there are two other sites.`,
-          "The leader sends to all followers in parallel, so their round trips overlap.",
-        ),
-      ),
+        judgedIf: not(tookOtherThan("fig", 1)),
+      },
       view: { shows: "ring" },
       tasks: [
         restartSiteOf("leader"),
@@ -168,10 +201,13 @@ export const sitesLesson: Lesson = {
           "Node {b} is down and has left site A. Restart the site before you change the layout.",
         ),
       ],
-      result:
-        `No site is a quorum, so every write waits for another site. A put takes ${ONE_TRIP} in ` +
-        `site {second.site}, where node {second} leads. Elsewhere it takes ${TWO_TRIPS}, because ` +
-        "a follower must first forward it to the leader.",
+      result: withDuration(
+        "fig",
+        [1, 2],
+        "No site is a quorum, so every write waits for another site. A put needs one round trip " +
+          "in site {second.site}, where node {second} leads. Elsewhere it needs two, because a " +
+          "follower must first forward it to the leader.",
+      ),
     },
     {
       title: "Lose the leader's site",
@@ -205,18 +241,21 @@ export const sitesLesson: Lesson = {
     from: 1,
     title: "What if the leader moves?",
     text: "You are back at 3 + 2. An election does not consider distance, so a node of site B can win it.",
-    prediction: predict(
-      "With the leader in site B, how long does a put in site A take?",
-      wrongOption(
-        "A few milliseconds, because site A is still a quorum.",
-        "Only the leader appends entries, so even a quorum of followers must ask it.",
+    prediction: {
+      ...predict(
+        "With the leader in site B, how long does a put in site A take?",
+        wrongOption(
+          "A few milliseconds, because site A is still a quorum.",
+          "Only the leader appends entries, so even a quorum of followers must ask it.",
+        ),
+        wrongOption(
+          `About ${ONE_TRIP}, because it is forwarded to site B.`,
+          "That is only the first round trip. Site B is not a quorum, so the leader waits for site A.",
+        ),
+        rightOption(`Roughly ${TWO_TRIPS}, because it needs two round trips.`),
       ),
-      wrongOption(
-        `About ${ONE_TRIP}, because it is forwarded to site B.`,
-        "That is only the first round trip. Site B is not a quorum, so the leader waits for site A.",
-      ),
-      rightOption(`Roughly ${TWO_TRIPS}, because it needs two round trips.`),
-    ),
+      judgedIf: not(tookOtherThan("kiwi", 2)),
+    },
     view: { shows: "ring" },
     tasks: [
       moveLeaderToSiteOf("c"),
@@ -228,8 +267,11 @@ export const sitesLesson: Lesson = {
       fact(writtenInTermOf("kiwi", "distant"), "The put was appended before the leader had moved."),
     ],
     requires: keepsSites(TWO_SITES),
-    result:
+    result: withDuration(
+      "kiwi",
+      [2],
       "Node {a} forwarded the put to node {distant}, which then waited for a copy in site A. " +
-      `Nothing has failed, but a put in site A now waits for two round trips, or ${TWO_TRIPS}, instead of none.`,
+        "Nothing has failed, but a put in site A now waits for two round trips instead of none.",
+    ),
   },
 };

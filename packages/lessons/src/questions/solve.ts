@@ -321,7 +321,7 @@ function appendOutcomeOf(
     return ["appends", `${passes}, and the entries from index ${common + 1} on are new.`];
   return [
     "overwrites",
-    `${passes}, but at index ${common + 1} it has term ${log[common]}, not ${sent[common]}. It deletes its entries from there on.`,
+    `${passes}, so it accepts the request. At index ${common + 1} it has term ${log[common]}, not ${sent[common]}, so it deletes its entries from there on.`,
   ];
 }
 
