@@ -5,7 +5,7 @@ import { SessionPool, type SessionSlot } from "@raftarium/services";
 import type { RequestOutcome } from "@raftarium/observer";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { SessionService } from "@raftarium/protocol/machine";
-import { formatCallFailure, sessionHeadersOf } from "@raftarium/client-core";
+import { sessionHeadersOf } from "@raftarium/client-core";
 import type { Controller, Signal } from "@raftarium/client-core";
 import { createController } from "@raftarium/sim-environment/base/controller";
 import { leaderOf, type Fleet } from "@raftarium/sim-environment/environment/fleet";
@@ -66,8 +66,9 @@ export class InteractiveClient {
     const end = (reply: Reply<KvResponse>, once: RequestResult["once"] = null): void => {
       this.#pending.delete(request.requestId);
       const result = { tookUs: tookUs(), ...NO_CONTENT, nodeId: reply.nodeId, once };
+      // The node's advice is omitted, because it concerns real hosts, such as their firewalls.
       if (reply.outcome !== "ok")
-        done({ ...result, outcome: reply.outcome, message: formatCallFailure(reply) });
+        done({ ...result, outcome: reply.outcome, message: reply.message });
       else if (reply.value.kind === "txn" && !reply.value.succeeded)
         done({ ...result, outcome: "failed", message: STALE_FENCING_TOKEN_REASON });
       else done({ ...result, outcome: "ok", message: "", ...contentOf(reply.value) });

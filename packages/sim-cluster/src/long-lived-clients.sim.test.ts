@@ -226,6 +226,21 @@ test("a named client can be addressed by its name, and has no connection after i
   expect(stateOf("reader")).toMatchObject({ connections: [], watches: [] });
 });
 
+test("the outage of a client that leaves during a fault ends with that fault", () => {
+  const { fold, run, client, fault } = createCluster();
+  for (const name of ["leaves", "stays"]) client(name, "watch", "fruit");
+  run(1);
+  for (const name of ["leaves", "stays"]) fault(name, "refuse");
+  client("leaves", "leave");
+  run(1);
+  for (const name of ["leaves", "stays"]) fault(name, "restore");
+  run(3);
+  const [left, stayed] = fold.snapshot().outages!;
+  expect(left).toMatchObject({ clientId: "leaves", toUs: 5e6, isUnserved: true });
+  expect(stayed).not.toHaveProperty("isUnserved");
+  expect(stayed!.toUs).toBeGreaterThan(5e6);
+});
+
 test("a crash of a watch's node is reported as an outage until the watch reconnects elsewhere", () => {
   const { cluster, fold, run, client } = createCluster();
   const nodeId = cluster.nodeIds.find((id) => id !== cluster.leaderId)!;

@@ -18,6 +18,11 @@ export interface ClientOutage {
   readonly fromUs: number;
   /** The end of the outage, or null if the client has not been served since. */
   readonly toUs: number | null;
+  /**
+   * True if `toUs` is only the end of the fault. The client had no connection then, so it may have
+   * exited. Its next response extends the outage.
+   */
+  readonly isUnserved?: true;
 }
 
 type Outages = readonly ClientOutage[] | undefined;
@@ -56,8 +61,8 @@ export function foldOutages(
       const open = openOutage(result, id);
       if (blocksResponses(fault)) result = begun(result, id, { kind: "fault", fault }, timeUs);
       // A connection that outlived the fault works again at once, even if it carries no traffic.
-      else if (blocksResponses(before) && open?.cause.kind === "fault" && connections.length > 0) {
-        result = ended(result, open, timeUs);
+      else if (blocksResponses(before) && open?.cause.kind === "fault") {
+        result = ended(result, open, timeUs, connections.length === 0);
       }
     }
   } else if (body.kind === "health-changed") {
@@ -109,15 +114,25 @@ function isServed(event: ClientEvent, sinceUs: number): boolean {
 }
 
 function openOutage(outages: Outages, clientId: string): ClientOutage | undefined {
-  return outages?.findLast((outage) => outage.clientId === clientId && outage.toUs === null);
+  const last = outages?.findLast((outage) => outage.clientId === clientId);
+  return last?.toUs === null || last?.isUnserved === true ? last : undefined;
 }
 
 function begun(outages: Outages, clientId: string, cause: OutageCause, fromUs: number): Outages {
-  if (openOutage(outages, clientId) !== undefined) return outages;
+  const open = openOutage(outages, clientId);
+  if (open !== undefined) return open.toUs === null ? outages : ended(outages, open, null);
   return [...(outages ?? []), { clientId, cause, fromUs, toUs: null }].slice(-OUTAGES_MAX);
 }
 
-function ended(outages: Outages, open: ClientOutage, atUs: number): Outages {
-  const toUs = Math.max(atUs, open.fromUs);
-  return outages?.map((outage) => (outage === open ? { ...open, toUs } : outage));
+/** Sets the end of an outage. Null reopens it. */
+function ended(
+  outages: Outages,
+  open: ClientOutage,
+  atUs: number | null,
+  isUnserved = false,
+): Outages {
+  const { clientId, cause, fromUs } = open;
+  const toUs = atUs === null ? null : Math.max(atUs, fromUs);
+  const changed = { clientId, cause, fromUs, toUs, ...(isUnserved && { isUnserved }) };
+  return outages?.map((outage) => (outage === open ? changed : outage));
 }

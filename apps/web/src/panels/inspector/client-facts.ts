@@ -69,10 +69,11 @@ function formatCause(cause: OutageCause): string {
 }
 
 export function formatOutage(
-  { cause, fromUs, toUs }: ClientOutage,
+  { cause, fromUs, toUs, isUnserved }: ClientOutage,
   history: AvailabilityHistory,
 ): string {
   if (toUs === null) return `${formatCause(cause)}, ongoing`;
   const length = formatElapsed((toUs - fromUs) / 1000, history.speedBetween(fromUs, toUs));
-  return `${formatCause(cause)}, ${length.replace(" ", "\u00A0")}`;
+  const since = isUnserved === true ? ", not served since" : "";
+  return `${formatCause(cause)}, ${length.replace(" ", "\u00A0")}${since}`;
 }
