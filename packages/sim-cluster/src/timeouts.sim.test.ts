@@ -7,7 +7,7 @@ import {
   spansToText,
 } from "@raftarium/narration";
 import { expect, test } from "vitest";
-import { ObservedCluster } from "./testing/observed-cluster.ts";
+import { ObservedCluster, PUT_REQUEST } from "./testing/observed-cluster.ts";
 
 const SEEDS = [1, 2, 3, 4, 5, 6];
 const RECOVERY_US_MAX = 5_000_000;
@@ -112,4 +112,13 @@ test("a long heartbeat raises the displayed election timeout, as it does the nod
     timeoutTicks: 40,
     tickUs: 10_000,
   });
+});
+
+test("a put just after the leader's crash fails without advice for real hosts", () => {
+  const sim = new ObservedCluster(1, 3).run(1);
+  const { leaderId } = sim;
+  sim.act({ kind: "crash", nodeId: leaderId });
+  const nodeId = (leaderId % 3) + 1;
+  const { outcome, message } = sim.ask({ ...PUT_REQUEST, nodeId, timeoutMs: 250 })!;
+  expect([outcome, message]).toEqual(["failed", "etcdserver: no leader"]);
 });

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
+import { PrintedCluster } from "../../../packages/see/src/testing/cluster.ts";
 import { bundledCommand } from "../processes/bundled-command.ts";
 import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
 
@@ -46,6 +47,27 @@ test("see --check copies its input to stdout, and its exit code reports whether 
   const nothing = await see("ok  	raft	1.961s\n", "--check");
   expect(nothing).toMatchObject({ code: 64, out: "ok  	raft	1.961s\n" });
   expect(nothing.err).toContain("--helper LANGUAGE");
+});
+
+test("the last line of see names a suspicion, and joined files are inconclusive", async () => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  const request = { Term: 1, PrevLogIndex: 0, PrevLogTerm: 0, Entries: [{}], LeaderCommit: 0 };
+  cluster.state(0, { log: [[1, "x"]] });
+  cluster.send(0, 1, request, false);
+  cluster.state(0, { commit: 1 });
+  cluster.send(0, 1, request);
+  cluster.state(1, { log: [[1, "x"]] });
+  const logs = [0, 1, 2].map(
+    (node) => `${cluster.lines.filter((line) => line.includes(`"node":${node}`)).join("\n")}\n`,
+  );
+  const files = logs.map((_, node) => join(directory, `node${node}.log`));
+  for (const [node, file] of files.entries()) writeFileSync(file, logs[node]!);
+  expect(await see("", "--check", ...files)).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/a suspicion remains: commit without a majority\n$/),
+  });
+  expect(await see(logs.join(""), "--check")).toMatchObject({ code: 2 });
 });
 
 test("see says which commands it can run, instead of reading another program as a log", async () => {

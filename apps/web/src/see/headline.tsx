@@ -28,7 +28,7 @@ export function OutputHeadline() {
     <p className={isBroken ? "output-sentence broken" : "output-sentence"} role="status">
       {findingTitle(finding)} at {formatRunTime(atUs - run.firstUs)}:{" "}
       {isBroken ? spansToText(sentence) : <RichText spans={sentence} />} {note}{" "}
-      {cause === "" ? null : <i>{cause}</i>}
+      {cause === "" || note !== "" ? null : <i>{cause}</i>}
     </p>
   );
 }
