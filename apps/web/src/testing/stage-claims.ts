@@ -103,9 +103,15 @@ export const MARK_CLAIMS: SentenceChecks = [
   ],
   [
     /^confirmed the read$/,
-    (world, id) =>
-      statusOf(world, id).role === "leader" ||
-      world.nodeIds.some((other) => other !== id && countResponders(world, other, [id]) === 1),
+    (world, id) => {
+      const { nodeId, sentCount } = world.requests.at(-1)!;
+      // The leader that has served a follower's read may have stepped down since.
+      const servedAt = world.truth.lastSent.get(`${id} ${nodeId} read-index-response`) ?? 0;
+      return (
+        servedAt > sentCount ||
+        world.nodeIds.some((other) => other !== id && countResponders(world, other, [id]) === 1)
+      );
+    },
   ],
   [
     /^read waits( for a majority)?$/,
