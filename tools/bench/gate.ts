@@ -1,7 +1,8 @@
 /**
  * The release gate, which compares the CPU time per request with that of another checkout. Both
  * clusters are under load at once on one CPU, so that changes in its speed cancel. Each trial has new
- * processes, because V8 optimizes equal code differently from one process to the next.
+ * processes, because V8 optimizes equal code differently from one process to the next. The gate also
+ * limits the garbage that a leader leaves in the old generation, which needs no baseline.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
@@ -9,7 +10,7 @@ import { join } from "node:path";
 import { startCluster } from "../../test/e2e/processes/cluster.ts";
 import type { Baseline } from "./baseline.ts";
 import { RATIOS, benchClusters, measureRound } from "./compare.ts";
-import { buildLibrary, runRound, startWorkers } from "./embedded/measure.ts";
+import { buildLibrary, measurePromotedBytes, runRound, startWorkers } from "./embedded/measure.ts";
 import { createLoadClient, type LoadClient } from "./go-client.ts";
 import { formatRatio, ratioOf, type Ratio } from "./ratio.ts";
 
@@ -24,11 +25,18 @@ const TRIALS_MAX = 16;
 const RATIO_MAX = 1.05;
 /** A pass requires an interval that excludes this ratio. */
 const REGRESSION_RATIO = 1.1;
+/** The limit of the bytes that a leader promotes for each proposal. */
+export const PROMOTED_BYTES_MAX = 100;
 
 type Log = (line: string) => void;
 type Verdict = "passed" | "slower" | "inconclusive";
 
-export interface GateRow {
+export interface GateResult {
+  readonly rows: readonly GateRow[];
+  readonly promotedBytes: number;
+}
+
+interface GateRow {
   readonly workload: string;
   readonly ratio: Ratio;
   readonly verdict: Verdict;
@@ -46,13 +54,21 @@ export function verdictOf({ value, low, high }: Ratio): Verdict {
   return high < REGRESSION_RATIO ? "passed" : "inconclusive";
 }
 
-export async function runGate(directory: string, baseline: Baseline, log: Log): Promise<GateRow[]> {
+export function hasPassed({ rows, promotedBytes }: GateResult): boolean {
+  return promotedBytes <= PROMOTED_BYTES_MAX && rows.every(({ verdict }) => verdict === "passed");
+}
+
+export async function runGate(
+  directory: string,
+  baseline: Baseline,
+  log: Log,
+): Promise<GateResult> {
   const client = await createLoadClient(directory);
   const stores = [startCluster, baseline.startCluster].map((start) => storeStarter(start, client));
-  const embedded = [
-    await buildLibrary(join(directory, "ours")),
-    await buildLibrary(join(directory, "theirs"), baseline.directory),
-  ].map(embeddedStarter);
+  const ours = await buildLibrary(join(directory, "ours"));
+  const theirs = await buildLibrary(join(directory, "theirs"), baseline.directory);
+  const embedded = [ours, theirs].map(embeddedStarter);
+  const promotedBytes = await measurePromotedBytes(ours, join(directory, "promotion"));
   pinToOneCpu();
   log(`CPU time per request from ${CLIENTS} clients, as a ratio to ${baseline.commit}`);
   const data = join(directory, "data");
@@ -63,7 +79,11 @@ export async function runGate(directory: string, baseline: Baseline, log: Log): 
   for (const { workload, ratio, verdict } of rows) {
     log(`${workload.padEnd(10)}${formatRatio(ratio)}  ${verdict}`);
   }
-  return rows;
+  const verdict = hasPassed({ rows: [], promotedBytes }) ? "passed" : "failed";
+  log(
+    `promoted  ${promotedBytes.toFixed(0)} bytes per proposal, at most ${PROMOTED_BYTES_MAX}  ${verdict}`,
+  );
+  return { rows, promotedBytes };
 }
 
 /** Pins this process and its later children, because virtual CPUs differ in speed at any moment. */

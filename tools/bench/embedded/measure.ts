@@ -22,6 +22,10 @@ interface Load {
   readonly inFlight: number;
   readonly seconds: number;
   readonly commandBytes: number;
+  /** Ends the load early, after about this many proposals. */
+  readonly countMax?: number;
+  /** Requests `promotedBytes`. */
+  readonly isProfiled?: boolean;
 }
 
 interface Report {
@@ -36,6 +40,8 @@ interface Report {
   readonly heapMb?: number;
   /** The time from the last election to the first commit, or 0. Only `records:COUNT` measures it. */
   readonly firstCommitMs?: number;
+  /** The bytes that minor collections have moved to the old generation during the load. */
+  readonly promotedBytes?: number;
 }
 
 const execute = promisify(execFile);
@@ -45,6 +51,8 @@ export const STATUS: Load = { inFlight: 0, seconds: 0, commandBytes: COMMAND_BYT
 /** V8 returns the memory of startup only after some idle time. */
 const SETTLING_MS = 30_000;
 const IDLE_MS = 30_000;
+/** V8 has optimized the code after this many proposals, and decided which literals to pretenure. */
+const PROMOTION_LOAD: Load = { ...STATUS, inFlight: 64, seconds: 600, countMax: 60_000 };
 
 type Log = (line: string) => void;
 
@@ -207,6 +215,22 @@ export async function measureEmbeddedIdle(directory: string, log: Log) {
   return figures;
 }
 
+/** Returns the bytes that a leader promotes for each proposal. The load is a count, so the host hardly matters. */
+export async function measurePromotedBytes(
+  command: readonly string[],
+  directory: string,
+): Promise<number> {
+  await using cluster = await startWorkers([...command, "defined"], directory);
+  await (await cluster.leader()).ask(PROMOTION_LOAD);
+  const leader = await cluster.leader();
+  const report = await leader.ask({ ...PROMOTION_LOAD, isProfiled: true });
+  if (report.errors > 0 || !report.isLeader)
+    throw new Error(
+      "expected one leader to commit every proposal, but it failed; use an idle host",
+    );
+  return report.promotedBytes! / report.count;
+}
+
 /** Builds the library as it is published. Its host program runs without V8 flags. */
 export async function buildLibrary(
   directory: string,
@@ -215,7 +239,12 @@ export async function buildLibrary(
   const builder = join(checkout, "apps/raftarium/pack/programs.ts");
   await execute(process.execPath, [builder, join(directory, "dist")]);
   writeFileSync(join(directory, "dist/package.json"), '{ "type": "module" }');
-  const library = pathToFileURL(join(directory, "dist/lib/server.js")).href;
+  return createWorkerCommand(join(directory, "dist"));
+}
+
+/** Returns the command for `startWorkers`, without the kind of worker. */
+export function createWorkerCommand(dist: string): string[] {
+  const library = pathToFileURL(join(dist, "lib/server.js")).href;
   return [process.execPath, join(import.meta.dirname, "worker.mjs"), library];
 }
 
@@ -267,6 +296,7 @@ export async function runRound(
   { cluster, role }: Omit<Subject, "name">,
   inFlight: number,
   seconds: number,
+  commandBytes = COMMAND_BYTES,
 ): Promise<Round> {
   const leader = await cluster.leader();
   const followers = cluster.workers.filter((each) => each !== leader);
@@ -278,7 +308,7 @@ export async function runRound(
   const reports = await Promise.all(
     proposers.map(({ ask }, at) => {
       const share = Math.ceil((inFlight - at) / proposers.length);
-      return ask({ inFlight: share, seconds, commandBytes: COMMAND_BYTES });
+      return ask({ inFlight: share, seconds, commandBytes });
     }),
   );
   const sum = (figure: "count" | "errors"): number =>
@@ -296,7 +326,7 @@ export async function runRound(
   };
 }
 
-function valuesOf(rounds: readonly Round[], figure: keyof Round): number[] {
+export function valuesOf(rounds: readonly Round[], figure: keyof Round): number[] {
   return rounds.map((round) => round[figure]);
 }
 

@@ -1,9 +1,12 @@
 /**
  * A host program with one embedded node: `worker.mjs LIBRARY KIND ID ADDRESSES DIRECTORY`. For
  * each `Load` on standard input, it proposes commands and then prints a `Report`, both as JSON lines
- * (see measure.ts). KIND is `defined`, `bytes`, `records[:COUNT]`, or `defined` with `signal` or over `connect`.
+ * (see measure.ts). KIND is `defined`, `bytes`, `records[:COUNT]`, `jobs`, or `defined` with `signal`,
+ * with a consumer of the `feed` or over `connect`.
  */
 import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { GCProfiler } from "node:v8";
 
 const [library, kind, id, addresses, dataDir] = process.argv.slice(2);
 const baselineBytes = process.memoryUsage.rss();
@@ -25,6 +28,16 @@ const records = defineStateMachine({
     const record = state.get(random.integer(0, RECORD_COUNT - 1));
     record.changedAtMs = timeMs;
     return (record.total += data.length);
+  },
+});
+
+/** Each proposal enqueues a job with its data, whose command is then counted. */
+const jobs = defineStateMachine({
+  name: "bench",
+  initial: () => ({ total: 0 }),
+  apply(state, { type, data, slot }, context) {
+    if (type === "job") state.total += data.length;
+    else context.enqueue(`job-${context.index}`, { type: "job", data, slot });
   },
 });
 
@@ -50,7 +63,8 @@ function createByteCounter() {
 }
 
 const stateMachine =
-  { bytes: { name: "bench", create: createByteCounter }, records }[kind.split(":")[0]] ?? defined;
+  { bytes: { name: "bench", create: createByteCounter }, records, jobs }[kind.split(":")[0]] ??
+  defined;
 const peers = addresses.split(",").map((address, at) => ({ id: at + 1, address }));
 const listen = peers[Number(id) - 1].address;
 const peerTransport = kind === "connect" ? "connect" : "direct";
@@ -75,26 +89,72 @@ if (kind.includes(":")) {
   });
 }
 
-async function run({ inFlight, seconds, commandBytes }) {
+/** Each proposer waits for its job's handler, so that no backlog grows. */
+const onHandled = [];
+let isLeader = node.status().isLeader;
+if (kind === "jobs") {
+  node.work("job", ({ slot }) => onHandled[slot]?.(), { concurrency: 1000 });
+  // The next leader would run the handlers, so the load must fail instead of waiting for them.
+  node.on("leadership", (leadership) => {
+    isLeader = leadership.isLeader;
+    for (const resolve of onHandled) resolve();
+  });
+}
+function runJob(data, slot) {
+  if (!isLeader) throw new Error("expected this node to lead, found that it follows");
+  const handled = new Promise((resolve) => (onHandled[slot] = resolve));
+  return Promise.all([node.propose({ data, slot }), handled]);
+}
+
+/** The bytes of the commands that this node has proposed, and of those that its feed has yielded. */
+let [proposedBytes, followedBytes] = [0, 0];
+if (kind === "feed") {
+  const follow = async () => {
+    for await (const { command } of node.commands()) followedBytes += command.data.length;
+  };
+  follow().catch((error) => {
+    if (error.code !== "stopped") throw error;
+  });
+}
+
+const oldBytes = ({ heapSpaceStatistics }) =>
+  heapSpaceStatistics.find(({ spaceName }) => spaceName === "old_space").spaceUsedSize;
+
+/** Returns the bytes that minor collections have moved to the old generation. */
+function sumPromotedBytes({ statistics }) {
+  return statistics
+    .filter(({ gcType }) => gcType === "Scavenge" || gcType === "MinorMarkSweep")
+    .reduce((sum, gc) => sum + Math.max(0, oldBytes(gc.afterGC) - oldBytes(gc.beforeGC)), 0);
+}
+
+async function run({ inFlight, seconds, commandBytes, countMax = Infinity, isProfiled }) {
+  const profiler = isProfiled ? new GCProfiler() : null;
+  profiler?.start();
   const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
   const bytes = new Uint8Array(commandBytes).fill(1);
   const latencies = [];
   const beginMs = performance.now();
-  const propose = async () => {
+  const propose = async (_, slot) => {
     const options = kind === "signal" ? { signal: new AbortController().signal } : undefined;
     for (let sentMs = performance.now(); sentMs < beginMs + seconds * 1000;) {
-      await node.propose(kind !== "bytes" ? { data } : bytes, options);
+      if (kind === "jobs") await runJob(data, slot);
+      else await node.propose(kind !== "bytes" ? { data } : bytes, options);
       const nowMs = performance.now();
-      latencies.push(nowMs - sentMs);
+      if (latencies.push(nowMs - sentMs) >= countMax) return;
       sentMs = nowMs;
     }
   };
   const ends = await Promise.allSettled(Array.from({ length: inFlight }, propose));
+  proposedBytes += latencies.length * data.length;
+  // oxlint-disable-next-line no-unmodified-loop-condition -- The feed's consumer advances the count.
+  while (kind === "feed" && followedBytes < proposedBytes) await sleep(1);
   const elapsedMs = performance.now() - beginMs;
+  const promotedBytes = profiler === null ? undefined : sumPromotedBytes(profiler.stop());
   const sorted = Float64Array.from(latencies).toSorted();
   globalThis.gc?.();
   return {
     firstCommitMs,
+    promotedBytes,
     heapMb: process.memoryUsage().heapUsed / 2 ** 20,
     isLeader: node.status().isLeader,
     count: sorted.length,

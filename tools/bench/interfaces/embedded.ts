@@ -1,4 +1,4 @@
-/** Measures a large query, many proposals and a change of leader at embedded nodes. */
+/** Measures a large query, many proposals, jobs, the feed and a change of leader at embedded nodes. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -6,10 +6,19 @@ import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { freePorts } from "@raftarium/supervisor";
 import { eventually } from "../../../test/e2e/processes/spawn.ts";
-import { STATUS, buildHashicorp, measureEmbedded, startWorkers } from "../embedded/measure.ts";
+import {
+  STATUS,
+  buildHashicorp,
+  createWorkerCommand,
+  measureEmbedded,
+  measurePromotedBytes,
+  runRound,
+  startWorkers,
+  valuesOf,
+} from "../embedded/measure.ts";
 import { quantile } from "../load.ts";
-import { formatRatio } from "../ratio.ts";
-import { requireBuild, type RowContext } from "./row.ts";
+import { formatRate, formatRatio, geometricMean, ratioOf } from "../ratio.ts";
+import { alternate, requireBuild, type RowContext } from "./row.ts";
 
 export async function measureQuery({ directory, dist }: RowContext): Promise<string> {
   const [port] = await freePorts(1);
@@ -32,6 +41,36 @@ export async function measureProposals({ directory }: RowContext): Promise<strin
   const { rows } = await measureEmbedded(directory, options, () => {});
   const { throughput } = rows[0]!.comparisons[0]!;
   return `${formatRatio(throughput)} times the throughput of tuned hashicorp/raft with JSON commands`;
+}
+
+export async function measurePromotion({ directory, dist }: RowContext): Promise<string> {
+  const bytes = await measurePromotedBytes(createWorkerCommand(dist), directory);
+  return `${bytes.toFixed(0)} promoted bytes per proposal`;
+}
+
+/** Compares a kind of worker with one that only proposes, with small and with large commands. */
+export async function measureBesideProposals(
+  kind: "jobs" | "feed",
+  { directory, dist }: RowContext,
+): Promise<string> {
+  const start = (name: string) =>
+    startWorkers([...createWorkerCommand(dist), name], join(directory, name));
+  await using ours = await start(kind);
+  await using plain = await start("defined");
+  const results: string[] = [];
+  for (const { commandBytes, inFlight, warmUpSeconds } of [
+    { commandBytes: 256, inFlight: 64, warmUpSeconds: 10 },
+    { commandBytes: 65_536, inFlight: 16, warmUpSeconds: 2 },
+  ]) {
+    const load = (cluster: typeof ours, seconds: number) => () =>
+      runRound({ cluster, role: "leader" }, inFlight, seconds, commandBytes);
+    await alternate(1, load(ours, warmUpSeconds), load(plain, warmUpSeconds));
+    const [rounds, plainRounds] = await alternate(8, load(ours, 1), load(plain, 1));
+    const rate = formatRate(geometricMean(valuesOf(rounds, "perSecond")));
+    const cpu = formatRatio(ratioOf(valuesOf(rounds, "cpuUs"), valuesOf(plainRounds, "cpuUs")));
+    results.push(`${commandBytes} bytes: ${rate}, with ${cpu} times a plain proposal's CPU time`);
+  }
+  return results.join("; ");
 }
 
 export async function measureNewLeader({ directory, dist }: RowContext): Promise<string> {

@@ -3,8 +3,15 @@ import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { WORKING_TREE } from "../../release/checkout.ts";
 import { buildLibrary } from "../embedded/measure.ts";
+import { PROMOTED_BYTES_MAX } from "../gate.ts";
 import { measureCheckHistory, measureClientStart, measurePrefixGet } from "./commands.ts";
-import { measureNewLeader, measureProposals, measureQuery } from "./embedded.ts";
+import {
+  measureBesideProposals,
+  measureNewLeader,
+  measurePromotion,
+  measureProposals,
+  measureQuery,
+} from "./embedded.ts";
 import { measureGrading } from "./grading.ts";
 import { measureLeasePuts } from "./lease.ts";
 import { MissingProgramError, type RowContext } from "./row.ts";
@@ -38,6 +45,21 @@ const ROWS: Readonly<Record<string, Row>> = {
     work: "Embedded proposals, 1,000 in flight",
     goal: "1.5",
     measure: measureProposals,
+  },
+  promotion: {
+    work: "Garbage in a leader's old generation",
+    goal: `${PROMOTED_BYTES_MAX} bytes`,
+    measure: measurePromotion,
+  },
+  jobs: {
+    work: "Proposals that each enqueue a job",
+    goal: "none",
+    measure: (context) => measureBesideProposals("jobs", context),
+  },
+  feed: {
+    work: "Proposals with a feed at each node",
+    goal: "none",
+    measure: (context) => measureBesideProposals("feed", context),
   },
   leader: {
     work: "From an election to the first commit of a large definition",
