@@ -27,7 +27,8 @@ export const bank = defineStateMachine({
   name: "bank",
   initial: () => new Map<string, bigint>(),
   apply(balances, { name, cents }: Deposit): Receipt {
-    if (!/^\w{1,40}$/.test(name)) throw new Error("expected a name of 1 to 40 letters or digits");
+    if (!/^[a-z\d]{1,40}$/i.test(name))
+      throw new Error("expected a name of 1 to 40 ASCII letters or digits");
     const balanceCents = (balances.get(name) ?? 0n) + cents;
     if (cents <= 0n || balanceCents > BALANCE_CENTS_MAX)
       throw new RangeError(`expected a positive amount that the account can hold, got ${cents}`);
