@@ -20,6 +20,8 @@ export type CompressionMessage =
 
 /** Number of observations per message. */
 const BATCH_SIZE = 200;
+/** With a backlog, the worker would spend most of its time waiting for small batches. */
+const BACKLOG_BATCH_SIZE = 1000;
 /** The pause between batches is about one frame, so each frame copies at most one batch. */
 const PAUSE_MS = 16;
 
@@ -94,9 +96,10 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
     );
   });
   post({ keyframe: continuesLastChunk ? null : keyframe });
-  for (let from = 0; from < observations.length; from += BATCH_SIZE) {
+  const size = hasBacklog ? BACKLOG_BATCH_SIZE : BATCH_SIZE;
+  for (let from = 0; from < observations.length; from += size) {
     await pause(hasBacklog);
-    post({ observationsJson: JSON.stringify(observations.slice(from, from + BATCH_SIZE)) });
+    post({ observationsJson: JSON.stringify(observations.slice(from, from + size)) });
   }
   post("all");
   const compressed = await response;

@@ -62,6 +62,7 @@ class IncomingStream {
   since: Observation[] | null = null;
   ended = false;
   activityCount = 0;
+  isFastForwarding = false;
   #clock = createClusterClock();
   #shownUs = 0;
 
@@ -77,8 +78,9 @@ class IncomingStream {
     this.since = begunUs === null ? null : [];
   }
 
-  push(observations: readonly Observation[], atMs: number): void {
+  push(observations: readonly Observation[], atMs: number, isFastForwarding = false): void {
     this.ended = false;
+    this.isFastForwarding = isFastForwarding;
     for (const observation of observations) {
       this.#clock.observe(observation.timeUs, atMs);
       this.recording.append(observation);
@@ -97,6 +99,7 @@ class IncomingStream {
   open(recorded: UiRecording): void {
     this.replace(recorded);
     this.ended = true;
+    this.isFastForwarding = false;
     this.#shownUs = 0;
   }
 
@@ -162,10 +165,12 @@ export function createTimeline() {
       if (!isHeld) player.load(incoming.recording.playback());
     }),
     /** Appends observations from the stream. */
-    push(observations: readonly Observation[], atMs: number): void {
-      incoming.push(observations, atMs);
-      if (player.shown() === null) notifier.emitInput();
+    push(observations: readonly Observation[], atMs: number, isFastForwarding = false): void {
+      incoming.push(observations, atMs, isFastForwarding);
+      if (player.shown() === null && !isFastForwarding) notifier.emitInput();
     },
+    /** Returns true while the displayed present races toward the moment at which a run opens. */
+    isFastForwarding: () => incoming.isFastForwarding && player.shown() === null,
     /** Marks the stream as ended. Time stops at the last observation until more arrive. */
     end(): void {
       incoming.ended = true;
