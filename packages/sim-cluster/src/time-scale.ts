@@ -79,10 +79,12 @@ export class TimeScale {
 
   /** Returns the observation with all its timestamps converted to display time. */
   toShown(observation: Observation): Observation {
-    const { timeUs: virtualUs } = observation;
-    if (this.#segments.length === 1) return { ...observation, virtualUs };
-    const body = this.#bodyOf(observation.body, virtualUs);
-    return { ...observation, timeUs: this.shown(virtualUs), virtualUs, body };
+    const { nodeId, incarnation, sequence, timeUs: virtualUs } = observation;
+    const isScaled = this.#segments.length > 1;
+    const timeUs = isScaled ? this.shown(virtualUs) : virtualUs;
+    const body = isScaled ? this.#bodyOf(observation.body, virtualUs) : observation.body;
+    // A spread that adds a field is several times slower than a literal.
+    return { nodeId, incarnation, sequence, timeUs, body, virtualUs };
   }
 
   #bodyOf(body: ObservationBody, nowUs: number): ObservationBody {

@@ -68,6 +68,14 @@ function formatEntry({ kind, term, intent }: EntryView): string {
   return `${write === undefined ? `a ${kind}` : formatWrite(write)} from term ${term}`;
 }
 
+/** Copies what a goal compares with the next view. A copy of the whole node would slow grading. */
+function pickEarlierFields(node: ClusterNode) {
+  const { nodeId, role, votesGranted, entries, rows } = node;
+  const { commitIndex, durableIndex, appliedIndex } = node;
+  return { nodeId, role, votesGranted, entries, rows, commitIndex, durableIndex, appliedIndex };
+}
+type EarlierFields = ReturnType<typeof pickEarlierFields>;
+
 export class GoalTracker {
   reached: GoalReached | null = null;
   readonly #goal: TrackedGoal;
@@ -109,7 +117,7 @@ export class GoalTracker {
     if (this.reached !== null || this.isPastLimit) return;
     if (IGNORED_KINDS.has(observation.body.kind)) return;
     const found = nodeById(this.#fold.glance(), observation.nodeId);
-    const before = found && { ...found };
+    const before = found && pickEarlierFields(found);
     this.#fold.apply(observation);
     const finding =
       before === undefined ? null : this.#check(observation, before, this.#fold.glance());
@@ -123,7 +131,7 @@ export class GoalTracker {
 
   #check(
     { nodeId, timeUs, body }: Observation,
-    before: ClusterNode,
+    before: EarlierFields,
     view: ClusterView,
   ): Finding | null {
     const goal = this.#goal;

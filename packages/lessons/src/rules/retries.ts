@@ -33,7 +33,10 @@ export class RetryDetector {
   }
 
   /** Returns the retried writes among the newly applied entries, if the node says which it skipped. */
-  applied(body: BodyOf<"applied">, before: ClusterNode): readonly AppliedRetry[] {
+  applied(
+    body: BodyOf<"applied">,
+    before: Pick<ClusterNode, "entries" | "appliedIndex" | "rows">,
+  ): readonly AppliedRetry[] {
     const { appliedIndex, rows, skipped } = body;
     if (skipped === undefined) return [];
     for (const index of skipped.indexes) dropOldest(this.#skipped.set(index, true), PROPOSALS_MAX);
