@@ -87,17 +87,18 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
 /**
  * Draws a message in reduced-motion mode: its link is highlighted, with the message's shape and age
  * at the midpoint.
+ * @param timeUs null omits the age.
  */
 export function drawReducedMotionMessage(
   pen: Pen,
   mark: MessageMark,
   layout: Layout,
   palette: Palette,
-  timeUs: number,
+  timeUs: number | null,
 ): void {
   const from = layout.positions.get(mark.flight.source);
   const to = layout.positions.get(mark.flight.target);
-  if (from === undefined || to === undefined || mark.opacity < 1) return;
+  if (from === undefined || to === undefined) return;
   const { length, aside } = vectorBetween(from, to);
   const rim = layout.timerRadius + 8;
   const at = (fraction: number) => translate(interpolate(from, to, fraction), aside, 7);
@@ -108,6 +109,7 @@ export function drawReducedMotionMessage(
   const angle = shapeAngleOf(mark);
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawMessageShape(pen, mark.shape, color, palette.ground, { ...middle, angle, scale });
+  if (timeUs === null) return;
   // The label is empty for a message that is younger than AGE_STEP_US.
   const ageText = formatLatency(
     Math.floor((timeUs - mark.flight.sentAtUs) / AGE_STEP_US) * AGE_STEP_US,

@@ -38,9 +38,15 @@ export function drawMotion(
     still ? motion.messages.map(({ flight }) => linkKey(flight.source, flight.target)) : [],
   );
   for (const pulse of motion.pulses) if (!taken.has(pulse.key)) drawPulse(pen, pulse, palette);
+  // The messages of one direction share a place, so only the first of them shows its age.
+  const labeled = new Set<string>();
   for (const mark of motion.messages) {
-    if (still && !mark.flight.held)
-      drawReducedMotionMessage(pen, mark, stage.layout, palette, timeUs);
-    else drawMessage(pen, mark, stage.layout, palette);
+    const { source, target, held } = mark.flight;
+    if (!still || held) drawMessage(pen, mark, stage.layout, palette);
+    else if (mark.opacity === 1) {
+      const key = linkKey(source, target);
+      drawReducedMotionMessage(pen, mark, stage.layout, palette, labeled.has(key) ? null : timeUs);
+      labeled.add(key);
+    }
   }
 }

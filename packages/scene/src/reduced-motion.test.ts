@@ -33,4 +33,6 @@ test("in reduced-motion mode, each direction of a link has at most one label for
   folding.apply(emit(1, { kind: "message-sent", ...second }, 1, 41_000));
   const labels = [41_000, 60_000, 95_000, 120_000, 330_000].map(labelsAt);
   expect(labels).toEqual([[], [], ["50 ms"], ["50 ms"], ["250 ms"]]);
+  folding.apply(emit(1, { kind: "message-sent", ...message(1, 2, 3) }, 1, 200_000));
+  expect(labelsAt(330_000)).toEqual(["250 ms"]);
 });

@@ -52,6 +52,16 @@ test.each(["1", "0.05"])("a link at speed %s has its sender's times and delay", 
   await linesWith("Node 2 crashed").getByText("00:02.000").waitFor();
   await page.getByRole("tab", { name: "Outages" }).click();
   await page.getByText("include about 35 ms").waitFor();
+  await button("Share").click();
+  const [saved, chooser] = [page.waitForEvent("download"), page.waitForEvent("filechooser")];
+  await page.getByRole("menuitem", { name: /^Save recording/ }).click();
+  const path = await (await saved).path();
+  await button("Share").click();
+  await page.getByRole("menuitem", { name: /^Open recording/ }).click();
+  await (await chooser).setFiles(path);
+  await button("Pause playback").click();
+  const timeline = page.getByRole("slider", { name: "Moment shown" });
+  await expect.poll(() => timeline.getAttribute("aria-valuetext")).toContain("of 00:03.000");
 });
 
 test("a search beyond the first 100 keys drops a deleted key", async () => {

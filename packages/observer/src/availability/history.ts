@@ -52,16 +52,23 @@ export class AvailabilityHistory {
   #clock: ClockSegment[] = [];
   /** True if a manual step has made the duration of the writer's current put unknown. */
   #isPutStepped = false;
+  #hasVirtualClock = false;
 
   readonly outages: readonly Outage[] = this.#outages;
   readonly faults: readonly TimedFault[] = this.#faults;
   readonly puts: readonly TimedPut[] = this.#puts;
+
+  /** True if the times come from a simulation's own clock, live or recorded. */
+  get hasVirtualClock(): boolean {
+    return this.#hasVirtualClock;
+  }
 
   take(event: AvailabilityEvent): void {
     const now = this.instantAt(event.atUs);
     switch (event.kind) {
       case "clock": {
         const { rate, virtualUs } = event;
+        this.#hasVirtualClock ||= virtualUs !== undefined;
         if (virtualUs === undefined && rate === this.#clock.at(-1)?.rate) return;
         const clusterMs = virtualUs === undefined ? now.clusterMs : virtualUs / 1000;
         // Old moments keep an approximate time, which the web UI shows beside their events.

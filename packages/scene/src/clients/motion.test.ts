@@ -145,6 +145,8 @@ test("a lock holder is not listed again among the idle clients", () => {
   const { stage } = sceneOf(view, 10_000_000, SIZE, OPTIONS);
   const names = clientsOf(view, 10_000_000, stage.layout).rows.map(({ name }) => name);
   expect(names).toEqual(["This page", "backup has the lock"]);
+  const narrow = sceneOf(view, 10_000_000, { width: 305, height: 440 }, OPTIONS);
+  expect(narrow.clients).toMatchObject({ title: { text: "backup has the lock" }, rows: [] });
 });
 
 test.each([

@@ -42,6 +42,16 @@ test("long-lived processes with one user agent have a row each, and one-off comm
   ]);
 });
 
+test("the row of a lock's holder has its pid, because several processes may have its name", () => {
+  const client = { id: "pid-3", address: "127.0.0.1:3", agent: AGENT };
+  const keys = [{ key: "job/1a", value: "", revision: 2 }];
+  const lease = { leaseId: "1a", ttlMs: 60_000, leftMs: 60_000, client, keys, keyCount: 1 };
+  const leased = { kind: "leases-changed", leases: [lease], otherCount: 0, expired: [] } as const;
+  expect(programRows(calling(3, "etcdctl", 1)[0], [1, leased])).toMatchObject([
+    { name: "etcdctl has the lock", note: "pid 3" },
+  ]);
+});
+
 test("a client with a fault has a row that shows it, even without any activity", () => {
   const clients: ClientSettings[] = [
     { clientId: "pid-1", name: "a name that is far too long for a row", fault: "cut" },
