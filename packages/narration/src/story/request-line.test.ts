@@ -193,6 +193,7 @@ test("a stale serializable read names the value that was committed at the time",
   };
   expect(caveatOf("pear")).toBe("");
   expect(caveatOf("plum")).toContain("plum was committed");
+  expect(caveatOf("")).toContain(': "" was committed');
 });
 
 test("a request that waits in the browser does not blame the cluster", () => {
