@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { clientForm, clientResult, page, story } from "./current-page.ts";
+import { clientForm, clientResult, page, resultWith, story } from "./current-page.ts";
 import { useLivePage } from "./live-page.ts";
 
 const file = join(mkdtempSync(join(tmpdir(), "stock-")), "stock.ts");
@@ -15,6 +15,7 @@ writeFileSync(
     initial: () => ({ stock: new Map<string, number>() }),
     apply({ stock }, { item, count, later }: { item: string; count: number; later?: number }, context) {
       if (later !== undefined) context.schedule(item, context.timeMs, { item, count: later });
+      if (item === "job") context.enqueue("order", { type: "order" });
       if (count < 0) throw new RangeError('negative count: expected at least 0 of "' + item + '", got ' + count);
       return stock.set(item, count).size;
     },
@@ -67,8 +68,14 @@ test("What happened reports a timer that fires, and the error of one that fails"
   await expect.poll(() => failed.allInnerTexts()).toEqual([expect.stringContaining("got -3")]);
   expect(await failed.innerText()).toContain("The timer is kept, and is tried again after");
 
+  await send("Command", "Propose", '{"item": "job", "count": 1}');
+  await resultWith(/Committed.*"job"/).waitFor();
+
   await page.reload();
   await page.getByRole("tab", { name: "Timers" }).click();
+  await page.getByRole("row", { name: /^"order" .* a job: waits for a handler/ }).waitFor();
+  await page.getByText("A playground runs no handlers").waitFor();
+  await page.getByRole("cell", { name: /^in [\d.]+ m?s, after attempt/ }).waitFor();
   await page.getByRole("row", { name: /^"pin" .* after attempt \d+ RangeError/ }).waitFor();
   const fired = story().getByRole("listitem").filter({ hasText: 'The timer "nut" fired' });
   if ((await fired.getByRole("button", { name: "Replay" }).count()) === 0)

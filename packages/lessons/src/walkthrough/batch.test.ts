@@ -7,6 +7,22 @@ import { WalkthroughBuilder } from "./builder.ts";
 const SUCCEEDED = { description: "{}", timerKey: '"t"', returned: "1", changes: ["a = 1"] };
 const THREW = "The command threw Error: no. The recording lacks its changes.";
 
+/** @param error the error in the leader's report of the timer, or null if there is no report */
+function findFirstStep(commands: BatchCommandView[], error: string | null, isJob = false) {
+  const timer = { key: '"t"', index: 1 };
+  const subject = { kind: "timer", ...timer, term: 1, fromUs: 0 } as const;
+  const builder = new WalkthroughBuilder(subject, clusterOf([{ role: "leader", term: 1 }]));
+  const batch = { commands, count: 6, rejectedCount: 1, skippedCount: 0, timerCount: 6 };
+  const intent = { writes: [], conditional: false, batch };
+  const entries = [{ index: 1, term: 1, kind: "command", description: "", intent }] as const;
+  const bodies: ObservationBody[] = [{ kind: "log-appended", entries }];
+  const report = { ...timer, command: "{}", returned: "1", isLastReported: false };
+  if (error !== null) bodies.push({ kind: "timer-fired", ...report, error, isJob });
+  for (const [at, body] of bodies.entries())
+    builder.take({ nodeId: 1, incarnation: 1, sequence: at + 1, timeUs: at + 1, body });
+  return builder.finish().steps[0]!;
+}
+
 test.each<[string, BatchCommandView[], string | null, string]>([
   ["lists it", [SUCCEEDED], "", "The command returned 1. Its changes: a = 1."],
   ["does not list it", [], "Error: no", THREW],
@@ -18,16 +34,17 @@ test.each<[string, BatchCommandView[], string | null, string]>([
     "The outcome is unknown, because the recording lacks it.",
   ],
 ])("a timer has its true outcome if the view of its entry %s", (_, commands, error, note) => {
-  const timer = { key: '"t"', index: 1 };
-  const subject = { kind: "timer", ...timer, term: 1, fromUs: 0 } as const;
-  const builder = new WalkthroughBuilder(subject, clusterOf([{ role: "leader", term: 1 }]));
-  const batch = { commands, count: 6, rejectedCount: 1, skippedCount: 0, timerCount: 6 };
-  const intent = { writes: [], conditional: false, batch };
-  const entries = [{ index: 1, term: 1, kind: "command", description: "", intent }] as const;
-  const bodies: ObservationBody[] = [{ kind: "log-appended", entries }];
-  const report = { ...timer, command: "{}", returned: "1", isLastReported: false };
-  if (error !== null) bodies.push({ kind: "timer-fired", ...report, error });
-  for (const [at, body] of bodies.entries())
-    builder.take({ nodeId: 1, incarnation: 1, sequence: at + 1, timeUs: at + 1, body });
-  expect(builder.finish().steps[0]!.note).toBe(note);
+  expect(findFirstStep(commands, error).note).toBe(note);
+});
+
+test("the completion of a job is named as one", () => {
+  const { title, note } = findFirstStep(
+    [{ ...SUCCEEDED, changes: ['remove the timer "t"'] }],
+    "",
+    true,
+  );
+  expect([title, note]).toEqual([
+    "Node 1 runs apply for the command that completes the job.",
+    'The command returned 1. Its changes: remove the job "t".',
+  ]);
 });

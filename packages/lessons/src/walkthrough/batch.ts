@@ -107,7 +107,7 @@ export function describeIgnoredBatch({ nodeId }: Moment, index: LogIndex): Decis
 export function timerSelector(subject: Extract<ReplaySubject, { kind: "timer" }>): Selector {
   const { key, index, term } = subject;
   let entry: FollowedEntry | null = null;
-  const name = "the due timer's command";
+  let name = "the due timer's command";
   let listed: BatchCommandView | undefined;
   let fired: CommandOutcome | undefined;
   let isApplied = false;
@@ -122,8 +122,16 @@ export function timerSelector(subject: Extract<ReplaySubject, { kind: "timer" }>
       ),
     take(moment) {
       const { body, before } = moment;
-      if (body.kind === "timer-fired" && body.index === index && body.key === key)
+      if (body.kind === "timer-fired" && body.index === index && body.key === key) {
         fired = body.error === "" ? { returned: body.returned } : { error: body.error };
+        if (body.isJob === true) {
+          name = "the command that completes the job";
+          // The log stores the end of a job like that of a timer.
+          const rename = (text: string): string =>
+            text === `remove the timer ${key}` ? `remove the job ${key}` : text;
+          listed &&= { ...listed, changes: listed.changes.map(rename) };
+        }
+      }
       if (entry === null) {
         const isLeader = before.role === "leader" && before.term === term;
         if (!isLeader || body.kind !== "log-appended") return [];

@@ -51,17 +51,21 @@ export class TimerLines {
     const step = `${runner} ran ${text} for entry ${index}, which ${result}`;
     const steps = [...(this.#steps.get(key) ?? []), ...sentences(step)].slice(-STEPS_MAX);
     dropOldest(this.#steps.set(key, steps), TIMERS_MAX);
+    const [fired, completed] =
+      error === "" ? ["fired", "was completed"] : ["failed", "was handled, but its command failed"];
+    const title =
+      body.isJob === true ? `The job ${name} ${completed}` : `The timer ${name} ${fired}`;
     const fromUs = entry === undefined ? atUs : this.#appendedUs.get(`${index}.${term}`);
     return {
       id: `timer ${key}`,
       topic: "timer",
       atUs,
-      title: richText`${strong(`The timer ${name} ${error === "" ? "fired" : "failed"}`)}: ${text}`,
+      title: richText`${strong(title)}: ${text}`,
       steps,
       caveat: sentences(
         error !== "" && `Its command ${result}`,
         retryInMs !== undefined &&
-          `The timer is kept, and is tried again after ${formatDuration(retryInMs)}`,
+          `${body.isJob === true ? "The command is kept as a timer" : "The timer is kept"}, and is tried again after ${formatDuration(retryInMs)}`,
         isLastReported && "Further timers of that second are not listed",
       ).join(" "),
       ...(fromUs !== undefined && {

@@ -4,12 +4,12 @@ import { createFold, diagnoseNode, type ClusterNode, type Observation } from "@r
 import { nodeLabel, formatDiagnosis } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { ObservationEmitter } from "./observation-emitter.ts";
-import type { Ports, RaftNodeOptions } from "../options.ts";
+import type { Ports, RaftNodeOptions, TimerDescriber } from "../options.ts";
 import { createRandom } from "../random.ts";
 
 const EMPTY_CONFIGURATION = { voters: [], votersOutgoing: [], learners: [], addresses: {} };
 
-function observedNode() {
+function observedNode(timers: TimerDescriber = {}) {
   const emitted: Observation[] = [];
   const fold = createFold();
   let nowUs = 0;
@@ -20,6 +20,7 @@ function observedNode() {
     machine: {
       describe: (data: Uint8Array) => `command ${String(data[0])}`,
       rows: () => [],
+      ...timers,
     },
   } as unknown as Ports<never>;
   const status = {
@@ -241,4 +242,20 @@ test("a timer that fires is reported after its batched entry, which is reported 
   emitter.observe({ kind: "timer-fired", ...timer });
   emitter.flush();
   expect(kinds()).toEqual(["log-appended", "timer-fired"]);
+});
+
+test("only a leader with a timer reports the timers' clock, once a second and at each step", () => {
+  const countReports = (count: number, timeMs: number | null, tickUs = 1000): number => {
+    const view = { earliest: [], count, failingCount: 0, jobCount: 1 };
+    const { emitter, emitted } = observedNode({
+      describeTimers: () => view,
+      readTimerClock: () => timeMs,
+    });
+    emitter.setTickUs(tickUs);
+    for (let tick = 0; tick < 2500; tick += 1) emitter.tick();
+    return emitted.filter(({ body }) => body.kind === "applied" && body.pendingTimers?.timeMs === 7)
+      .length;
+  };
+  expect([countReports(2, 7), countReports(1, 7), countReports(2, null)]).toEqual([2, 0, 0]);
+  expect(countReports(2, 7, 0)).toBe(2500);
 });

@@ -64,6 +64,7 @@ export function observeTimers(
         error: formatRejection(result),
         isLastReported: window.count === OBSERVED_PER_SECOND_MAX,
         ...(failure && { retryInMs: failure.retryMs - replica.state.timeMs }),
+        ...(replica.isCompletingJob && { isJob: true }),
       });
     },
   };

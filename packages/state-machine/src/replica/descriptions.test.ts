@@ -31,6 +31,7 @@ const ACTIONS: Record<string, Action> = {
   book: ({ seats }) => void seats.set("4 A", { by: "Ann", bags: [1] }),
   rotate: ({ queue }) => queue.push(queue.shift()! + 10),
   schedule: (_, context) => context.schedule("t", context.timeMs + 5000, "fail"),
+  enqueue: (_, context) => context.enqueue("j", { type: "mail" }),
   fail() {
     throw new RangeError("no");
   },
@@ -159,4 +160,24 @@ test("a batch counts as skipped only if it is ignored, and the timers' view chan
   });
   expect(applyIn(2)).toBe(true);
   expect(describeTimers()).toBe(view);
+});
+
+test("a job is described without its reserved time, and its completion is known as one", () => {
+  const { replica, entries } = runBatch(["enqueue"]);
+  expect(describeBatchCommand(entries, 0, replica.defined!).changes).toEqual([
+    'enqueue the job "j"',
+  ]);
+  replica.replicated.apply(entries[0]!, 2, new EntryContext(2, 1));
+  expect(createTimerDescriber(replica.defined!)()).toMatchObject({
+    earliest: [{ key: '"j"', dueMs: 0, isJob: true }],
+    jobCount: 1,
+  });
+
+  const areJobs: boolean[] = [];
+  const completed = runBatch(["enqueue", "schedule"], ["j", "t"]);
+  completed.replica.listeners.add({
+    onTimer: () => areJobs.push(completed.replica.isCompletingJob),
+  });
+  completed.replica.replicated.apply(completed.entries[0]!, 2, new EntryContext(2, 1));
+  expect(areJobs).toEqual([true, false]);
 });

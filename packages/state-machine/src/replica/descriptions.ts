@@ -23,9 +23,10 @@ const NO_KEYS = { writes: [], conditional: false } as const;
 export function describeEntries(
   sessions: Describer,
   defined: VersionedMachine | null,
+  readTimerClock: () => number | null,
 ): Required<Describer> & TimerDescriber {
   return {
-    ...(defined && { describeTimers: createTimerDescriber(defined) }),
+    ...(defined && { describeTimers: createTimerDescriber(defined), readTimerClock }),
     describe: (bytes) => describeEntry(bytes, sessions),
     intent(bytes) {
       const entry = readReplicaEntry(bytes);

@@ -1,34 +1,41 @@
-/** Lists a definition's pending timers, as the node that has applied the most entries has them. */
+/** Lists a definition's pending timers and jobs, as the node that has applied the most entries has them. */
 import { pluralize, sanitizeForDisplay } from "@raftarium/bytes";
-import { formatDuration, nodeWithHighest } from "@raftarium/narration";
-import type { PendingTimerView } from "@raftarium/observer";
+import { nodeWithHighest } from "@raftarium/narration";
+import { isAttached, leaderOf } from "@raftarium/observer";
 import { useThrottledView } from "../../state/hooks.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
-
-/** A delay is the same at any speed, whereas the clock of a slowed cluster is not the viewer's. */
-function formatDue({ dueMs, setMs, attempts }: PendingTimerView): string {
-  if (setMs === 0) return `at timeMs ${dueMs}`;
-  if (dueMs <= setMs) return "at once";
-  const delay = formatDuration(dueMs - setMs);
-  return attempts === 0 ? `${delay} after it was set` : `${delay} after attempt ${attempts}`;
-}
+import { formatDue } from "./format-due.ts";
 
 export default function TimersTable() {
   const { view } = useThrottledView();
   const nodes = view.nodes.filter(({ pendingTimers }) => pendingTimers !== undefined);
   if (nodes.length === 0) return <NoClusterData />;
   const node = nodeWithHighest({ ...view, nodes }, "appliedIndex");
-  const { earliest, count, failingCount } = node.pendingTimers!;
+  // A node that is starting, or has lost its data, cannot tell which timers are pending.
+  if (node.appliedIndex === 0) return <NoClusterData />;
+  const { earliest, count, failingCount, jobCount = 0 } = node.pendingTimers!;
+  const timeMs = leaderOf(view)?.pendingTimers?.timeMs;
   if (count === 0)
-    return <p className="empty">No timer is pending. A command sets one with context.schedule.</p>;
+    return (
+      <p className="empty">
+        No timer or job is pending. A command sets one with context.schedule or context.enqueue.
+      </p>
+    );
   return (
     <>
       <p className="store-find">
-        {pluralize(count, "timer")}
+        {pluralize(count - jobCount, "timer")}
         {failingCount === 0 ? "" : `, ${failingCount} failing`}
+        {jobCount === 0 ? "" : `, ${pluralize(jobCount, "job")}`}
         {count > earliest.length ? `; the first ${earliest.length} are listed` : ""}
       </p>
       <div className="store-scroll scrolls" role="region" aria-label="Pending timers" tabIndex={0}>
+        {jobCount === 0 || isAttached(node) ? null : (
+          <p className="timers-note">
+            A playground runs no handlers, so jobs stay pending. Your program runs them with
+            node.work.
+          </p>
+        )}
         <table className="store timers">
           <thead>
             <tr>
@@ -45,7 +52,9 @@ export default function TimersTable() {
                   {sanitizeForDisplay(timer.key)}
                 </th>
                 <td translate="no">{sanitizeForDisplay(timer.command)}</td>
-                <td title={`timeMs ${timer.dueMs}`}>{formatDue(timer)}</td>
+                <td title={timer.isJob ? undefined : `timeMs ${timer.dueMs}`}>
+                  {formatDue(timer, timeMs, view)}
+                </td>
                 <td translate="no">{sanitizeForDisplay(timer.error)}</td>
               </tr>
             ))}

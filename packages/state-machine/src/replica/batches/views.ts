@@ -5,6 +5,7 @@ import type { BatchCommandView, BatchView, PendingTimersView } from "@raftarium/
 import { describeEffects } from "../../effects/describe.ts";
 import type { DefinedReplica } from "../../machine/defined-replica.ts";
 import type { VersionedMachine } from "../../machine/versions.ts";
+import { isJob } from "../../timers/jobs.ts";
 import { dueTime, encodeTimerCommand, type Timer } from "../../timers/timers.ts";
 import { formatRejection, formatValue, shortenError } from "../../values/display.ts";
 import { isRejection } from "../../values/encoding.ts";
@@ -86,22 +87,28 @@ export function createTimerDescriber(machine: VersionedMachine): () => PendingTi
   let view: PendingTimersView = { earliest: [], count: 0, failingCount: 0 };
   return () => {
     const timers = machine.timers();
-    const { size: count, failingCount } = timers;
+    const { size: count, failingCount, jobCount } = timers;
     const earliest = timers.earliest(TIMERS_MAX);
-    const hasSameCounts = count === view.count && failingCount === view.failingCount;
+    const hasSameCounts =
+      count === view.count &&
+      failingCount === view.failingCount &&
+      jobCount === (view.jobCount ?? 0);
     if (hasSameCounts && earliest.every((timer, at) => timer === listed[at])) return view;
     const described = earliest.map(
       (timer) =>
         view.earliest[listed.indexOf(timer)] ?? {
           key: formatValue(timer.key),
           command: machine.describe(encodeTimerCommand(timer)),
-          dueMs: dueTime(timer),
+          ...(isJob(timer) ? { dueMs: 0, isJob: true } : { dueMs: dueTime(timer) }),
           setMs: timer.setMs,
           attempts: timer.failure?.attempts ?? 0,
           error: shortenError(timer.failure?.error ?? ""),
         },
     );
-    [listed, view] = [earliest, { earliest: described, count, failingCount }];
+    [listed, view] = [
+      earliest,
+      { earliest: described, count, failingCount, ...(jobCount > 0 && { jobCount }) },
+    ];
     return view;
   };
 }
