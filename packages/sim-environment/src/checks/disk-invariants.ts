@@ -2,7 +2,7 @@
  * Checks the WAL's durability invariants at each moment when they could be violated. Otherwise a
  * violation would only show up later as a failed restart, which would hide its cause.
  */
-import { isBegun, provenRanges } from "@raftarium/storage";
+import { FRAME_HEADER_BYTES, isBegun, provenRanges } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
 import type { ViolationReporter } from "../base/violation-reporter.ts";
 
@@ -12,6 +12,8 @@ export function createDiskInvariants(
   disk: Pick<MemoryDisk, "files" | "look" | "isDurable">,
   report: ViolationReporter,
 ) {
+  const headerOf = (path: string) => disk.look(path, FRAME_HEADER_BYTES);
+
   function segments(): string[] {
     return disk.files().flatMap(({ path }) => (path.startsWith("log-") ? [path] : []));
   }
@@ -19,9 +21,9 @@ export function createDiskInvariants(
   return {
     /** Checks, before a segment is removed, that another segment has a durable header. */
     removing(path: string): void {
-      if (!path.startsWith("log-") || !isBegun(disk.look(path).seen)) return;
+      if (!path.startsWith("log-") || !isBegun(headerOf(path).seen)) return;
       const others = segments().filter((other) => other !== path);
-      if (others.some((other) => isBegun(disk.look(other).durable ?? EMPTY))) return;
+      if (others.some((other) => isBegun(headerOf(other).durable ?? EMPTY))) return;
       report(
         "recovery",
         `removes ${path} while no other segment has a durable header ` +
@@ -32,7 +34,7 @@ export function createDiskInvariants(
     creating(path: string): void {
       const newest = path.startsWith("log-") ? segments().at(-1) : undefined;
       if (newest === undefined || newest >= path) return;
-      if (isBegun(disk.look(newest).durable ?? EMPTY)) return;
+      if (isBegun(headerOf(newest).durable ?? EMPTY)) return;
       report(
         "recovery",
         `creates ${path} while ${newest} has no durable header: ` +

@@ -142,11 +142,14 @@ export class MemoryDisk implements Disk {
 
   /**
    * Returns `content` and `durableContent`, usually without copying. The caller must not retain the
-   * arrays.
+   * arrays. `bytesMax` avoids allocating the zeros of a preallocated file.
    */
-  look(path: string): { readonly seen: Uint8Array; readonly durable: Uint8Array | null } {
+  look(
+    path: string,
+    bytesMax = Infinity,
+  ): { readonly seen: Uint8Array; readonly durable: Uint8Array | null } {
     const inode = this.#inode(path);
-    const { seen, durable } = inode.views();
+    const { seen, durable } = inode.views(bytesMax);
     return { seen, durable: this.#durableNames.get(path) === inode ? durable : null };
   }
 

@@ -93,8 +93,8 @@ export class Inode {
    * Returns the visible and the durable content, usually without copying. The caller must not
    * retain the arrays.
    */
-  views(): { readonly seen: Uint8Array; readonly durable: Uint8Array } {
-    return { seen: viewOf(this.#visible), durable: viewOf(this.#durable) };
+  views(bytesMax: number): { readonly seen: Uint8Array; readonly durable: Uint8Array } {
+    return { seen: viewOf(this.#visible, bytesMax), durable: viewOf(this.#durable, bytesMax) };
   }
 
   write(buffers: readonly Uint8Array[], position: number): PendingWrite {
@@ -210,8 +210,9 @@ function copyOf({ bytes }: Content, start: number, end: number): Uint8Array {
   return copy;
 }
 
-function viewOf(content: Content): Uint8Array {
-  const { bytes, size } = content;
+function viewOf(content: Content, bytesMax: number): Uint8Array {
+  const { bytes } = content;
+  const size = Math.min(content.size, bytesMax);
   return size <= bytes.length ? bytes.subarray(0, size) : copyOf(content, 0, size);
 }
 
