@@ -26,7 +26,7 @@ import {
 } from "./pasted-links.ts";
 import { linkTo, type SetWithItems } from "../challenges/problem-sets.ts";
 
-/** The page decodes the links of a batch while the worker replays its first ones. */
+/** The page decodes the links of a batch while the worker replays the previous batch. */
 const BATCH_SIZE = 10;
 const LABEL_LENGTH_MAX = 40;
 const NO_CHOICES: TableChoices = { headerRow: -1, linkColumn: -1, nameColumns: [-1, -1] };
@@ -231,11 +231,15 @@ function Grades({ header, handIns, ignored, onShow }: PastedLinks & ShowsLines) 
     void (async () => {
       const graded: GradedHandIn[] = [];
       const sets = new Map<string, Promise<SetWithItems>>();
-      for (let at = 0; at < handIns.length; at += BATCH_SIZE) {
-        const batch = handIns.slice(at, at + BATCH_SIZE);
-        graded.push(
-          ...(await Promise.all(batch.map((row) => gradeHandIn(row, simulation!, sets)))),
+      const gradeBatch = (at: number) =>
+        Promise.all(
+          handIns.slice(at, at + BATCH_SIZE).map((row) => gradeHandIn(row, simulation!, sets)),
         );
+      let next = gradeBatch(0);
+      for (let at = 0; at < handIns.length; at += BATCH_SIZE) {
+        const batch = next;
+        next = gradeBatch(at + BATCH_SIZE);
+        graded.push(...(await batch));
         if (!isCurrent) return;
         setFinished([...graded]);
       }
