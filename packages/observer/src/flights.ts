@@ -5,6 +5,7 @@
  */
 import type { NodeId } from "@raftarium/raft";
 import { dropOldest } from "./drop-oldest.ts";
+import type { Mutable } from "./node-fold.ts";
 import type { Observation } from "./observation.ts";
 import {
   MESSAGES_IN_VIEW_MAX,
@@ -83,24 +84,20 @@ export class MessageFlightTracker {
     const { body, timeUs } = observation;
     switch (body.kind) {
       case "message-sent": {
-        const key = messageKey(body.id);
-        if (!this.#flights.has(key)) {
-          this.#writableFlights().set(key, newFlight({ ...body, sentAtUs: timeUs }));
-        }
+        const { id, target, message } = body;
+        const flight = newFlight({ id, target, message, sentAtUs: timeUs });
+        if (!this.#flights.has(flight.key)) this.#writableFlights().set(flight.key, flight);
         break;
       }
       case "message-arriving": {
-        const end = this.#flights.get(messageKey(body.id))?.end ?? null;
+        const flight: Mutable<MessageFlight> = newFlight(body);
+        const end = this.#flights.get(flight.key)?.end ?? null;
         // A message that was already received can arrive again as a duplicate.
         if (end !== null && end !== "received") break;
-        const flight = newFlight(body);
-        const held = body.dueAtUs === 0;
-        this.#writableFlights().set(flight.key, {
-          ...flight,
-          held,
-          dueAtUs: held ? null : body.dueAtUs,
-          ...(body.leftUs !== undefined && { leftUs: body.leftUs }),
-        });
+        flight.held = body.dueAtUs === 0;
+        flight.dueAtUs = flight.held ? null : body.dueAtUs;
+        if (body.leftUs !== undefined) flight.leftUs = body.leftUs;
+        this.#writableFlights().set(flight.key, flight);
         break;
       }
       case "message-received":
