@@ -29,6 +29,19 @@ describe("timeline", () => {
     expect(timeline.frame(1100).timeUs).toBe(5_130_000);
   });
 
+  test("a fast-forward requests no frame until it ends, and does not hold up a past moment", () => {
+    const timeline = createTimeline();
+    let inputs = 0;
+    timeline.onInput(() => (inputs += 1));
+    timeline.push([commit(1, 5000), commit(2, 5050)], 1000, true);
+    expect([inputs, timeline.isFastForwarding()]).toEqual([0, true]);
+    timeline.push([commit(3, 5100)], 1000);
+    expect([inputs, timeline.isFastForwarding()]).toEqual([1, false]);
+    timeline.push([commit(4, 5150)], 1000, true);
+    timeline.seek(5_050_000);
+    expect(timeline.isFastForwarding()).toBe(false);
+  });
+
   test("timeline subscribers are notified at most about ten times per second", () => {
     const timeline = createTimeline();
     let notifications = 0;
