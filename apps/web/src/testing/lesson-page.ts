@@ -27,7 +27,12 @@ const FRAMES_MAX = 20_000;
 class LessonWorker extends EventTarget {
   readonly outbox: MessageFromWorker[] = [];
   readonly session = new Session(
-    (message) => this.outbox.push(message),
+    (message) =>
+      this.outbox.push(
+        message.kind === "observations"
+          ? { kind: "observations", json: JSON.stringify(message.observations) }
+          : message,
+      ),
     () => performance.now(),
     createClientSide,
   );
