@@ -27,7 +27,7 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
   {
     ...mutant("a preferred voter that has run a slow command takes the leadership back", {
       file: "replica/coordinator.ts",
-      from: "this.#slowCommands.isAwaiting",
+      from: "this.#slowCommands.withholdsPriority",
       to: "false",
     }),
     overrides: { priorities: true },

@@ -55,6 +55,24 @@ test.each([
   expect([nowMs, toleratedMs]).toEqual([expectedMs, 0]);
 });
 
+test("a node that has run a slow timer withholds its priority until the leader's rest has ended", () => {
+  let nowMs = 0;
+  const listeners = new Set<{ onCommand(number: number, command: Uint8Array): void }>();
+  const slowCommands = new SlowCommands(
+    { tolerateSilence() {}, configuration: () => ({ voters: [1], votersOutgoing: [] }) as never },
+    { defined: null, listeners },
+    { monotonicMs: () => nowMs, electionTimeoutMaxMs: () => ELECTION_MS, log() {} },
+  );
+  const bytes = encodeValue(SIGN_UP);
+  slowCommands.add({ bytes, timerKey: "nightly", durationMs: 12_000 });
+  nowMs = 20_000;
+  for (const listener of listeners) listener.onCommand(1, bytes);
+  nowMs += 4 * ELECTION_MS - 1;
+  expect([slowCommands.isAwaiting, slowCommands.withholdsPriority]).toEqual([false, true]);
+  nowMs += 1;
+  expect(slowCommands.withholdsPriority).toBe(false);
+});
+
 test("a warning shows only the type and the size of a slow command by default", () => {
   expect(warnAbout(SIGN_UP)).toEqual(['the command "signUp" of 50 bytes']);
   expect(warnAbout("secret")).toEqual(["the command of 8 bytes"]);

@@ -17,6 +17,8 @@ const DURATION_MS_MAX = 30_000;
 const RETRY_ELECTIONS = 4;
 /** A remote client may need this much longer, because it replaces its connection to a blocked node. */
 const RECONNECT_MS = 5000;
+/** A proposal takes several turns, so timers of this duration must not fire in each of them. */
+const SLOW_TIMER_MS = 100;
 
 /** One run of a command on the tip. */
 export interface CommandRun {
@@ -29,6 +31,8 @@ export interface CommandRun {
 interface Awaited {
   readonly command: Uint8Array;
   readonly silenceMs: number;
+  /** The time that clients get after its commit, or 0 unless it is a timer. */
+  readonly restMs: number;
   /** The `#readyMs` by which a majority would have run the command, if anybody had retried it. */
   readonly expiryMs: number;
 }
@@ -52,6 +56,8 @@ export class SlowCommands {
   /** The total time for which leaders were ready to run a retry. It omits elections, copies and blocks. */
   #readyMs = 0;
   #lastReadyAtMs = 0;
+  /** The time at which the leader ends its rest after the last slow timer that this node has run too. */
+  #restEndMs = -Infinity;
 
   constructor(node: Node, replica: Replica, ports: Ports) {
     this.#node = node;
@@ -60,7 +66,11 @@ export class SlowCommands {
     this.#nowMs = ports.workMs ?? (() => ports.monotonicMs());
     replica.listeners.add({
       onCommand: (_number, committed) => {
-        if (this.isAwaiting) this.#keep(({ command }) => compareBytes(command, committed) !== 0);
+        if (!this.isAwaiting) return;
+        const match = this.#awaited.find(({ command }) => compareBytes(command, committed) === 0);
+        if (match === undefined) return;
+        this.#restEndMs = Math.max(this.#restEndMs, this.#nowMs() + match.restMs);
+        this.#keep(({ command }) => compareBytes(command, committed) !== 0);
       },
     });
   }
@@ -75,13 +85,20 @@ export class SlowCommands {
     return this.#awaited.length > 0;
   }
 
+  /** True while a handover to this node would interrupt a slow command's retry, or the rest after a timer. */
+  get withholdsPriority(): boolean {
+    return this.isAwaiting || this.#nowMs() < this.#restEndMs;
+  }
+
   /**
    * Returns the time that clients get after a timer of this duration has committed. If it can cause an
-   * election, its next firing would otherwise depose the leader before their proposals commit.
+   * election, its next firing would otherwise depose the leader before their proposals commit. A shorter
+   * one keeps most of the time, so that it can hold its period.
    */
   restMsAfter(durationMs: number): number {
     const electionMs = this.#ports.electionTimeoutMaxMs();
-    return durationMs < electionMs / 2 ? 0 : Math.min(2 * durationMs, RETRY_ELECTIONS * electionMs);
+    if (durationMs >= electionMs / 2) return Math.min(2 * durationMs, RETRY_ELECTIONS * electionMs);
+    return durationMs < SLOW_TIMER_MS ? 0 : durationMs / 4;
   }
 
   /** Records a run that has reached the threshold. */
@@ -97,7 +114,8 @@ export class SlowCommands {
     const retryMs = RETRY_ELECTIONS * electionMs + RECONNECT_MS + transferMs;
     const expiryMs = this.#readyMs + retryCount * retryMs;
     this.#lastReadyAtMs = this.#nowMs();
-    this.#awaited.push({ command, silenceMs: 2 * (durationMs + electionMs), expiryMs });
+    const restMs = run.timerKey === null ? 0 : this.restMsAfter(durationMs);
+    this.#awaited.push({ command, silenceMs: 2 * (durationMs + electionMs), restMs, expiryMs });
     this.#tolerate();
   }
 
