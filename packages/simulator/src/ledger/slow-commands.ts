@@ -10,7 +10,7 @@ import type { CustomMachineHost } from "@raftarium/sim-environment/base/environm
 import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
 import type { RunContext } from "../clients/run-context.ts";
 import type { HealedVoters } from "./healed-voters.ts";
-import { PERIODIC_ID, type ReminderCommand } from "./ledger-reminders.ts";
+import { PERIODIC_ID, PERIODIC_KEY, type ReminderCommand } from "./ledger-reminders.ts";
 import type { LedgerCommand } from "./ledger.ts";
 
 /** The longest command that the manual promises to commit. */
@@ -44,6 +44,8 @@ export class SlowCommands {
   /** The duration of the copy that a new leader makes. */
   #copyUs = 0;
   #periodic = { durationUs: 0, runCount: 0 };
+  /** True once the periodic timer is committed. An earlier slow firing could undo the command that sets it. */
+  #hasPeriodicTimer = false;
   /** The duration of the pause inside the next run of its command. */
   #pauseUs = 0;
   /** How far the leader's clock was ahead of `timeMs` when a command began, by its id and its `timeMs`. */
@@ -95,6 +97,7 @@ export class SlowCommands {
     };
     replica.listeners.add({
       onCommand: (number, bytes) => {
+        this.#hasPeriodicTimer ||= replica.timers?.get(PERIODIC_KEY) !== undefined;
         if (!this.#isChecked(bytes)) return;
         this.#checkedNumber = number;
         this.#appliedIds.add(nodeId);
@@ -173,7 +176,7 @@ export class SlowCommands {
       this.#runnerIds.add(nodeId);
       return this.#checked!.durationUs;
     }
-    if (id === PERIODIC_ID && isTimer) {
+    if (id === PERIODIC_ID && isTimer && this.#hasPeriodicTimer) {
       this.#periodic.runCount += 1;
       return this.#periodic.durationUs;
     }
