@@ -24,7 +24,12 @@ const pagesInUse = new WeakMap<PastCommand, readonly PastCommand[]>();
 /** The end of the last decoding of each answer that feeds share. */
 const answerDecodings = new WeakMap<Uint8Array, Promise<unknown>>();
 
+/** The number of feeds in the process that have started and not ended. */
+let feedCount = 0;
+
 const cache: PageCache = (page, parse) => {
+  // Only a major collection clears a WeakRef, so every shared page is promoted.
+  if (feedCount === 1) return parse();
   const known = parsedPages.get(page)?.deref();
   if (known !== undefined) return known;
   const commands = parse();
@@ -77,20 +82,25 @@ async function* readRecords(
   feed: CommandFeed,
   requireOpen: () => void,
 ): AsyncGenerator<CommandRecord, void> {
-  for (;;) {
-    const page = await runInTurns(feed.next());
-    if (page.kind === "reloaded") {
-      const { position, version } = page;
-      const answer = await decodeSharedAnswer(page.answer, requireOpen);
-      const [cursor, index] = [formatCursor(position), position.number];
-      yield { kind: "reloaded", cursor, index, version, answer };
-      continue;
+  feedCount += 1;
+  try {
+    for (;;) {
+      const page = await runInTurns(feed.next());
+      if (page.kind === "reloaded") {
+        const { position, version } = page;
+        const answer = await decodeSharedAnswer(page.answer, requireOpen);
+        const [cursor, index] = [formatCursor(position), position.number];
+        yield { kind: "reloaded", cursor, index, version, answer };
+        continue;
+      }
+      for (const command of page.commands) {
+        if (!hasTimeLeft()) await takeTurn();
+        requireOpen();
+        yield decodeRecord(command);
+      }
     }
-    for (const command of page.commands) {
-      if (!hasTimeLeft()) await takeTurn();
-      requireOpen();
-      yield decodeRecord(command);
-    }
+  } finally {
+    feedCount -= 1;
   }
 }
 
@@ -121,33 +131,47 @@ function decodeSharedAnswer(answer: Uint8Array, requireOpen: () => void): Promis
 
 function ignore(): void {}
 
+const addCommand = defineField("command", decodeCommand);
+const addResult = defineField("result", decodeResult);
+const addError = defineField("error", decodeResult);
+
 function decodeRecord(past: PastCommand): CommandRecord {
   const { position, timeMs, version, timerKey, command, result } = past;
   const [cursor, index] = [formatCursor(position), position.number];
   const kind = isRejection(result) ? "rejected" : "applied";
   const record = { kind, cursor, index, timeMs, version, timerKey };
-  addField(record, "command", command, decodeCommand);
-  addField(record, kind === "applied" ? "result" : "error", result, decodeResult);
+  addCommand(record, command);
+  (kind === "applied" ? addResult : addError)(record, result);
   return record as CommandRecord;
 }
 
-/** Adds an own, enumerable and writable property, whose value no other record shares. */
-function addField(
-  record: Record<string, unknown>,
+/**
+ * Returns a function that adds an own, enumerable and writable property, whose value no other record shares.
+ * All records have the same accessors, because V8 keeps accessors and their closures in the old generation.
+ */
+function defineField(
   key: string,
-  bytes: Uint8Array,
   decode: (bytes: Uint8Array) => unknown,
-): void {
-  if (bytes.length <= EAGER_BYTES_MAX) return void (record[key] = decode(bytes));
-  let field: Uint8Array | { readonly value: unknown } = bytes;
-  Object.defineProperty(record, key, {
+): (record: Record<string, unknown>, bytes: Uint8Array) => void {
+  const slot = Symbol(key);
+  type Holder = Record<typeof slot, { bytes: Uint8Array | null; value: unknown }>;
+  const accessors = {
     enumerable: true,
     configurable: true,
-    get: () => (field = "value" in field ? field : { value: decode(field) }).value,
-    set(value: unknown) {
-      field = { value };
+    get(this: Holder): unknown {
+      const field = this[slot];
+      if (field.bytes !== null) [field.value, field.bytes] = [decode(field.bytes), null];
+      return field.value;
     },
-  });
+    set(this: Holder, value: unknown): void {
+      Object.assign(this[slot], { bytes: null, value });
+    },
+  };
+  return (record, bytes) => {
+    if (bytes.length <= EAGER_BYTES_MAX) return void (record[key] = decode(bytes));
+    Object.defineProperty(record, slot, { value: { bytes, value: undefined } });
+    Object.defineProperty(record, key, accessors);
+  };
 }
 
 function decodeResult(result: Uint8Array): unknown {
