@@ -291,7 +291,7 @@ export interface RequestView
 export interface RelayTransit {
   /** The longest time that the link takes, in cluster time. */
   readonly durationUs: number;
-  /** The fraction of the link that was covered at `atUs`, the start or the last change of speed. */
+  /** The fraction of the link that was covered at `atUs`: the start, a change of speed or a step. */
   readonly fraction: number;
   readonly atUs: number;
 }

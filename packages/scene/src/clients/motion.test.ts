@@ -1,5 +1,5 @@
 /** Tests the client list and the animation of client requests. */
-import type { ClusterView } from "@raftarium/observer";
+import { createHeldReport, type ClusterView } from "@raftarium/observer";
 import { clusterOf, cut, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { dotBox, overlapArea } from "../boxes.ts";
@@ -47,6 +47,31 @@ test("a forwarded request crosses a delayed link in cluster time, and does not a
   expect([1, 9, 11, 12.5, 13].map((seconds) => progressAt(seconds)?.toFixed(2)).join(" ")).toBe(
     "0.25 0.50 0.75 0.90 1.00",
   );
+});
+
+test("steps move each forwarded request as far as its pending event has counted down", () => {
+  const sites = { groups: [{ nodeIds: [1] }, { nodeIds: [2, 3] }], roundTripMs: 80 };
+  const forward = (requestId: string) =>
+    [
+      [1, { ...STARTED, requestId, description: "put" }, 1],
+      [1, { kind: "request-forwarded", requestId, leaderId: 2 }, 1],
+    ] as const;
+  const progressWith = (...leftMs: readonly number[]): string[] => {
+    const delayed = leftMs.map(
+      (ms, id) => ({ id, kind: "request", source: 1, leftUs: ms * 1000 }) as const,
+    );
+    const view = clusterOf(3, [
+      [0, { kind: "sites-changed", sites }, 1],
+      [0, { kind: "speed-changed", speed: 1, frozen: true }, 1],
+      ...forward("page-1"),
+      ...forward("page-2"),
+      [2, createHeldReport(null, delayed), 2],
+    ]);
+    const { requests } = sceneOf(view, 5_000_000, SIZE, OPTIONS).clientMotion;
+    return requests.map(({ key, on }) => `${key} ${on.toFixed(2)}`).toSorted();
+  };
+  expect(progressWith(40, 40)).toEqual(["page-1 0.00", "page-2 0.00"]);
+  expect(progressWith(10, 30)).toEqual(["page-1 0.75", "page-2 0.25"]);
 });
 
 test("a request's status follows its text even if the text is right-to-left and truncated", () => {
