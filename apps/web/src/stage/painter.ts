@@ -92,12 +92,15 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
   let clientMotion: ClientMotion = NO_CLIENTS;
   let painted = false;
   let lastInputs: readonly unknown[] = [];
+  let redraw: (() => void) | undefined;
 
   return {
+    /** Repaints at once, because the nodes beneath the canvas move before the next frame. */
     resize(next: Size, pixelRatio: number): void {
       size = next;
       ratio = pixelRatio;
       fitted = null;
+      redraw?.();
     },
     /**
      * Draws one frame.
@@ -116,6 +119,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
       captions: readonly CaptionLine[],
     ): boolean {
       const { view, timeUs, flightUs, playbackRate } = frame;
+      redraw = () => this.draw(frame, palette, reducedMotion, marked, hidden, captions);
       if (size.width === 0 || size.height === 0) return false;
       // Skip the frame if no input has changed, as when playback is paused.
       const appearance = [size, ratio, palette, reducedMotion, document.fonts.status];
