@@ -82,7 +82,9 @@ function describeCampaign(change: Change): FeedEvent {
   const step = (words: Parameters<typeof feedEvent>[1]) =>
     feedEvent(nodeId, words, { isBarrier: false });
   if (role === "candidate") {
-    return step(richText`sent RequestVote for ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    // The requests leave only once the new term is on disk.
+    const verb = (node?.disk.delayMs ?? 0) > 0 ? "became a candidate" : "sent RequestVote";
+    return step(richText`${verb} for ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
   if (node !== undefined && isCampaigning(node) && (why !== undefined || node.bug !== EDITED)) {
     return step(richText`got no quorum in time; retrying PreVote for ${strongTerm(term + 1)}`);

@@ -1,5 +1,6 @@
 /** Describes in speakable sentences what a frozen cluster did, and which event it runs next. */
 import {
+  diagnoseNode,
   hasProcess,
   nodeById,
   pendingEventsOf,
@@ -10,6 +11,7 @@ import type { NodeId } from "@raftarium/raft";
 import { describeObservation } from "./describe.ts";
 import { messageName } from "./describe-messages.ts";
 import { formatPendingEvent } from "./due-text.ts";
+import { formatDiskWait } from "./format-diagnosis.ts";
 import { formatNodes, formatSubject } from "./format.ts";
 import { formatRefusals } from "./refusals.ts";
 import { spansToText } from "./spans.ts";
@@ -22,6 +24,12 @@ const SENTENCES_MAX = 8;
 function isImplied({ body }: Observation): boolean {
   if (body.kind === "votes-changed") return body.granted.length + body.rejected.length < 2;
   return ["log-appended", "entries-omitted", "applied", "speed-changed"].includes(body.kind);
+}
+
+function describeDiskWait(view: ClusterView, nodeId: NodeId): string | undefined {
+  const diagnosis = diagnoseNode(view, nodeId);
+  if (diagnosis?.kind !== "disk-waits") return undefined;
+  return `Node ${nodeId} ${formatDiskWait(diagnosis.withheld)}`;
 }
 
 export class StepReport {
@@ -62,6 +70,14 @@ export class StepReport {
       const { nodeIds, words, count } = event;
       const subject = nodeIds.length === 0 ? "" : `${formatSubject(nodeIds)} `;
       this.#add(subject + spansToText(words({ many: nodeIds.length > 1, count })));
+    }
+  }
+
+  /** Tells of the nodes that have begun to wait for their disks, or that hold back something else. */
+  compareDiskWaits(before: ClusterView, after: ClusterView): void {
+    for (const { nodeId } of after.nodes) {
+      const wait = describeDiskWait(after, nodeId);
+      if (wait !== describeDiskWait(before, nodeId)) this.#add(wait);
     }
   }
 

@@ -92,7 +92,7 @@ export const EVENT_CLAIMS: SentenceChecks = [
   [/^won term (\d+) with the votes? of (.*)$/, hasVotes],
   [/^voted for node (\d+) in term (\d+)$/, fact("$0 voted for $1 in $2")],
   [/^accepted node (\d+) as the leader of term (\d+)$/, fact("$0 follows $1 in $2")],
-  [/^sent RequestVote for term (\d+)/, fact("$0 voted for $0 in $1")],
+  [/^(?:sent RequestVote|became a candidate) for term (\d+)/, fact("$0 voted for $0 in $1")],
   [/(?:started|retrying|lost the|withdrew from the) PreVote for term (\d+)/, ranPreVote],
   [/^lost the election of term (\d+)/, fact("$0 is candidate in $1")],
   [

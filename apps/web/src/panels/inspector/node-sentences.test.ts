@@ -41,6 +41,12 @@ test("the summary of a node describes its role, log and peers", () => {
   expect(summaryOf(3)).toEqual(["Knows no leader in term 3.", "Its log is empty."]);
 });
 
+test("the summary of a candidate claims no requests, which a slow disk may still hold back", () => {
+  const view = clusterOf([{ role: "candidate", term: 2 }]);
+  const [role] = nodeSentences(view, view.nodes[0]!);
+  expect(role?.map(({ text }) => text).join("")).toBe("Is a candidate in term 2.");
+});
+
 test("the summary of a leader omits unreachable followers, and uses the past tense after a crash", () => {
   expect(summaryOf(1, [0, links(cut(1, 2))]).at(-1)).toBe("1 of 2 followers responding.");
   expect(summaryOf(1, [2, killed], [3, killed]).at(-1)).toBe("0 of 2 followers responding.");

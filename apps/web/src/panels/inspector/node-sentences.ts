@@ -31,7 +31,7 @@ function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
     case "pre-candidate":
       return richText`Timed out in ${term}, and is running a PreVote.`;
     case "candidate":
-      return richText`Is a candidate in ${term}, and has sent RequestVote.`;
+      return richText`Is a candidate in ${term}.`;
     case "learner":
       return richText`Is a learner in ${term}: it receives the log, but does not vote.`;
     case "follower":

@@ -20,13 +20,16 @@ function start() {
   return { driver, act, leaderId };
 }
 
-test("the step of a delayed write is announced, although a campaign's requests are not", () => {
+test("the steps tell when a candidate begins to wait for its slow disk, and when the write ends", () => {
   const { driver, act, leaderId } = start();
   const nodeId = leaderId === 1 ? 2 : 1;
   act({ kind: "disk", nodeId, disk: { delayMs: 20, fail: false, full: false } }, 1);
   driver.send({ kind: "speed", speed: { speed: 1, frozen: true } });
   act({ kind: "transfer-leadership", nodeId });
   const steps = Array.from({ length: 20 }, () => act({ kind: "step", step: { what: "next" } }));
+  expect(steps.filter((text) => text.includes("holds back its campaign"))).toEqual([
+    expect.stringContaining(`Node ${nodeId} became a candidate for term 2`),
+  ]);
   expect(steps).toContain(`Node ${nodeId} finished a write to disk.`);
 });
 
