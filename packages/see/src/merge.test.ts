@@ -210,7 +210,7 @@ test.each([
   { files: [[0, 1, 2]], shiftsUs: SHARED },
   { files: [[2, 1, 0]], shiftsUs: ABSENT },
   { files: [[1, 0], [2]], shiftsUs: SHARED },
-])("logs that were joined are inconclusive, and accuse no node: %j", ({ files, shiftsUs }) => {
+])("logs that were joined are inconclusive, and report no violation: %j", ({ files, shiftsUs }) => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1, 2]);
   cluster.replicate(0, [[1, "x"]], [1, 2]);

@@ -48,7 +48,7 @@ const TOO_LONG_S = 5.5;
 const LONG_S = 3;
 /** The cluster seconds that outlast an election. */
 const A_WHILE_S = 1;
-/** The cluster seconds after which an election may still be under way. */
+/** The cluster seconds after which an election may still be in progress. */
 const A_MOMENT_S = 0.15;
 
 type Rng = ReturnType<typeof createRng>;

@@ -153,7 +153,7 @@ test("a migration causes a reload, and a node whose migration differs never yiel
 
 const LARGE_TEXT = "x".repeat(10_000);
 
-/** While the clock stands still, the feeds never use up their time in a turn. */
+/** While the clock is paused, the feeds never use up their time in a turn. */
 const stopClock = () => vi.spyOn(performance, "now").mockReturnValue(performance.now());
 
 /** Starts a node whose commands return themselves, and whose query counts its runs. */

@@ -154,20 +154,20 @@ export class SlowCommands {
     const name = `a timer of ${durationUs / 1000} ms that is always due`;
     // A proposal may just miss the end of one firing, and each firing takes a majority of runs.
     const runCountMax = 2 * majority;
-    const patienceUs = (runCountMax + 1) * (durationUs + 10 * this.#electionUs);
-    voters.propose(PERIODIC_ID, this.#rng.pick(running), patienceUs);
-    if (!voters.expect(`${name} to fire`, () => periodic.runCount > 0, patienceUs)) return;
+    const timeoutUs = (runCountMax + 1) * (durationUs + 10 * this.#electionUs);
+    voters.propose(PERIODIC_ID, this.#rng.pick(running), timeoutUs);
+    if (!voters.expect(`${name} to fire`, () => periodic.runCount > 0, timeoutUs)) return;
     for (const [at, process] of running.entries()) {
       let isAnswered = false;
       periodic.runCount = 0;
-      voters.propose(COMPETING_ID + at, process, 10 * patienceUs, () => (isAnswered = true));
+      voters.propose(COMPETING_ID + at, process, 10 * timeoutUs, () => (isAnswered = true));
       const isOver = (): boolean => isAnswered || periodic.runCount > runCountMax;
-      if (!voters.expect(`a proposal to commit beside ${name}`, isOver, patienceUs)) return;
+      if (!voters.expect(`a proposal to commit beside ${name}`, isOver, timeoutUs)) return;
       if (!isAnswered)
         return voters.fail(`expected a proposal to commit within ${runCountMax} runs of ${name}`);
     }
     periodic.runCount = 0;
-    if (voters.expect(`${name} to fire again`, () => periodic.runCount > 0, patienceUs))
+    if (voters.expect(`${name} to fire again`, () => periodic.runCount > 0, timeoutUs))
       this.#run.counts.add("slow commands: proposals beside a periodic timer");
   }
 

@@ -36,7 +36,7 @@ function warnAbout(command: unknown, run: Partial<CommandRun> = {}, describe?: (
 test.each([
   ["ends after the time for a retry", 250, 4 * ELECTION_MS + 5000 + 100],
   ["counts each silence of the leader as one election timeout", 30_000, 13 * 30_000],
-])("the tolerance for a command that nobody retries %s", (_name, intervalMs, expectedMs) => {
+])("the tolerance for a command that no client retries %s", (_name, intervalMs, expectedMs) => {
   let [nowMs, toleratedMs] = [0, 0];
   const slowCommands = new SlowCommands(
     {
