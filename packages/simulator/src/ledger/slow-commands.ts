@@ -23,8 +23,8 @@ const CHECKED_ID = 1_000_004;
 const PAUSED_ID = 1_000_005;
 /** The ids from this one belong to the proposals that compete with the periodic timer. */
 const COMPETING_ID = 1_000_010;
-/** The time, in addition to a few election timeouts, for which the manual lets a pause delay a failover. */
-const RETRY_US = 10_000_000;
+/** For each two voters, the manual lets a pause delay a failover during this time and four election timeouts. */
+const RETRY_US = 5_000_000;
 
 export class SlowCommands {
   readonly #rng: Rng;
@@ -140,7 +140,8 @@ export class SlowCommands {
     const { leader } = voters;
     if (leader === undefined) return;
     voters.propose(PAUSED_ID, leader, this.#electionUs);
-    if (!voters.wait(this.#pauseUs + RETRY_US + 10 * this.#electionUs)) return;
+    const retriesUs = (voters.majority - 1) * (RETRY_US + 4 * this.#electionUs);
+    if (!voters.wait(this.#pauseUs + retriesUs + 2 * this.#electionUs)) return;
     if (voters.expectFailover("a pause inside a command"))
       this.#run.counts.add("slow commands: failover after a pause");
   }
