@@ -11,7 +11,7 @@ import { ALL_SWITCHES_ON } from "./link-switches.ts";
 import type { Branch, SavedBranch, SimulatedRun } from "./messages.ts";
 import type { ClusterOptions } from "./options.ts";
 import { TimeScale } from "./time-scale.ts";
-import { sabotageOf } from "./variant-code.ts";
+import type { sabotageOf } from "./variant-code.ts";
 
 const startSplittingNode: typeof startRaftNode = (options, ports, done) =>
   startRaftNode({ ...options, turnsPerBatch: 4 }, ports, done);
@@ -20,6 +20,7 @@ const startSplittingNode: typeof startRaftNode = (options, ports, done) =>
 export function clusterOptionsOf(
   run: SimulatedRun,
   onObservation: ClusterOptions["onObservation"],
+  createVariant: typeof sabotageOf,
 ): ClusterOptions {
   // A copy comes from real nodes, which follow every rule that a released link may lack.
   const {
@@ -30,7 +31,7 @@ export function clusterOptionsOf(
   } = run.copy === undefined ? run : { ...ALL_SWITCHES_ON, ...run };
   const sabotage = {
     ...(appliesWholeBatches !== true && { startRaftNode: startSplittingNode }),
-    ...(missingRule !== undefined && sabotageOf(missingRule)),
+    ...(missingRule !== undefined && createVariant(missingRule)),
   };
   const createRaft = teachingCoreOf(options, sabotage.createRaft);
   const { preVoteTieBreak = false, endsStaleCalls = false } = options;

@@ -5,6 +5,7 @@ import { createRng } from "@raftarium/sim-environment/base/rng";
 import { SessionDriver } from "./testing/session-driver.ts";
 import { SimulatedCluster } from "./index.ts";
 import { clusterOptionsOf } from "./branch.ts";
+import { sabotageOf } from "./variant-code.ts";
 import { COPY_RESTORED_US, type ClusterCopy } from "./copy.ts";
 
 /** Creates a cluster and collects the explanations of its invariant violations. */
@@ -78,7 +79,7 @@ describe("a copied cluster", () => {
     });
     // A write needs two hops.
     expect(view.load?.latencyMs).toBeGreaterThan(2 * (12 + 20));
-    expect(clusterOptionsOf(run, null)).toMatchObject({
+    expect(clusterOptionsOf(run, null, sabotageOf)).toMatchObject({
       endsStaleCalls: true,
       finishesLateChanges: true,
     });

@@ -7,7 +7,7 @@
  *     cluster.run(4_000_000);
  *     cluster.traceHash; // the same for the same seed, nodes and actions
  */
-export { createClientSide, type ClientSideFactory } from "./client-side.ts";
+export { LAZY_CODE, type LazyCode } from "./lazy-code.ts";
 export { SimulatedCluster, createClusterForRun, momentOf } from "./simulated-cluster.ts";
 export type { ClusterOptions } from "./options.ts";
 export { COPY_RESTORED_US } from "./copy.ts";

@@ -4,7 +4,7 @@ import { clusterDurationMs, leaderOf, pendingEventsOf } from "@raftarium/observe
 import { expect, test } from "vitest";
 import { SessionDriver } from "./testing/session-driver.ts";
 import { PUT_REQUEST } from "./testing/observed-cluster.ts";
-import { createClientSide, Session } from "./index.ts";
+import { LAZY_CODE, Session } from "./index.ts";
 import type { SavedSession, SimulatedRun } from "./messages.ts";
 
 const RUN: SimulatedRun = { seed: 5, nodeCount: 5, actions: [] };
@@ -118,7 +118,7 @@ test("a fast-forward reports its progress after each slice of real time", () => 
   const session = new Session(
     (message) => message.kind === "progress" && percents.push(message.percent),
     () => (nowMs += 1),
-    createClientSide,
+    LAZY_CODE,
   );
   session.receive({ kind: "begin", run: RUN, until: 2_000_000, speed: FROZEN });
   while (session.advance());

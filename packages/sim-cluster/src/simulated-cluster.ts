@@ -4,6 +4,7 @@ import { createClientSide } from "./client-side.ts";
 import { InteractiveCluster } from "./cluster.ts";
 import type { Moment, SimulatedRun } from "./messages.ts";
 import type { ClusterOptions } from "./options.ts";
+import { sabotageOf } from "./variant-code.ts";
 
 export class SimulatedCluster extends InteractiveCluster {
   constructor(options: ClusterOptions) {
@@ -16,7 +17,7 @@ export function createClusterForRun(
   run: SimulatedRun,
   onObservation: ClusterOptions["onObservation"],
 ): SimulatedCluster {
-  return new SimulatedCluster(clusterOptionsOf(run, onObservation));
+  return new SimulatedCluster(clusterOptionsOf(run, onObservation, sabotageOf));
 }
 
 /** Replays a run to `atUs` and returns that moment with its trace hash. */

@@ -5,7 +5,7 @@ import { useEffect } from "react";
 import { useServices, useTimeline } from "../state/hooks.ts";
 import { findLostMajority } from "../state/lost-data.ts";
 import { dismissMomentNotices, holdNotice } from "../state/ui.ts";
-import { startProcessesOver, useCanStartOver } from "./start-over.ts";
+import { useCanStartOver } from "./use-can-start-over.ts";
 
 /** Lists the pending membership changes, including those of other tabs. */
 function formatPendingChanges(view: ClusterView): string | null {
@@ -37,7 +37,10 @@ function useLostMajorityNotice(isPresent: boolean): void {
     const text =
       `The data of ${lost} is lost, so no majority is left. ` +
       "To keep what another node has, see “Recover a playground” in docs/guides/backup.md.";
-    const run = (): void => void startProcessesOver(source.commands, timeline.getState().view);
+    const run = (): void =>
+      void import("./start-over.ts").then(({ startProcessesOver }) =>
+        startProcessesOver(source.commands, timeline.getState().view),
+      );
     return holdNotice(text, { label: "Start over", run });
   }, [lost, source, timeline]);
 }

@@ -5,7 +5,8 @@ import { IS_CORE_EDITED } from "../base/edited-core.ts";
 import { editsStore } from "../state/edits.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
-import { startProcessesOver, useCanStartOver } from "./start-over.ts";
+import { startProcessesOver } from "./start-over.ts";
+import { useCanStartOver } from "./use-can-start-over.ts";
 
 export default function EditNotice(): null {
   const { timeline, source } = useServices();

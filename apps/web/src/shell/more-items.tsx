@@ -8,7 +8,8 @@ import { chooseTheme, contrastQuery, openHelp, toggleHammer, uiStore } from "../
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { IS_STATIC_BUILD } from "../ui/real-cluster-link.tsx";
-import { startProcessesOver, startSimulationOver, useCanStartOver } from "./start-over.ts";
+import { startProcessesOver, startSimulationOver } from "./start-over.ts";
+import { useCanStartOver } from "./use-can-start-over.ts";
 
 interface Item extends MenuItem {
   readonly run: () => void;

@@ -10,7 +10,7 @@ import {
   type LessonProgress,
 } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import { Session, createClientSide, type SavedSession } from "@raftarium/sim-cluster";
+import { Session, LAZY_CODE, type SavedSession } from "@raftarium/sim-cluster";
 import { ReplayedRun, findMoment, type UnhashedMoment } from "@raftarium/sim-cluster/testing";
 import { vi } from "vitest";
 import { LessonController } from "../lessons/controller.ts";
@@ -34,7 +34,7 @@ class LessonWorker extends EventTarget {
           : message,
       ),
     () => performance.now(),
-    createClientSide,
+    LAZY_CODE,
   );
   readonly #lesson: Lesson;
 

@@ -2,6 +2,7 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import type { Entry, RaftStatus } from "@raftarium/raft";
 import { BranchState, clusterOptionsOf } from "../branch.ts";
+import { sabotageOf } from "../variant-code.ts";
 import type { RequestResult } from "../client.ts";
 import type { Moment, SavedSession } from "../messages.ts";
 import { SimulatedCluster } from "../simulated-cluster.ts";
@@ -39,7 +40,7 @@ export class ReplayedRun {
   #endUs = 0;
 
   constructor(moment: UnhashedMoment) {
-    const options = clusterOptionsOf(moment.run, null);
+    const options = clusterOptionsOf(moment.run, null, sabotageOf);
     const sabotage = { ...options.sabotage, createRaft: this.truth.createRaft };
     this.cluster = new SimulatedCluster({ ...options, sabotage });
     this.#startingLogs = moment.run.logs;

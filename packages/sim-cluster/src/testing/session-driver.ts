@@ -1,7 +1,7 @@
 /** Drives a simulation session in tests as the web UI does, and collects its output. */
 import { createFold, type ClusterView } from "@raftarium/observer";
 import type { MessageFromSession, Moment, SimulatedRun, MessageToSession } from "../messages.ts";
-import { createClientSide, Session } from "../index.ts";
+import { LAZY_CODE, Session } from "../index.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 
@@ -24,7 +24,7 @@ export class SessionDriver {
       this.onView();
     },
     () => this.nowMs,
-    createClientSide,
+    LAZY_CODE,
   );
 
   get view(): ClusterView {
