@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/state-machine";
-import { ReplicaCoordinator } from "@raftarium/state-machine/replica";
+import { Replica, ReplicaCoordinator } from "@raftarium/state-machine/replica";
 import { describe, expect, test, vi } from "vitest";
 import {
   singleNodeOptions,
@@ -523,6 +523,13 @@ describe("a state machine on disk", () => {
     await using first = await startNode({ ...options, stateMachine: sumOn(disk) });
     await first.propose(ANY);
     await first.stop();
+    // The node's own check races the proposal, so it is held back until the command was skipped.
+    // oxlint-disable-next-line typescript/unbound-method -- The mock calls it with its own `this`.
+    const { checkStartIndex } = Replica.prototype;
+    using check = vi.spyOn(Replica.prototype, "checkStartIndex");
+    check.mockImplementation(function (this: Replica, readIndex) {
+      if (this.state.commandIndex > disk.index) checkStartIndex.call(this, readIndex);
+    });
     // The stored index is beyond the end of the log, as after a recovery or with an older data
     // directory.
     await using node = await startNode({ ...options, stateMachine: sumOn({ sum: 9, index: 100 }) });
