@@ -37,6 +37,8 @@ export class SlowCommands {
   #checked: { readonly isTimer: boolean; readonly durationUs: number } | null = null;
   /** The voters that have run the checked command. */
   readonly #runnerIds = new Set<number>();
+  /** The commands of those runs. A timer that has undone the command that set it returns with another. */
+  readonly #runCommands = new Set<string>();
   /** The number under which a node has applied it. */
   #checkedNumber = Infinity;
   /** The nodes that have its effects, from the log or from a snapshot. */
@@ -127,6 +129,7 @@ export class SlowCommands {
     this.#copyUs = 0;
     const { size } = this.#runnerIds;
     counts.add(`slow commands: ${kind} run by ${size} of ${count} voters`);
+    if (this.#runCommands.size > 1 && !this.#waitForRetries(voters)) return false;
     if (size <= majority) return voters.expectFailover(name);
     voters.fail(`expected at most ${majority} voters to run ${name}, found ${size}`);
     return false;
@@ -140,8 +143,7 @@ export class SlowCommands {
     const { leader } = voters;
     if (leader === undefined) return;
     voters.propose(PAUSED_ID, leader, this.#electionUs);
-    const retriesUs = (voters.majority - 1) * (RETRY_US + 4 * this.#electionUs);
-    if (!voters.wait(this.#pauseUs + retriesUs + 2 * this.#electionUs)) return;
+    if (!this.#waitForRetries(voters, this.#pauseUs)) return;
     if (voters.expectFailover("a pause inside a command"))
       this.#run.counts.add("slow commands: failover after a pause");
   }
@@ -172,9 +174,16 @@ export class SlowCommands {
       this.#run.counts.add("slow commands: proposals beside a periodic timer");
   }
 
+  /** Lets the time pass in which a node still expects the retry of a slow command that was undone. */
+  #waitForRetries(voters: HealedVoters, blockedUs = 0): boolean {
+    const retriesUs = (voters.majority - 1) * (RETRY_US + 4 * this.#electionUs);
+    return voters.wait(blockedUs + retriesUs + 2 * this.#electionUs);
+  }
+
   #chooseDuration(nodeId: number, bytes: Uint8Array, id: number, isTimer: boolean): number {
     if (this.#isChecked(bytes)) {
       this.#runnerIds.add(nodeId);
+      this.#runCommands.add(bytes.join());
       return this.#checked!.durationUs;
     }
     if (id === PERIODIC_ID && isTimer && this.#hasPeriodicTimer) {
