@@ -21,6 +21,7 @@ import * as offered from "../../apps/web/src/ui/offered-values.ts";
 import { NodeControls, type NodeSettings } from "../../packages/server/src/attach/controls.ts";
 import { NODE_LOOP } from "../../packages/server/src/base/clock.ts";
 import { parseConfig } from "../../packages/server/src/config/load.ts";
+import { overrideRaftTimes } from "../../packages/server/src/runtime/node-options.ts";
 import { TickSource } from "../../packages/services/src/index.ts";
 
 /** A fault of node 2, or of the link from node 1 to node 2. */
@@ -108,7 +109,8 @@ function startRealNode(onTimer: () => void) {
   file.read = (_position, _length, done) => done(null, new Uint8Array());
   const inner = { open: (_path, _mode, done) => done(null, file) } as Disk;
   const disk = new FaultyDisk(inner, (delayMs, sync) => controls.delaySync(delayMs, sync));
-  const parts = { config, node, ticks, gate, disk, storage: {}, playground: true };
+  const toRaftTimes = overrideRaftTimes.bind(null, config);
+  const parts = { config, toRaftTimes, node, ticks, gate, disk, storage: {}, playground: true };
   const controls: NodeControls = new NodeControls(parts as never);
   return { controls, gate, disk, timerLeftUs: () => timerLeftUs };
 }

@@ -8,7 +8,7 @@ import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/su
 import { CommanderError } from "commander";
 import { bracketHost } from "@raftarium/server/base/address";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
-import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
+import { AGENT_VARIABLE } from "@raftarium/protocol/headers";
 import { START_MS_MAX, parseAgentOptions, type AgentOptions } from "./options.ts";
 import { startAgentServer } from "./server.ts";
 

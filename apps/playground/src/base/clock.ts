@@ -1,12 +1,5 @@
 /** Helpers for time and for sequencing asynchronous tasks. */
-
-/**
- * Returns the host's monotonic clock in microseconds. Local nodes use the same clock for their
- * timestamps.
- */
-export function nowUs(): number {
-  return Number(process.hrtime.bigint() / 1_000n);
-}
+export { nowUs } from "@raftarium/system/event-loop";
 
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => {

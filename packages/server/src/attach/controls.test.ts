@@ -1,7 +1,6 @@
 /** Tests how long a node keeps the settings of a controller or a playground that falls silent. */
 import { NO_HOST_FAULTS } from "@raftarium/observer";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { parseConfig } from "../config/load.ts";
 import { NodeControls, type NodeSettings } from "./controls.ts";
 
 const SLOW: NodeSettings = {
@@ -17,17 +16,10 @@ const ignore = (): void => undefined;
 function startInSlowMotion(playground: boolean) {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "performance"] });
   onTestFinished(() => void vi.useRealTimers());
-  const address = "127.0.0.1:7101";
-  const source = {
-    cluster: "test",
-    id: 1,
-    listen: address,
-    dataDir: "data",
-    peers: [{ id: 1, address }],
-  };
   const setTicks = vi.fn();
   const controls = new NodeControls({
-    config: parseConfig(JSON.stringify(source), "node.yaml").config,
+    config: { features: { leaseReads: false } },
+    toRaftTimes: ignore,
     playground,
     ticks: { set: setTicks },
     gate: { configure: ignore },

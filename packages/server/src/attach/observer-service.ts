@@ -1,18 +1,13 @@
 /** Implements ObserverService, which streams a node's observations. */
 import type { RaftTiming } from "@raftarium/faults";
 import { unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
+import { AGENT_VARIABLE } from "@raftarium/protocol/headers";
 import type { ObserverService } from "@raftarium/protocol/observer";
 import { observationToWire } from "@raftarium/protocol";
 import type { HostedStateMachine } from "@raftarium/services";
-import { nowUs } from "../base/clock.ts";
+import { nowUs } from "@raftarium/system/event-loop";
 import { listCommands } from "./list-commands.ts";
 import type { ObservationHub } from "./observation-hub.ts";
-
-/**
- * The environment variable that an agent sets for the nodes it starts. It is returned as
- * `GetProcessResponse.agent`.
- */
-export const AGENT_VARIABLE = "RAFTARIUM_AGENT";
 
 /** The description of this process that remote observers receive. */
 export interface ProcessInfo {

@@ -2,11 +2,14 @@
 import { plainCopy, type NodeApi } from "@raftarium/node";
 import { memoryToText } from "@raftarium/protocol/cluster-copy";
 import type { LinkGate } from "@raftarium/transport";
-import type { NodeConfig } from "../config/load.ts";
 import type { TickSource } from "@raftarium/services";
 
 export interface StateDumpOptions {
-  readonly config: Pick<NodeConfig, "stateMachine" | "timing" | "limits">;
+  readonly config: {
+    readonly stateMachine: string;
+    readonly timing: { readonly tickMs: number };
+    readonly limits: { readonly historyRevisionsMax: number };
+  };
   readonly node: Pick<NodeApi<never>, "image">;
   readonly ticks: Pick<TickSource, "usUntil">;
   readonly gate: Pick<LinkGate, "waiting">;

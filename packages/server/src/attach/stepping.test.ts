@@ -3,7 +3,7 @@ import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { NodeStepper } from "./stepping.ts";
 import { TickSource } from "@raftarium/services";
-import { NODE_LOOP } from "../base/clock.ts";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 
 beforeEach(() => {
   vi.useFakeTimers();

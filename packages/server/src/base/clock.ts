@@ -1,11 +1,5 @@
 /** The clocks and timers of Node.js. */
-export { NODE_LOOP } from "@raftarium/system/event-loop";
-
-/** Returns the host's monotonic clock in microseconds. All processes on a host share this clock. */
-export function nowUs(): number {
-  const [seconds, nanoseconds] = process.hrtime();
-  return seconds * 1_000_000 + Math.floor(nanoseconds / 1000);
-}
+export { NODE_LOOP, nowUs } from "@raftarium/system/event-loop";
 
 const POLL_MS = 5;
 

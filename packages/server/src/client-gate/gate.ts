@@ -24,7 +24,6 @@ import {
 } from "@raftarium/observer";
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { clientOf, setClientId } from "@raftarium/services";
-import type { ConnectionGate } from "../rpc/gate-hooks.ts";
 import { Backlog } from "./backlog.ts";
 import { ClientConnection, type IdentifiedClient } from "./connection.ts";
 import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";
@@ -47,7 +46,7 @@ const REPORTERS_MAX = 256;
 
 type Handler = (call: Call, done: Respond<unknown>) => void;
 
-export class ClientGate implements ConnectionGate {
+export class ClientGate {
   readonly #observe: (body: ObservationBody) => void;
   readonly #lookup = new ProcessLookup(process.ppid);
   readonly #backlog = new Backlog();
