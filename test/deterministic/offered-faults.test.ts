@@ -15,10 +15,10 @@ import {
 import type { BodyOf, LinkView, Observation, ObservationKind } from "@raftarium/observer";
 import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/sim-cluster/testing";
 import type { Disk, DiskFile } from "@raftarium/storage";
+import { NodeControls, type NodeSettings } from "@raftarium/instruments";
 import { LinkGate } from "@raftarium/transport";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import * as offered from "../../apps/web/src/ui/offered-values.ts";
-import { NodeControls, type NodeSettings } from "../../packages/server/src/attach/controls.ts";
 import { NODE_LOOP } from "../../packages/server/src/base/clock.ts";
 import { parseConfig } from "../../packages/server/src/config/load.ts";
 import { overrideRaftTimes } from "../../packages/server/src/runtime/node-options.ts";

@@ -14,7 +14,7 @@ import { freePorts } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { startNode, type NodeOptions } from "../embedded/index.ts";
 import { singleNodeOptions } from "../testing/embedded.ts";
-import { createObserverAccess } from "./access.ts";
+import { createObserverAccess } from "./observer-access.ts";
 
 const TOKEN = "a-token-that-is-long-enough";
 const CREDENTIALS = {
