@@ -49,7 +49,7 @@ function expectGlobalInstallationWorks(project: ExternalProject, npm: string, ur
   expect(project.exec(project.path("global/bin/raftarium"), "--version")).toMatch(/^\d+\.\d+\.\d+/);
 }
 
-// Node.js 24 bundles npm 11, and npm 12 refuses git URLs by default.
+// Unlike npm 11, npm 12 refuses git URLs by default.
 test.each(["npm@11", "npm@12"])("%s installs a working package from a git URL", async (npm) => {
   const project = createProject();
   const options = ["--no-audit", "--no-fund", "--allow-git=root"];

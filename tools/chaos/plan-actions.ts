@@ -92,8 +92,7 @@ export function planActions(actions: readonly TimedAction[]): ActionPlan {
       continue;
     }
     const atMs = Math.round(atUs / 1000);
-    const track = tracks.get(change.track) ?? [];
-    tracks.set(change.track, track);
+    const track = tracks.getOrInsert(change.track, []);
     const last = track.at(-1);
     // A track holds the faults of one resource, which never overlap, so each change ends the
     // track's previous fault.

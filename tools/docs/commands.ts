@@ -73,7 +73,7 @@ function subcommandSections(command: Command): string[] {
   const groups = new Map<string, string[][]>();
   for (const each of command.createHelp().visibleCommands(command)) {
     const title = each.helpGroup().replace(/:$/, "") || "Subcommands";
-    groups.set(title, [...(groups.get(title) ?? []), ...subcommandRows(each, "")]);
+    groups.getOrInsert(title, []).push(...subcommandRows(each, ""));
   }
   return [...groups].flatMap(([title, rows]) => [
     `### ${title}`,

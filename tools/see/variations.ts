@@ -114,7 +114,7 @@ const stoppedInstancesAreHeard: OutputVariation = (events) => {
     const { raft, node, us } = event;
     if (raft === "state") states.set(node, event);
     const state = states.get(node);
-    const peer = [...states.keys()].find((other) => other !== node);
+    const peer = states.keys().find((other) => other !== node);
     if (raft !== "stop" || state === undefined || peer === undefined) return [event];
     const term = Number(state["term"]) + 1;
     const message = { term, candidateId: node };

@@ -104,7 +104,7 @@ function formatLinkFaults(links: readonly LinkView[]): string[] {
     ];
     const kinds = messageKinds.length === 0 ? "" : ` (only ${messageKinds.join(", ")})`;
     const fault = `${link.cut ? "cut" : faults.filter(Boolean).join(", ")}${kinds}`;
-    groups.set(fault, [...(groups.get(fault) ?? []), `${link.source} to ${link.target}`]);
+    groups.getOrInsert(fault, []).push(`${link.source} to ${link.target}`);
   }
   return [...groups].map(([fault, names]) => `${fault}: ${names.join(", ")}`);
 }

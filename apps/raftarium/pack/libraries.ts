@@ -31,8 +31,8 @@ export async function buildLibraries(root: string, outDir: string): Promise<Meta
   const [pure, forNode] = await Promise.all([
     // These libraries use neither Node.js nor browser APIs, so one build works in both
     // environments.
-    build({ ...shared, entryPoints: PURE.map(sourceOf), platform: "neutral", target: "es2023" }),
-    build({ ...shared, entryPoints: FOR_NODE.map(sourceOf), platform: "node", target: "node22" }),
+    build({ ...shared, entryPoints: PURE.map(sourceOf), platform: "neutral", target: "es2024" }),
+    build({ ...shared, entryPoints: FOR_NODE.map(sourceOf), platform: "node", target: "node26" }),
     buildTypes(root, [...PURE, ...FOR_NODE, ...WITH_PROGRAMS], outDir),
   ]);
   return [pure.metafile, forNode.metafile];

@@ -188,7 +188,7 @@ export function formatLabBindings(mapping: readonly LabBinding[]): string {
     if (field === undefined || isUncertain) {
       rows.push([name, expression || "-", isUncertain ? `UNCERTAIN: ${evidence}` : evidence]);
     } else if (expression !== "") {
-      rpcs.set(rpc, [...(rpcs.get(rpc) ?? []), `${field}=${expression}`]);
+      rpcs.getOrInsert(rpc, []).push(`${field}=${expression}`);
     }
   }
   const [nameWidth = 0, valueWidth = 0] = [0, 1].map((column) =>

@@ -5,7 +5,6 @@ import { KV, Maintenance, PutResponseSchema } from "@raftarium/protocol/etcd";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import type { Endpoint } from "./calls.ts";
-import { deferred } from "./http2-channel.ts";
 import { NO_RESPONSE_MESSAGE } from "./outcome.ts";
 import { withoutTimeout, useAttemptClock } from "./testing/time.ts";
 
@@ -67,7 +66,7 @@ describe("writes", () => {
   });
 
   test("a late success does not bring the client back to a stale node", async () => {
-    const late = deferred<object>();
+    const late = Promise.withResolvers<object>();
     const stale = rejectWith(Code.Unavailable, "not keeping up", "unknown", "stale");
     const a = vi.fn(stale).mockImplementationOnce(() => late.promise);
     const { endpoints, calls } = scripted({ a, b: ok });

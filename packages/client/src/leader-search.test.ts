@@ -13,14 +13,13 @@ import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { expect, test } from "vitest";
 import type { ClientOptions } from "./calls.ts";
 import { createClient, createRaftClient } from "./client.ts";
-import { deferred } from "./http2-channel.ts";
 
 const key = "k";
 const user = { name: "ann", password: "secret" };
 
 /** A fake node. Like etcd, it refuses a request with `hasleader` without stating an outcome. */
 function createNode(name: string, state: "served" | "leaderless" | "paused" | "down" | "lossy") {
-  const elected = deferred<void>();
+  const elected = Promise.withResolvers<void>();
   const counts = { accepted: 0, waiting: 0 };
   function admit({ requestHeader }: HandlerContext): object {
     if (state === "down")

@@ -11,7 +11,6 @@ import { RenewalService } from "@raftarium/protocol/machine";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectNodes } from "./connect.ts";
-import { deferred } from "./http2-channel.ts";
 import { holdLease, lock } from "./lease.ts";
 import { watch } from "./watch.ts";
 
@@ -91,7 +90,7 @@ function stopClock(): void {
 
 test("a refused write moves to a new connection, and the old one closes after its last call", async () => {
   stopClock();
-  const slow = deferred<void>();
+  const slow = Promise.withResolvers<void>();
   const { client, calls, sockets } = await startBalancer((call) =>
     call === "put 1" ? Promise.reject(NO_LEADER) : call === "range 1" && slow.promise,
   );

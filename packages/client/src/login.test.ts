@@ -5,7 +5,6 @@ import { Lock } from "@raftarium/protocol/lock";
 import { OUTDATED_TOKEN_ERROR } from "@raftarium/client-core";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, createRaftClient } from "./client.ts";
-import { deferred } from "./http2-channel.ts";
 import { lock } from "./lease.ts";
 import { AUTH_FAILED_ERROR } from "./login.ts";
 
@@ -208,7 +207,7 @@ test("a token that may have expired during a slow login is replaced again", asyn
 test("a call does not give up on a token that another node issued during its login", async () => {
   const [a, b] = [nodeWithAuth(), nodeWithAuth()];
   b.state.newest = 10;
-  const loginAtB = deferred<void>();
+  const loginAtB = Promise.withResolvers<void>();
   let isLoggingInAtB = false;
   const unary: Transport["unary"] = async (method, ...rest) => {
     if (method.name === "Authenticate" && !isLoggingInAtB) {

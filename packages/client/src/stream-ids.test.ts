@@ -7,7 +7,6 @@ import { KV, Lease, Watch } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { connectNodes } from "./connect.ts";
-import { deferred } from "./http2-channel.ts";
 import { lock } from "./lease.ts";
 import { watch } from "./watch.ts";
 
@@ -18,7 +17,7 @@ async function start(endpointCount: number) {
   // A slow handshake must not cause a further connection.
   vi.useFakeTimers({ toFake: ["performance"] });
   const setNextStreamId = controlStreamIds();
-  const released = deferred<object>();
+  const released = Promise.withResolvers<object>();
   const waits: string[] = [];
   const wait = (name: string) => {
     waits.push(name);

@@ -9,7 +9,6 @@ import { RenewalService } from "@raftarium/protocol/machine";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { UnaryCall } from "./calls.ts";
 import { connectNodes } from "./connect.ts";
-import { deferred } from "./http2-channel.ts";
 import { lock } from "./lease.ts";
 
 const OWN_ENTRY = { createRevision: 5n };
@@ -22,7 +21,7 @@ async function until(condition: () => boolean): Promise<void> {
 /** Queues a waiter behind a holder. Its first Lock call gets a response only from `answer`. */
 async function startWaiter(cause: "GOAWAY" | "full", endpointCount: number) {
   const node = { queue: [HOLDER_ENTRY, OWN_ENTRY], lockCount: 0, putCount: 0 };
-  const answered = deferred<object>();
+  const answered = Promise.withResolvers<object>();
   const lease = { ID: 26n, TTL: 9n };
   const handler = connectNodeAdapter({
     routes({ service }) {

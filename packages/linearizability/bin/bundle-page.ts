@@ -12,7 +12,7 @@ const { outputFiles } = await build({
   bundle: true,
   minify: true,
   format: "iife",
-  target: "es2023",
+  target: "es2024",
   charset: "utf8",
   write: false,
 });

@@ -31,12 +31,13 @@ export function groupRefusals({
   rejected,
   refusals,
 }: Refusals): readonly { readonly voters: readonly NodeId[]; readonly clause: string }[] {
-  const byReason = new Map<string, readonly NodeId[]>();
-  for (const voter of rejected.toSorted((a, b) => a - b)) {
-    const refusal = refusals.find(({ from }) => from === voter);
-    const reason = refusal === undefined ? "" : formatRefusalReason(refusal);
-    byReason.set(reason, [...(byReason.get(reason) ?? []), voter]);
-  }
+  const byReason = Map.groupBy(
+    rejected.toSorted((a, b) => a - b),
+    (voter) => {
+      const refusal = refusals.find(({ from }) => from === voter);
+      return refusal === undefined ? "" : formatRefusalReason(refusal);
+    },
+  );
   return [...byReason].map(([reason, voters]) => {
     const [voter, ...others] = voters;
     const clause = others.length > 0 ? `they ${reason}` : `it ${reason}`;

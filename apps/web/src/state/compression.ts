@@ -85,9 +85,7 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
   const listening = new AbortController();
   // Listen before the first pause, during which the worker may fail to load.
   const response = new Promise<CompressedChunk | Error>((resolve) => {
-    // Without `once`, Node.js 24 can keep the first of two listeners that share a signal
-    // (nodejs/node#63954).
-    const options = { signal: listening.signal, once: true };
+    const options = { signal: listening.signal };
     compressor.addEventListener("message", ({ data }) => resolve(data), options);
     compressor.addEventListener(
       "error",
