@@ -1,7 +1,7 @@
 /** Tests of the ordering and overflow policy of the outbound queue. */
 import type { Envelope } from "../ports.ts";
 import { beforeEach, expect, test } from "vitest";
-import { OutboundQueue } from "./outbound-queue.ts";
+import { OutboundQueue, queueLimitsFor } from "./outbound-queue.ts";
 import { append, envelope, heartbeat, snapshotChunk, vote } from "../testing/envelopes.ts";
 
 let dropped: Envelope[];
@@ -18,6 +18,19 @@ function drain(queue: OutboundQueue): Envelope[] {
   for (let next = queue.shift(true); next !== undefined; next = queue.shift(true)) all.push(next);
   return all;
 }
+
+test.each([
+  [256, 64 * 1024],
+  [256, 1024 * 1024],
+  [65_536, 256],
+])("the queue for a window of %i appends of %i bytes drops none of them", (count, bytes) => {
+  const limits = queueLimitsFor({ inflightAppendsMax: count, inflightBytesMax: count * bytes });
+  const queue = new OutboundQueue(limits, (lost) => dropped.push(lost));
+  const one = envelope(append([bytes]));
+  for (let sent = 0; sent < count; sent += 1) queue.push(one);
+  queue.push(envelope(heartbeat()));
+  expect(dropped.length).toBe(0);
+});
 
 test("the outbound queue returns messages in FIFO order", () => {
   const queue = queueOf(10);

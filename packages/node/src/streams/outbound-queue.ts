@@ -12,6 +12,21 @@ export interface QueueLimits {
   readonly bytesMax: number;
 }
 
+/**
+ * Returns limits that hold twice the leader's flow-control window, and at least a second of a busy
+ * leader's traffic. A queue that dropped part of a window would break the pipeline, which the
+ * leader restarts only once per heartbeat.
+ */
+export function queueLimitsFor(window: {
+  readonly inflightAppendsMax: number;
+  readonly inflightBytesMax?: number;
+}): QueueLimits {
+  return {
+    messagesMax: Math.max(4096, 2 * window.inflightAppendsMax),
+    bytesMax: Math.max(32 * 1024 * 1024, 2 * (window.inflightBytesMax ?? 0)),
+  };
+}
+
 /** The approximate size of an envelope without its payload. */
 const OVERHEAD_BYTES = 64;
 /** A waiting snapshot chunk is sent after at most this many other messages. */

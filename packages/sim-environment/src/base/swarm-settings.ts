@@ -191,7 +191,7 @@ export interface Swarm extends NodeSettings {
   readonly healedRoundTripMs?: number;
   /** Number of unread messages at which a stream applies backpressure. */
   readonly unreadMax: number;
-  /** Maximum number of messages queued for a stream that is under backpressure. */
+  /** Maximum number of messages queued for a stream. Fewer than the window inject a loss. */
   readonly queuedMax: number;
   readonly faults: readonly FaultPlan[];
   readonly triggers: readonly FaultTrigger[];

@@ -2,7 +2,7 @@
 import type { ServerHttp2Stream } from "node:http2";
 import { interceptStreams } from "@raftarium/grpc";
 import { Server } from "@grpc/grpc-js";
-import type { Envelope } from "@raftarium/node";
+import { queueLimitsFor, type Envelope } from "@raftarium/node";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
 import { PEER_TRANSPORTS, type PeerTransportName } from "../call.ts";
@@ -55,6 +55,7 @@ async function startPeer(
     nodeId,
     incarnation: 1,
     peers: new Map(),
+    limits: queueLimitsFor({ inflightAppendsMax: 256 }),
     onEnvelope: (arrived) => received.push(arrived),
     onUnreachable: (peerId) => unreachable.push(peerId),
     onConnection: (peerId, state) => states.push(`${peerId} ${state}`),
