@@ -2,6 +2,8 @@
  * The program that the rolling-upgrade test runs on each host: `upgraded-program.ts CHECKOUT ID PORT`. It
  * embeds the key-value store and a custom state machine, with the library of the given checkout.
  */
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import type * as Library from "../../apps/raftarium/libraries/server.ts";
 import { Checkout } from "../../tools/release/checkout.ts";
 
@@ -24,15 +26,49 @@ function optionsOf(cluster: string, offset: number) {
   return { cluster, id, listen: addressOf(id), peers, bootstrap: true, dataDir, limits, logger };
 }
 
+type Command =
+  | string
+  | { readonly type: "enqueue"; readonly keys: readonly string[] }
+  | { readonly type: "job"; readonly key: string };
+
 const stateMachine = library.defineStateMachine({
   name: "journal",
   initial: (): unknown[][] => [],
-  apply: (state, key: string, { timeMs, random }) => state.push([key, timeMs, random.fraction()]),
+  apply(state, command: Command, context: Library.CommandContext<Command>) {
+    if (typeof command !== "string" && command.type === "enqueue") {
+      for (const key of command.keys) context.enqueue(key, { type: "job", key });
+      return 0;
+    }
+    const key = typeof command === "string" ? command : command.key;
+    return state.push([key, context.timeMs, context.random.fraction()]);
+  },
 });
 const store = await library.startNode(optionsOf("store", 0));
 const journal = await library.startNode({ ...optionsOf("journal", 3), stateMachine });
 const print = (event: string, value: unknown) =>
   process.stdout.write(`${event} ${JSON.stringify(value)}\n`);
+
+// Jobs stay pending until a signal releases their handlers.
+const released = once(process, "SIGWINCH");
+// Release 0.19.0 has no jobs.
+(journal as Partial<typeof journal>).work?.("job", async (_command, { key, signal }) => {
+  await Promise.race([released, once(signal, "abort")]);
+  if (!signal.aborted) print("handled", key);
+});
+
+const PATIENT = { timeoutMs: 60_000 };
+const listJobs = async () => (await journal.timers(PATIENT)).map(({ key }) => key);
+
+async function enqueueJobs(): Promise<void> {
+  const keys = Array.from({ length: 20 }, () => crypto.randomUUID());
+  await journal.propose({ type: "enqueue", keys }, PATIENT);
+  print("enqueued", keys);
+}
+
+async function completeJobs(): Promise<void> {
+  while ((await listJobs()).length > 0) await sleep(50);
+  print("completed", true);
+}
 
 let isWriting = true;
 
@@ -91,6 +127,8 @@ function onSignal(signal: NodeJS.Signals, task: () => unknown): void {
 
 onSignal("SIGTERM", () => Promise.all([store.stop(), journal.stop()]));
 onSignal("SIGUSR2", () => print("idle", true));
-onSignal("SIGHUP", async () =>
-  print("journal", await journal.query(undefined, { timeoutMs: 60_000 })),
-);
+onSignal("SIGHUP", async () => print("journal", await journal.query(undefined, PATIENT)));
+// The writes continue during these tasks.
+process.once("SIGALRM", () => void enqueueJobs());
+process.once("SIGURG", () => void listJobs().then((keys) => print("pending", keys)));
+process.once("SIGWINCH", () => void completeJobs());

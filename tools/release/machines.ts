@@ -10,10 +10,13 @@ type State = Record<string, unknown>;
 /** Release 0.2.0 passes only the index. */
 type Context = Partial<Omit<Server.MigrationContext<Command>, "enqueue">>;
 
-export interface Command {
+interface PlainCommand {
   readonly name: string;
   readonly argument: unknown;
 }
+
+export type Job = PlainCommand & { readonly type: "job" };
+export type Command = PlainCommand | Job;
 
 /** Describes a value with everything that `apply` could observe: order, holes, classes and sharing. */
 function show(value: unknown, seen: unknown[] = []): string {
@@ -110,6 +113,19 @@ const VALUES: Record<string, (state: State, command: Command, context: Context) 
     cancel!("canceled");
   },
   "fired timer": (_state, command, context) => [command, useContext(context)],
+  // The first word of a key tells the recorder's handler what to do with the job.
+  jobs(_state, _command, context) {
+    const { index, enqueue, cancel } = context as Server.CommandContext<Command>;
+    for (const fate of ["running", "retried", "completed", "rejected", "canceled", "running"]) {
+      const key = `${fate} é\ud800 ${index}`;
+      enqueue(key, { type: "job", name: "completed jobs", argument: [key, plainValues()] });
+    }
+    cancel(`canceled é\ud800 ${index}`);
+  },
+  "completed jobs": (state, command) => [
+    ...((state["completed jobs"] as unknown[] | undefined) ?? []),
+    ...("type" in command ? [command.argument] : []),
+  ],
   // The release that added timers also made these globals deterministic.
   globals: (_state, _command, { schedule }) =>
     schedule && [new Date(), Math.random(), Math.random()],
@@ -211,13 +227,16 @@ export function defineValues(
       });
 }
 
-/** Describes the pending timers, without the number of attempts, which keeps rising. */
+/** Describes the pending timers and jobs, without the number of attempts, which keeps rising. */
 export async function describeTimers(
   node: Partial<Pick<Server.EmbeddedNode, "timers">>,
 ): Promise<string[]> {
   const timers = (await node.timers?.()) ?? [];
   return timers
-    .map(({ key, atMs, command, error }) => `timer ${show([key, atMs, command, error])}`)
+    .map(
+      ({ key, atMs, command, error, isJob, enqueuedMs }) =>
+        `${isJob ? `job of ${enqueuedMs}` : "timer"} ${show([key, atMs, command, error])}`,
+    )
     .sort();
 }
 

@@ -1,13 +1,17 @@
-/** Starts today's node on the logs and snapshots that earlier releases wrote for custom state machines. */
+/** Starts today's node on the logs, snapshots and backups that earlier releases wrote for custom state machines. */
 import { beforeAll, expect, test } from "vitest";
 import * as server from "../../../apps/raftarium/libraries/server.ts";
 import { unpackFolder } from "../../../tools/release/archive.ts";
+import { compareVersions } from "../../../tools/release/checkout.ts";
 import {
+  listJobs,
   proposeAll,
   startMachine,
+  type MachineNode,
   type RecordedMachine,
 } from "../../../tools/release/machine-data.ts";
 import type { ReleaseRecord } from "../../../tools/release/records.ts";
+import { eventually } from "../processes/spawn.ts";
 
 /** Cluster version 4 deliberately rejects these commands, whose values earlier releases changed. */
 const LOSSY_COMMANDS = [
@@ -29,6 +33,17 @@ const LOSSY_COMMANDS = [
 /** Cluster version 5 deliberately rejects the time 0.5, which this command of 0.17.0 schedules. */
 const IMPLAUSIBLE_TIME_COMMAND = "timers";
 
+/** Checks that a handler gets each of these jobs once, and that the cluster applies each command once. */
+async function expectJobsToComplete(running: MachineNode, keys: readonly string[]): Promise<void> {
+  const handled: string[] = [];
+  running.work!((_command, { key }) => void handled.push(key));
+  await eventually("the end of the jobs", async () => (await listJobs(running)).length === 0);
+  expect(handled, "the handler's calls").toEqual(keys);
+  const completed = (await running.state()).find((line) => line.startsWith("completed jobs = "))!;
+  const counts = keys.map((key) => completed.split(JSON.stringify(key)).length - 1);
+  expect(counts, "the number of commands for each job").toEqual(keys.map(() => 1));
+}
+
 export function testReleasedMachines(record: ReleaseRecord): void {
   const exceptions = [
     ...LOSSY_COMMANDS,
@@ -40,14 +55,32 @@ export function testReleasedMachines(record: ReleaseRecord): void {
     folder = unpackFolder(record.path("machines.archive.gz"));
   });
 
+  const machines = record.json("machines.json") as RecordedMachine[];
+
+  if (compareVersions(record.version, "0.20.0") >= 0) {
+    test.each(["log", "snapshot", "backup"])("the record has a retried job in a %s", (storage) => {
+      const { jobs } = machines.find(({ name }) => name === `values-${storage}`)!;
+      expect(jobs).toContainEqual(expect.stringMatching(/^retried /));
+    });
+  }
+
   // Each snapshot waits for a periodic checkpoint, so the nodes run concurrently.
-  test.concurrent.each(record.json("machines.json") as RecordedMachine[])(
+  test.concurrent.each(machines)(
     "$name has the release's state, accepts the release's commands, and survives restarts",
     async (recorded) => {
-      let state: readonly string[];
+      const { jobs = [] } = recorded;
+      let { state } = recorded;
+      if (jobs.length > 0) {
+        // The handler must be gone before the commands below enqueue further jobs.
+        await using working = await startMachine(server, folder, recorded);
+        expect(await working.state(), "before the jobs run").toEqual(state);
+        expect(await listJobs(working)).toEqual(jobs);
+        await expectJobsToComplete(working, jobs);
+        state = await working.state();
+      }
       {
         await using upgraded = await startMachine(server, folder, recorded);
-        expect(await upgraded.state(), "after the upgrade").toEqual(recorded.state);
+        expect(await upgraded.state(), "after the upgrade").toEqual(state);
         const accepted = await proposeAll(upgraded);
         expect(
           recorded.accepted.filter((name) => ![...accepted, ...exceptions].includes(name)),
