@@ -7,7 +7,7 @@ import type { Checkout } from "./checkout.ts";
 
 /** Returns an archive with `examples/` and `client.mjs`. */
 export async function recordPrograms(checkout: Checkout, folder: string): Promise<Uint8Array> {
-  for (const file of checkout.find("examples/**/*.{ts,mjs,yaml}"))
+  for (const file of checkout.find("examples/**/*.{ts,mts,mjs,yaml}"))
     cpSync(checkout.path(file), join(folder, file));
   await build({
     absWorkingDir: checkout.root,
