@@ -47,7 +47,7 @@ class Harness {
 }
 
 describe("§8 a client receives the outcome of its own command", () => {
-  test("[21] a proposal is superseded if the entry applied at its index has a different term", () => {
+  test("a proposal is superseded if the entry applied at its index has a different term", () => {
     const harness = new Harness();
     harness.pending.accepted(harness.propose("mine"), 7, 2);
     harness.pending.accepted(harness.propose("next"), 8, 4);
@@ -81,7 +81,7 @@ describe("§8 a client receives the outcome of its own command", () => {
     ]);
   });
 
-  test("[21] two proposals at the same index in different terms each receive their own outcome", () => {
+  test("two proposals at the same index in different terms each receive their own outcome", () => {
     const harness = new Harness();
     harness.pending.accepted(harness.propose("first"), 7, 2);
     harness.pending.accepted(harness.propose("second"), 7, 4);

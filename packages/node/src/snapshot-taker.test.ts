@@ -50,7 +50,7 @@ function setUp(chunkSizes: readonly number[], overrides: Partial<RaftNodeOptions
   return { taker, written, completions, saved, dropped, apply, wait };
 }
 
-test("[23] §7 a snapshot is reported to the core only after storage has written all of it", () => {
+test("§7 a snapshot is reported to the core only after storage has written all of it", () => {
   const { written, completions, saved, apply } = setUp([200 * KIB, 200 * KIB, 5]);
   for (const index of [1, 2]) apply(index);
   expect(written).toEqual([]);

@@ -76,7 +76,7 @@ describe("§7 compaction", () => {
     expect(node.raft.status().firstIndex).toBe(29);
   });
 
-  test("[23] the log is not compacted before the snapshot that replaces it is durable", () => {
+  test("the log is not compacted before the snapshot that replaces it is durable", () => {
     const log = recovered(1, logOf(1, 1, 1, 1, 1), { commitIndex: 5 });
     const node = new Driver(optionsFor(1, { recovered: log }), false);
     node.tick();

@@ -103,7 +103,7 @@ describe("granting votes", () => {
 });
 
 describe("counting votes", () => {
-  test("[8] a candidate ignores rejections from its previous election", () => {
+  test("a candidate ignores rejections from its previous election", () => {
     const node = nodeWith(1);
     node.step({ kind: "campaign" });
     node.step({ kind: "campaign" });
@@ -112,7 +112,7 @@ describe("counting votes", () => {
     expect(node.raft.status()).toMatchObject({ role: "candidate", term: 2, votesRejected: [] });
   });
 
-  test("[8] a pre-candidate ignores a pre-vote that was granted for an earlier term", () => {
+  test("a pre-candidate ignores a pre-vote that was granted for an earlier term", () => {
     const node = nodeWith(1, { preVote: true, recovered: recovered(3, logOf(1)) });
     node.step({ kind: "campaign" });
     node.receive(2, vote(3, true, true));

@@ -28,7 +28,7 @@ function progressOf(node: Driver, nodeId: number) {
 
 describe("probe and replicate", () => {
   test.each(Object.entries({ ...FIGURE_7_FOLLOWERS, empty: [] }))(
-    "[14] fast backtracking repairs Figure 7 follower %s after at most two rejections",
+    "fast backtracking repairs Figure 7 follower %s after at most two rejections",
     (_, terms) => {
       const { follower, rejectionCount } = new Repair(FIGURE_7_LEADER, terms).exchange(5);
       expect(follower.terms).toEqual([...FIGURE_7_LEADER, 8]);

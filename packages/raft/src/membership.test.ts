@@ -68,7 +68,7 @@ describe("thesis §4.1 one server at a time", () => {
     expect(only(change(node, { kind: "promote", nodeId: 4 }), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("[25] the leader rejects a membership change while another is uncommitted", () => {
+  test("the leader rejects a membership change while another is uncommitted", () => {
     const node = leader();
     change(node, addFour);
     const five: ConfigurationChange = { kind: "add-learner", nodeId: 5, address: "five:1" };
@@ -77,7 +77,7 @@ describe("thesis §4.1 one server at a time", () => {
     expect(only(change(node, five), "proposal-accepted")).toHaveLength(1);
   });
 
-  test("[25] the leader rejects a membership change until it has committed an entry of its own term", () => {
+  test("the leader rejects a membership change until it has committed an entry of its own term", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     expect(rejections(node, addFour)).toEqual(["configuration-pending"]);
     node.acknowledge(2, 1);
@@ -245,7 +245,7 @@ describe("§6 joint consensus", () => {
     addresses: { 4: "four:1", 5: "five:1" },
   };
 
-  test("[25] a joint configuration commits with a majority of each half, not of their union", () => {
+  test("a joint configuration commits with a majority of each half, not of their union", () => {
     const node = leader();
     change(node, replace);
     expect(node.raft.status().configuration).toMatchObject({
@@ -259,7 +259,7 @@ describe("§6 joint consensus", () => {
     expect(node.raft.status().commitIndex).toBe(2);
   });
 
-  test("[25] an election in a joint configuration needs a majority of each half", () => {
+  test("an election in a joint configuration needs a majority of each half", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [3, 4, 5] };
     const node = new Driver(optionsFor(1, { initialConfiguration: joint }));
     node.timeOut();

@@ -1,7 +1,6 @@
 /**
  * One test for each rule in sections 5.1, 5.2 and 5.4.1 of the paper, and for the thesis's
- * additions to elections. A number in brackets, such as [5], refers to the classic bug in README.md
- * that the test detects.
+ * additions to elections.
  */
 import { describe, expect, test } from "vitest";
 import {
@@ -31,7 +30,7 @@ describe("§5.1 terms", () => {
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 5, votedFor: null });
   });
 
-  test("[15] a leader that sees a later term in a response steps down", () => {
+  test("a leader that sees a later term in a response steps down", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.receive(2, appendResponse(9, { success: false }));
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 9, leaderId: null });
@@ -55,7 +54,7 @@ describe("§5.1 terms", () => {
     expect(node.raft.status().commitIndex).toBe(0);
   });
 
-  test("[3] a restarted node keeps the term and vote that storage recovered", () => {
+  test("a restarted node keeps the term and vote that storage recovered", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(5, [], { votedFor: 2 }) }));
     const refused = node.receive(3, requestVote(5, [9, 5]));
     expect(messages(refused, "request-vote-response")[0]?.voteGranted).toBe(false);
@@ -115,7 +114,7 @@ describe("§5.2 leader election", () => {
     });
   }
 
-  test("[8] a duplicate vote counts only once", () => {
+  test("a duplicate vote counts only once", () => {
     const allVoters = voters(1, 2, 3, 4, 5);
     const node = new Driver(optionsFor(1, { initialConfiguration: allVoters, observing: true }));
     node.timeOut();
@@ -125,7 +124,7 @@ describe("§5.2 leader election", () => {
     expect(observed.map(({ granted }) => granted)).toEqual([[1], [1, 2]]);
   });
 
-  test("[8] a vote from an earlier term does not count", () => {
+  test("a vote from an earlier term does not count", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.timeOut();
@@ -135,7 +134,7 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().role).toBe("leader");
   });
 
-  test("[8] a granted pre-vote does not count as a vote", () => {
+  test("a granted pre-vote does not count as a vote", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, vote(1, true, true));
@@ -151,7 +150,7 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 1, votedFor: 1 });
   });
 
-  test("[7] a node votes for at most one candidate per term, first come first served", () => {
+  test("a node votes for at most one candidate per term, first come first served", () => {
     const node = new Driver(optionsFor(1));
     const first = node.receive(2, requestVote(1, [0, 0]));
     const second = node.receive(3, requestVote(1, [0, 0]));
@@ -160,7 +159,7 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().votedFor).toBe(2);
   });
 
-  test("[7] a candidate that steps down within a term cannot vote again in that term", () => {
+  test("a candidate that steps down within a term cannot vote again in that term", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, append(1, [0, 0]));
@@ -169,14 +168,14 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().votedFor).toBe(1);
   });
 
-  test("[16] a candidate becomes a follower when it hears from the leader of its term", () => {
+  test("a candidate becomes a follower when it hears from the leader of its term", () => {
     const node = new Driver(optionsFor(1));
     node.timeOut();
     node.receive(2, append(1, [0, 0]));
     expect(node.raft.status()).toMatchObject({ role: "follower", term: 1, leaderId: 2 });
   });
 
-  test("[16] a leader ignores an append of its own term from another node", () => {
+  test("a leader ignores an append of its own term from another node", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     const effects = node.receive(3, append(1, [0, 0], logOf(1)));
     expect(effects).toEqual([]);
@@ -206,7 +205,7 @@ describe("§5.2 leader election", () => {
     expect(heartbeats[0]?.message).toMatchObject({ type: "append-entries", entries: [] });
   });
 
-  test("[17] a leader's message or a granted vote resets the election timer", () => {
+  test("a leader's message or a granted vote resets the election timer", () => {
     const node = new Driver(optionsFor(1));
     node.tick(5);
     node.receive(2, requestVote(1, [0, 0]));
@@ -216,7 +215,7 @@ describe("§5.2 leader election", () => {
     expect(node.raft.status().electionElapsedTicks).toBe(0);
   });
 
-  test("[17] stale appends, rejected vote requests and unsolicited votes do not reset the election timer", () => {
+  test("stale appends, rejected vote requests and unsolicited votes do not reset the election timer", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(3, logOf(1, 2, 3)) }));
     node.tick(5);
     node.receive(2, append(2, [0, 0])); // An append from a leader of an earlier term.
@@ -255,7 +254,7 @@ describe("§5.4.1 election restriction", () => {
     [[], [], true],
   ];
   for (const [own, candidate, granted] of cases) {
-    test(`[5] [6] a voter with log terms [${own.join()}] ${granted ? "grants" : "rejects"} a candidate with [${candidate.join()}]`, () => {
+    test(`a voter with log terms [${own.join()}] ${granted ? "grants" : "rejects"} a candidate with [${candidate.join()}]`, () => {
       const node = new Driver(optionsFor(1, { recovered: recovered(2, logOf(...own)) }));
       const last = [candidate.length, candidate.at(-1) ?? 0] as const;
       const effects = node.receive(2, requestVote(3, last));
@@ -265,7 +264,7 @@ describe("§5.4.1 election restriction", () => {
     });
   }
 
-  test("[6] a voter compares last terms, then last indexes, and grants the vote for an equal log", () => {
+  test("a voter compares last terms, then last indexes, and grants the vote for an equal log", () => {
     const lasts: [term: number, index: number][] = [1, 2, 3].flatMap((term) =>
       [term, term + 1, 7].map((index): [number, number] => [term, index]),
     );

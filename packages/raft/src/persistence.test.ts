@@ -17,7 +17,7 @@ import {
 import { append, requestVote, vote } from "./testing/messages.ts";
 
 describe("persisting before responding", () => {
-  test("[2] a vote is sent only after it is durable", () => {
+  test("a vote is sent only after it is durable", () => {
     const node = new Driver(optionsFor(1), false);
     const effects = node.receive(2, requestVote(4, [0, 0]));
     expect(only(effects, "persist")).toMatchObject([
@@ -29,7 +29,7 @@ describe("persisting before responding", () => {
     ]);
   });
 
-  test("[2] a vote is persisted in a new write even if its term is already persisted", () => {
+  test("a vote is persisted in a new write even if its term is already persisted", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(4, logOf(4)) }), false);
     const effects = node.receive(2, requestVote(4, [1, 4]));
     expect(only(effects, "persist")).toMatchObject([{ hardState: { term: 4, votedFor: 2 } }]);
@@ -55,7 +55,7 @@ describe("persisting before responding", () => {
     ]);
   });
 
-  test("[3] a restarted node keeps a vote cast in the same term as its snapshot", () => {
+  test("a restarted node keeps a vote cast in the same term as its snapshot", () => {
     const configuration = voters(1, 2, 3);
     const snapshot = { index: 5, term: 4, configuration, configurationIndex: 0 };
     const last = recovered(4, [], { votedFor: 3, snapshot });
@@ -63,7 +63,7 @@ describe("persisting before responding", () => {
     expect(node.raft.status()).toMatchObject({ term: 4, votedFor: 3 });
   });
 
-  test("[2] a candidate requests votes and counts its own only after its vote is durable", () => {
+  test("a candidate requests votes and counts its own only after its vote is durable", () => {
     const node = new Driver(optionsFor(1), false);
     expect(only(node.timeOut(), "send")).toEqual([]);
     expect(node.raft.status().votesGranted).toEqual([]);
@@ -81,7 +81,7 @@ describe("persisting before responding", () => {
     expect(node.raft.status().commitIndex).toBe(1);
   });
 
-  test("[4] entries are acknowledged only after they are durable", () => {
+  test("entries are acknowledged only after they are durable", () => {
     const node = new Driver(optionsFor(2), false);
     const effects = node.receive(1, append(1, [0, 0], logOf(1, 1)));
     expect(only(effects, "send")).toEqual([]);
@@ -93,7 +93,7 @@ describe("persisting before responding", () => {
     ]);
   });
 
-  test("[4] the response to a duplicate append also waits until the entries are durable", () => {
+  test("the response to a duplicate append also waits until the entries are durable", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1, 1)));
     const again = node.receive(1, append(1, [0, 0], logOf(1, 1)));

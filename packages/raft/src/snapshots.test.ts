@@ -268,7 +268,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(node.step({ kind: "campaign" })).toEqual([]);
   });
 
-  test("[24] a snapshot below the commit index does not roll back the follower", () => {
+  test("a snapshot below the commit index does not roll back the follower", () => {
     const node = new Driver(
       optionsFor(2, { recovered: recovered(5, logOf(1, 1, 1), { commitIndex: 3 }) }),
     );
@@ -285,7 +285,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(further.raft.status()).toMatchObject({ commitIndex: 5, lastIndex: 6 });
   });
 
-  test("[24] a snapshot of entries that the log already has only advances the commit index", () => {
+  test("a snapshot of entries that the log already has only advances the commit index", () => {
     const node = new Driver(
       optionsFor(2, { recovered: recovered(5, logOf(1, 1, 1, 1), { commitIndex: 1 }) }),
     );

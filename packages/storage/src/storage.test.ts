@@ -251,7 +251,7 @@ describe("compaction", () => {
 });
 
 describe("§7 log compaction and snapshots", () => {
-  test("[23] log segments are deleted only after the snapshot is durable, whenever power fails", () => {
+  test("log segments are deleted only after the snapshot is durable, whenever power fails", () => {
     const rig = new StorageFixture();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {

@@ -100,7 +100,7 @@ class Harness {
 
 describe("session deduplication (thesis §6.3)", () => {
   test.each(APPLY_METHODS)(
-    "[22] a duplicate command is not applied again and gets the original response (%s)",
+    "a duplicate command is not applied again and gets the original response (%s)",
     (method) => {
       const harness = new Harness({}, method);
       const session = harness.open();
