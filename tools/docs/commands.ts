@@ -88,14 +88,6 @@ function definitionOf(name: CommandName): Command {
   return shortcut ?? COMMAND_FACTORIES[name]();
 }
 
-export function overviewTable(): string {
-  const rows = COMMANDS.map(({ name, usage, description }) => [
-    code(`${name} ${usage}`),
-    description,
-  ]);
-  return table(["command", "purpose"], rows);
-}
-
 /** Returns a table of the paragraphs "Exit codes" in the commands' help. */
 export function exitCodeTable(): string {
   const rows = COMMANDS.flatMap(({ name }) => {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { limitsTable, servicesList } from "./api.ts";
-import { exitCodeTable, optionSections, overviewTable } from "./commands.ts";
+import { exitCodeTable, optionSections } from "./commands.ts";
 import { configurationTable } from "./configuration.ts";
 import { environmentTable } from "./environment.ts";
 import { exportSections } from "./libraries.ts";
@@ -16,7 +16,6 @@ const root = join(import.meta.dirname, "../..");
 async function generateParts(): Promise<Record<string, Record<string, string>>> {
   return {
     "commands.md": {
-      commands: overviewTable(),
       "exit codes": exitCodeTable(),
       environment: environmentTable(root),
       options: optionSections(),
