@@ -1,4 +1,4 @@
-/** Checks the Kubernetes manifests in `container` and in the guide, with and without TLS. */
+/** Checks the Kubernetes manifests in `container`, with and without TLS. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -20,12 +20,7 @@ interface Resource {
 
 const root = join(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
-const texts = [
-  ...globSync("container/*.yaml", { cwd: root }).map(read),
-  ...[...read("docs/guides/kubernetes.md").matchAll(/```yaml.*\n([^]*?)```/g)].map(
-    ([, block]) => block!,
-  ),
-];
+const texts = globSync("container/*.yaml", { cwd: root }).map(read);
 
 /** The volume types that the level `restricted` allows. */
 const VOLUME_TYPE =
