@@ -168,7 +168,7 @@ export function* openSnapshotFile(
   const header = checkHeader(path, yield* io.read(file, path, 0, headerBytesMax), owner);
   if ("code" in header) return yield* io.abort(header);
   const footerAt = Math.max(0, fileBytes - FOOTER_BYTES);
-  const size = decodeFooter(yield* io.read(file, path, footerAt, FOOTER_BYTES))?.size ?? -1;
+  const size = decodeFooter(yield* io.read(file, path, footerAt, FOOTER_BYTES)) ?? -1;
   const snapshot = new SnapshotFile(io, file, path, header, size);
   if (size < 0 || snapshot.fileBytes !== fileBytes) {
     const reason = "the end of the file is missing or damaged";

@@ -161,11 +161,11 @@ export function encodeFooter(blockCount: number, size: number): Uint8Array {
   return bytes;
 }
 
-/** Returns the block count and the data size, or null if the footer is corrupt. */
-export function decodeFooter(bytes: Uint8Array): { blockCount: number; size: number } | null {
+/** Returns the data size, or null if the footer is corrupt. */
+export function decodeFooter(bytes: Uint8Array): number | null {
   if (bytes.length !== FOOTER_BYTES || getU32(bytes, 0) !== FOOTER_MAGIC) return null;
   if (getU32(bytes, 4) !== crc32c(bytes, 8)) return null;
-  return { blockCount: getU64(bytes, 8), size: getU64(bytes, 16) };
+  return getU64(bytes, 16);
 }
 
 /** Returns the data length of block `number` in a snapshot of `size` bytes. */
