@@ -1,26 +1,24 @@
 /**
- * The entry point of `pnpm stryker`, which runs mutation testing on the core. See `options.ts` for
- * its options.
+ * The entry point of `pnpm stryker`, which runs mutation testing on pure packages. See `options.ts`
+ * for its options.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { cpSync, existsSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { basename, join, posix } from "node:path";
 import { installTool } from "@raftarium/system/install-tool";
 import { print, runCommand } from "../../test/support/command.ts";
-import { readOptions, USAGE, type Options } from "./options.ts";
-import { summarize } from "./summary.ts";
+import { readOptions, ROOT, USAGE, type Options } from "./options.ts";
+import { summarize, type Report } from "./summary.ts";
+import { findPackage, type Target } from "./targets.ts";
 
 /**
  * No test can kill the mutants of unreachable assertions, unread initial values and fast paths, or
  * those that are equivalent or equally correct.
  */
 const SCORE_MIN = 90;
-const ROOT = join(import.meta.dirname, "../..");
 const PROJECT = join(import.meta.dirname, "runner");
 const CACHE_DIRECTORY = join(ROOT, ".stryker");
-const INCREMENTAL_FILE = join(CACHE_DIRECTORY, "known.json");
-/** These files contain only type declarations. */
-const NOT_MUTATED = ["types.ts", "messages.ts"];
+const COPY = join(CACHE_DIRECTORY, "copy");
 
 /** The part of Stryker's API that is used here. Its own types are not installed by default. */
 interface StrykerModule {
@@ -29,26 +27,67 @@ interface StrykerModule {
 
 await runCommand({ usage: USAGE, readOptions, run: main });
 
-async function main(options: Options): Promise<number> {
-  if (!options.summary) await mutate(options);
-  if (!existsSync(INCREMENTAL_FILE))
-    throw new Error("cannot summarize: expected an earlier run, found none");
-  const { table, survivors, score } = summarize(readFileSync(INCREMENTAL_FILE, "utf8"));
+async function main({ targets, summary, force }: Options): Promise<number> {
+  if (targets.length === 0) {
+    print("No selected source line has changed, so there is nothing to mutate.");
+    return 0;
+  }
+  const packages = Map.groupBy(targets, ({ file }) => findPackage(file));
+  if (!summary) {
+    installTool("Stryker", PROJECT);
+    copyPackages();
+    for (const [folder, own] of packages) await mutate(folder, own, force);
+  }
+  const reports = new Map<string, Report>();
+  for (const folder of packages.keys()) {
+    const file = reportFile(folder);
+    if (!existsSync(file)) {
+      process.stderr.write(
+        `cannot summarize ${folder}: expected an earlier run, found none. Run without --summary.\n`,
+      );
+      return 1;
+    }
+    reports.set(folder, JSON.parse(readFileSync(file, "utf8")) as Report);
+  }
+  const { table, survivors, score } = summarize(reports, targets);
   print(`\n${table}\n\nSurvivors: ${survivors.length}`);
   for (const survivor of survivors) print(`- ${survivor}`);
   return score >= SCORE_MIN ? 0 : 1;
 }
 
-async function mutate({ files, force }: Options): Promise<void> {
-  installTool("Stryker", PROJECT);
+function reportFile(folder: string): string {
+  return join(CACHE_DIRECTORY, `${basename(folder)}.json`);
+}
+
+/**
+ * Stryker's own sandbox holds one package. A test that reached that package through another one would
+ * load the original beside the mutated copy.
+ */
+function copyPackages(): void {
+  rmSync(COPY, { recursive: true, force: true });
+  cpSync(join(ROOT, "packages"), join(COPY, "packages"), {
+    recursive: true,
+    verbatimSymlinks: true,
+    filter: (path) => basename(path) !== "dist" && !basename(path).startsWith("tsconfig"),
+  });
+  symlinkSync(join(ROOT, "node_modules"), join(COPY, "node_modules"), "junction");
+}
+
+async function mutate(folder: string, targets: readonly Target[], force: boolean): Promise<void> {
   const require = createRequire(join(PROJECT, "package.json"));
   const { Stryker } = require("@stryker-mutator/core") as StrykerModule;
-  // Stryker copies the working directory and looks for tests in it.
-  process.chdir(join(ROOT, "packages/raft"));
-  const all = ["src/**/*.ts", ...["*.test.ts", ...NOT_MUTATED].map((name) => `!src/${name}`)];
+  print(`\nMutating ${folder}`);
+  // Stryker looks for source files and tests in the working directory.
+  process.chdir(join(COPY, folder));
+  process.env["NODE_COMPILE_CACHE"] ??= join(CACHE_DIRECTORY, "compiled");
   await new Stryker({
-    mutate: files.length > 0 ? files.map((file) => `src/${file}`) : all,
-    ignorePatterns: ["dist", "tsconfig*.json", "*.md"],
+    mutate: targets.map(
+      ({ file, lines }) => posix.relative(folder, file) + (lines ? `:${lines.join("-")}` : ""),
+    ),
+    inPlace: true,
+    // At a lower level, Stryker announces that it overwrites the user's files, although they are a copy.
+    logLevel: "warn",
+    warnings: { slow: false },
     testRunner: "vitest",
     plugins: ["@stryker-mutator/vitest-runner", join(import.meta.dirname, "ignore-messages.ts")],
     ignorers: ["messages"],
@@ -57,9 +96,8 @@ async function mutate({ files, force }: Options): Promise<void> {
     disableTypeChecks: false,
     concurrency: 1,
     incremental: true,
-    incrementalFile: INCREMENTAL_FILE,
+    incrementalFile: reportFile(folder),
     force,
-    tempDirName: join(CACHE_DIRECTORY, "copy"),
     reporters: ["progress-append-only"],
     timeoutMS: 5000,
     timeoutFactor: 2,

@@ -1,18 +1,32 @@
 /** The command-line options of `pnpm stryker`. */
+import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { findChanges, resolvePath, type Target } from "./targets.ts";
 
-export const USAGE = `usage: pnpm stryker [options] [FILE...]
+export const ROOT = join(import.meta.dirname, "../..");
+const CORE = "packages/raft/src";
 
-Runs mutation testing on the Raft core. Stryker makes one small change (a mutant) at a time and runs
-the core's tests that cover it; a mutant survives if no test fails. FILE is a file in
-packages/raft/src, such as quorum.ts, or a line range, such as quorum.ts:10-40. The default is all
-files. Results are cached in .stryker/ until the source or the tests change.
+export const USAGE = `usage: pnpm stryker [options] [PATH...]
 
-  --force     ignore cached results
-  --summary   print the cached results without running any tests
-  --help      print this help
+Runs mutation testing on pure packages. Stryker makes one small change (a mutant) at a time, and runs
+the package's unit tests that cover it. A mutant survives if no test fails.
 
-Prints the mutation score of each file, and the surviving mutants.
+PATH is a folder, a file or a line range, relative to the repository's root. The default is the Raft
+core. Results are cached in .stryker/ until the source or the tests change.
+
+  --since COMMIT  mutate only the lines that changed since COMMIT, except those that only moved and
+                  files that git does not track. Without a PATH, this covers every pure package
+                  except the fuzzer's (simulator and sim-environment).
+  --force         ignore cached results
+  --summary       print the cached results without running any tests
+  --help          print this help
+
+Examples:
+  pnpm stryker packages/storage/src/snapshot
+  pnpm stryker packages/raft/src/quorum.ts:10-40
+  pnpm stryker --since main packages/services
+
+Prints the mutation score of each file and package, and the surviving mutants.
 
 Exit code: 0 if at least 90 % of the mutants were killed, 1 otherwise, 64 for invalid options.
 `;
@@ -21,7 +35,7 @@ export interface Options {
   readonly help: boolean;
   readonly force: boolean;
   readonly summary: boolean;
-  readonly files: readonly string[];
+  readonly targets: readonly Target[];
 }
 
 /**
@@ -29,15 +43,20 @@ export interface Options {
  *
  * @throws Error with a message for the user if an option is invalid.
  */
-export function readOptions(args: readonly string[]): Options {
+export function readOptions(args: readonly string[], root = ROOT): Options {
   const { values, positionals } = parseArgs({
     args: [...args],
     allowPositionals: true,
     options: {
+      since: { type: "string" },
       force: { type: "boolean", default: false },
       summary: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
-  return { ...values, files: positionals };
+  const { since, ...flags } = values;
+  const named =
+    positionals.length > 0 ? positionals.flatMap((path) => resolvePath(root, path)) : undefined;
+  if (since !== undefined) return { ...flags, targets: findChanges(root, since, named) };
+  return { ...flags, targets: named ?? resolvePath(root, CORE) };
 }

@@ -1,4 +1,6 @@
-/** Summarizes a Stryker report as scores and surviving mutants. */
+/** Summarizes Stryker's reports as scores and surviving mutants. */
+import { markdownRow } from "../../test/support/command.ts";
+import type { Target } from "./targets.ts";
 
 interface Position {
   readonly line: number;
@@ -6,13 +8,12 @@ interface Position {
 }
 
 interface ReportedMutant {
-  readonly mutatorName: string;
   readonly replacement?: string;
   readonly status: string;
   readonly location: { readonly start: Position; readonly end: Position };
 }
 
-interface Report {
+export interface Report {
   readonly files: Record<
     string,
     { readonly source: string; readonly mutants: readonly ReportedMutant[] }
@@ -20,61 +21,61 @@ interface Report {
 }
 
 export interface Summary {
-  /** A Markdown table with one row per file and a row of totals. */
+  /** A Markdown table with one row per file, one per package and a row of totals. */
   readonly table: string;
-  /**
-   * One line per surviving mutant: the file, the original line and the mutated line. Line numbers
-   * are omitted because they change.
-   */
+  /** One line per surviving mutant: its location, the original line and the mutated line. */
   readonly survivors: readonly string[];
   /** The percentage of killed mutants among those that were not ignored. */
   readonly score: number;
 }
 
-interface Counts {
-  killed: number;
-  timeout: number;
-  survived: number;
-  ignored: number;
-}
+type Kind = "killed" | "timeout" | "survived" | "ignored";
 
 /**
  * Builds the summary of a mutation testing run.
  *
- * @param report Stryker's incremental report, as JSON.
+ * @param reports maps a package's folder to its incremental report.
+ * @param targets selects the mutants, because a report also keeps those of earlier runs.
  */
-export function summarize(report: string): Summary {
-  const { files } = JSON.parse(report) as Report;
-  const rows: string[] = [];
+export function summarize(
+  reports: ReadonlyMap<string, Report>,
+  targets: readonly Target[],
+): Summary {
+  const rows = [
+    markdownRow(["Source", "Killed", "Timed out", "Survived", "Ignored", "Score"]),
+    markdownRow(Array.from({ length: 6 }, () => "---")),
+  ];
   const survivors: string[] = [];
-  const all: Counts = { killed: 0, timeout: 0, survived: 0, ignored: 0 };
-  for (const [file, { source, mutants }] of Object.entries(files).toSorted(byName)) {
-    const counts: Counts = { killed: 0, timeout: 0, survived: 0, ignored: 0 };
-    for (const mutant of mutants) {
-      const kind = kindOf(mutant.status);
-      counts[kind] += 1;
-      all[kind] += 1;
-      if (kind === "survived") {
-        survivors.push(`${file.replace("src/", "")} ${text(mutant, source)}`);
+  const all: ReportedMutant[] = [];
+  for (const [folder, { files }] of reports) {
+    const first = all.length;
+    for (const [name, { source, mutants }] of Object.entries(files).toSorted(byName)) {
+      const file = `${folder}/${name}`;
+      const selected = mutants
+        .filter((mutant) => targets.some((target) => contains(target, file, mutant)))
+        .toSorted((one, other) => one.location.start.line - other.location.start.line);
+      if (selected.length === 0) continue;
+      rows.push(row(file, selected));
+      all.push(...selected);
+      for (const mutant of selected.filter(({ status }) => kindOf(status) === "survived")) {
+        survivors.push(`${file}:${mutant.location.start.line} ${text(mutant, source)}`);
       }
     }
-    rows.push(row(file.replace("src/", ""), counts));
+    if (reports.size > 1 && all.length > first) rows.push(row(folder, all.slice(first)));
   }
-  const head =
-    "| File | Killed | Timed out | Survived | Ignored | Score |\n" +
-    "| --- | --- | --- | --- | --- | --- |";
-  return {
-    table: [head, ...rows, row("all", all)].join("\n"),
-    survivors,
-    score: scoreOf(all),
-  };
+  return { table: [...rows, row("all", all)].join("\n"), survivors, score: scoreOf(all) };
+}
+
+function contains(target: Target, file: string, { location }: ReportedMutant): boolean {
+  const [first, last] = target.lines ?? [1, Infinity];
+  return target.file === file && first <= location.start.line && location.end.line <= last;
 }
 
 function byName([one]: readonly [string, unknown], [other]: readonly [string, unknown]): number {
   return one < other ? -1 : 1;
 }
 
-function kindOf(status: string): keyof Counts {
+function kindOf(status: string): Kind {
   switch (status) {
     case "Killed":
       return "killed";
@@ -89,15 +90,19 @@ function kindOf(status: string): keyof Counts {
   }
 }
 
-function scoreOf({ killed, timeout, survived }: Counts): number {
-  const count = killed + timeout + survived;
-  return count === 0 ? 100 : (100 * (killed + timeout)) / count;
+function count(mutants: readonly ReportedMutant[], kind: Kind): number {
+  return mutants.filter(({ status }) => kindOf(status) === kind).length;
 }
 
-function row(name: string, counts: Counts): string {
-  const { killed, timeout, survived, ignored } = counts;
-  const score = `${scoreOf(counts).toFixed(1)} %`;
-  return `| ${name} | ${killed} | ${timeout} | ${survived} | ${ignored} | ${score} |`;
+function scoreOf(mutants: readonly ReportedMutant[]): number {
+  const tested = mutants.length - count(mutants, "ignored");
+  return tested === 0 ? 100 : (100 * (tested - count(mutants, "survived"))) / tested;
+}
+
+function row(name: string, mutants: readonly ReportedMutant[]): string {
+  const kinds = ["killed", "timeout", "survived", "ignored"] as const;
+  const counts = kinds.map((kind) => String(count(mutants, kind)));
+  return markdownRow([name, ...counts, `${scoreOf(mutants).toFixed(1)} %`]);
 }
 
 function text({ location, replacement = "", status }: ReportedMutant, source: string): string {

@@ -1,12 +1,13 @@
 /**
- * The Vitest configuration for Stryker. Fast tests run first, because the first failure kills a
- * mutant.
+ * The Vitest configuration for Stryker: the unit tests of the package in the working directory. Fast
+ * files run first, because the first failure kills a mutant.
  */
+import { join } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { defineConfig } from "vitest/config";
 
-/** These test files run last because they are slow: each runs whole clusters. */
-const SLOW = ["priority.test.ts", "liveness.test.ts"];
+/** These test files run last because they are slow. */
+const SLOW = ["job-runner.test.ts", "priority.test.ts", "liveness.test.ts"];
 
 function slowness({ moduleId }: TestSpecification): number {
   return SLOW.findIndex((name) => moduleId.endsWith(`/${name}`));
@@ -21,7 +22,13 @@ class QuickFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     include: ["src/**/*.test.ts"],
+    exclude: ["**/*.{isolated,sim,e2e,failover,nightly}.test.ts"],
+    // Each mutant starts a worker, whose time goes mostly into loading modules.
     isolate: false,
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    setupFiles: [join(import.meta.dirname, "../../test/support/property-seed.ts")],
+    // Stryker has its own time limit, which it derives from the first run.
+    testTimeout: 300_000,
     sequence: { sequencer: QuickFirst },
   },
 });
