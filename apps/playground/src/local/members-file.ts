@@ -2,7 +2,7 @@
  * Reads and writes members.json, which preserves the playground's processes and pending membership
  * changes across restarts. The committed configuration decides which nodes are members.
  */
-import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readSmallText } from "@raftarium/system/bounded-files";
 
@@ -38,31 +38,27 @@ export interface StoredMembership {
   readonly additions?: readonly PendingAddition[];
 }
 
-const FILE = "members.json";
+export const MEMBERS_FILE = "members.json";
 
 /**
  * Returns the stored members, or null if the file does not exist. Throws if the file is malformed.
  */
 export function readMembers(directory: string): StoredMembership | null {
-  const file = join(directory, FILE);
+  const file = join(directory, MEMBERS_FILE);
   if (!existsSync(file)) return null;
   const members = parse(readSmallText(file));
   if (members !== null) return members;
   throw new Error(
-    `cannot use ${directory}: expected ${FILE} as the playground wrote it, but it is malformed; ` +
+    `cannot use ${directory}: expected ${MEMBERS_FILE} as the playground wrote it, but it is malformed; ` +
       "choose another --data-dir",
   );
 }
 
 /** Writes the members file atomically. */
 export function writeMembers(directory: string, members: StoredMembership): void {
-  const file = join(directory, FILE);
+  const file = join(directory, MEMBERS_FILE);
   writeFileSync(`${file}.new`, `${JSON.stringify(members, null, 2)}\n`);
   renameSync(`${file}.new`, file);
-}
-
-export function deleteMembers(directory: string): void {
-  rmSync(join(directory, FILE), { force: true });
 }
 
 function parse(text: string): StoredMembership | null {

@@ -1,10 +1,11 @@
-/** Runs an operation on real files under power losses, short transfers and I/O errors. */
+/** Runs an operation on real files under power losses, kills, short transfers and I/O errors. */
 import assert from "node:assert/strict";
-import { mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 
+import { withoutInterception } from "./intercept.ts";
 import { RecordedDirectory, type FileCall } from "./recorded-directory.ts";
 import { writeImage, type Image } from "./synced-tree.ts";
 
@@ -58,6 +59,40 @@ export async function checkPowerLosses<Ack>(scenario: DiskScenario<Ack>): Promis
   for (const point of points.values()) await verify(scenario, point);
   return points.size;
 }
+
+/**
+ * Verifies the files that a killed process would leave before each chosen call to the file system,
+ * which include its unsynced changes. Returns the number of different states.
+ */
+export async function checkKills(
+  scenario: DiskScenario<never>,
+  isChosen: (call: FileCall) => boolean,
+): Promise<number> {
+  const points = new Map<string, CrashPoint<never>>();
+  await inDirectory(await prepare(scenario), async (root) => {
+    using directory = new RecordedDirectory(root);
+    const kill = (label: string): undefined => {
+      const image = withoutInterception(() => readImage(root));
+      points.set(fingerprint(image), { label, image, acknowledged: [] });
+    };
+    directory.faults = {
+      onCall: (call) =>
+        isChosen(call) ? kill(`a kill before ${call.name} of ${call.path}`) : undefined,
+    };
+    await scenario.run(root, () => {});
+    kill("a kill at the end");
+  });
+  for (const point of points.values()) await verify(scenario, point);
+  return points.size;
+}
+
+function readImage(root: string): Image {
+  const paths = readdirSync(root, { recursive: true, encoding: "utf8" });
+  return new Map(paths.map((path) => [path, readContent(join(root, path))]));
+}
+
+const readContent = (file: string): Buffer | null =>
+  statSync(file).isDirectory() ? null : readFileSync(file);
 
 /** Checks that the operation succeeds although each read and write transfers only a part. */
 export async function checkShortTransfers<Ack>(scenario: DiskScenario<Ack>): Promise<void> {

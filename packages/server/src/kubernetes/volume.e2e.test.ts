@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Server } from "@grpc/grpc-js";
+import { checkKills, type FileCall } from "@raftarium/disk/testing";
 import { addService } from "@raftarium/grpc";
 import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { Cluster } from "@raftarium/protocol/etcd";
@@ -37,15 +38,16 @@ async function createPod(stateMachine = "kv") {
     { id: 2, address: "db-1.db:7101" },
   ];
   const file = { cluster: "db", id: 2, listen: "127.0.0.1:7101", dataDir, peers, bootstrap: true };
-  const { config } = validateConfig(file, "node.yaml");
+  const { config: base } = validateConfig(file, "node.yaml");
   const log = { debug() {}, info() {}, warn() {}, error() {}, fatal() {} };
   return {
     dataDir,
-    async runAsFounder(term: number): Promise<void> {
+    async runAsFounder(term: number, root = dataDir): Promise<void> {
+      const config = { ...base, dataDir: root };
       const data = await openDataDirectory(config, log, null);
       loadFounders(config, data.storage.recovered);
       identifyProcess(config, data.storage.recovered);
-      writeMachineRecord(dataDir, "kv");
+      writeMachineRecord(root, "kv");
       const hardState = { term, votedFor: null, commitIndex: 0 };
       await new Promise<void>((resolve) =>
         data.storage.persist({ hardState, entries: [], sync: true }, resolve),
@@ -53,11 +55,12 @@ async function createPod(stateMachine = "kv") {
       await data.close();
     },
     /** Returns the names that remain in the volume. */
-    async join(): Promise<string[]> {
+    async join(root = dataDir): Promise<string[]> {
+      const config = { ...base, dataDir: root };
       expect(
         (await resolvePodSettings({ ...config, stateMachine, bootstrap: false }, log)).id,
       ).toBe(4);
-      return readdirSync(dataDir).toSorted();
+      return readdirSync(root).toSorted();
     },
   };
 }
@@ -95,4 +98,21 @@ test("a rejoin moves aside the files that may be a custom state machine's, and l
   const [aside = "", ...others] = (await pod.join()).filter((name) => name !== "aside-earlier");
   expect(others).toEqual(["lost+found", "member.json"]);
   expect(readdirSync(join(pod.dataDir, aside))).toEqual(["backups"]);
+});
+
+test.skipIf(process.platform === "win32").each([
+  ["a first join", 0],
+  ["a rejoin", 1],
+])("%s that is killed while it deletes files is completed by the next start", async (_, term) => {
+  const pod = await createPod();
+  const scenario = {
+    async prepare(root: string) {
+      await pod.runAsFounder(term, root);
+      if (term > 0) writePodMembership(root, { id: null });
+    },
+    run: async (root: string) => void (await pod.join(root)),
+    verify: async (root: string) => expect(await pod.join(root)).toEqual(["member.json"]),
+  };
+  const isDeletion = ({ name }: FileCall): boolean => name === "rm";
+  expect(await checkKills(scenario, isDeletion)).toBeGreaterThan(5);
 });
