@@ -18,7 +18,11 @@ function createMonitor() {
   };
   const configuration = { voters: [1, 2], votersOutgoing: [], learners: [] };
   const tasks: (() => void)[] = [];
-  const every = vi.fn((_intervalMs: number, _task: () => void) => () => {});
+  const timers = new Set<() => void>();
+  const every = (_intervalMs: number, task: () => void) => (
+    timers.add(task),
+    () => timers.delete(task)
+  );
   const queries: { signal: AbortSignal; answer: (answer: string) => void }[] = [];
   const call =
     (_request: object, { signal }: { signal: AbortSignal }) =>
@@ -43,7 +47,7 @@ function createMonitor() {
   const settle = (): void => {
     while (tasks.length > 0) tasks.shift()!();
   };
-  const tick = (): void => (every.mock.lastCall![1](), settle());
+  const tick = (): void => (timers.forEach((task) => task()), settle());
   /** Starts a reload, whose `end` becomes the answer or the code of the error. */
   const reload = (question: number) => {
     const feed = { controller: new AbortController(), end: null as unknown };
@@ -54,7 +58,7 @@ function createMonitor() {
     );
     return feed;
   };
-  return { monitor, status, replica, queries, settle, tick, reload };
+  return { monitor, status, replica, queries, timers, settle, tick, reload };
 }
 
 type Fixture = ReturnType<typeof createMonitor>;
@@ -81,6 +85,15 @@ test.for<[string, (fixture: Fixture, isWorking: boolean) => unknown, number]>([
     seconds += 1;
   }
   expect([seconds, onError.mock.lastCall]).toMatchObject([expected, [{ code: "no-leader" }]]);
+});
+
+test("the timer stops after the last wait, and a later wait still reports no-leader", () => {
+  const { reload, tick, timers } = createMonitor();
+  for (const question of [1, 2]) {
+    const feed = reload(question);
+    for (let seconds = 0; seconds < 6; seconds += 1) tick();
+    expect([feed.end, timers.size]).toEqual(["no-leader", 0]);
+  }
 });
 
 test("equal reloads share a query, unless it has already started", () => {

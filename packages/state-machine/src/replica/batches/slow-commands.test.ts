@@ -1,3 +1,4 @@
+import { LINK_BYTES_PER_SECOND_MIN } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { defineStateMachine, encodeValue } from "../../index.ts";
 import { SlowCommands, type CommandRun } from "./slow-commands.ts";
@@ -53,6 +54,59 @@ test.each([
     slowCommands.onLeaderReady();
   }
   expect([nowMs, toleratedMs]).toEqual([expectedMs, 0]);
+});
+
+/** Returns a node's slow commands, and the silence that they make it tolerate. */
+function createNode(voters: readonly number[]) {
+  const listeners = new Set<{ onCommand(number: number, command: Uint8Array): void }>();
+  let nowMs = 0;
+  const node = {
+    toleratedMs: 0,
+    commit: (bytes: Uint8Array) => listeners.forEach((listener) => listener.onCommand(1, bytes)),
+    run: (bytes: Uint8Array, durationMs: number) =>
+      slowCommands.add({ bytes, timerKey: "nightly", durationMs }),
+    /** Returns the time after which the tolerance ends under a ready leader. */
+    waitForExpiry(): number {
+      const startMs = nowMs;
+      while (node.toleratedMs > 0 && nowMs < 1e6) {
+        nowMs += 100;
+        slowCommands.onLeaderReady();
+      }
+      return nowMs - startMs;
+    },
+  };
+  const slowCommands: SlowCommands = new SlowCommands(
+    {
+      tolerateSilence: (ms) => void (node.toleratedMs = ms),
+      configuration: () => ({ voters, votersOutgoing: [] }) as never,
+    },
+    { defined: null, listeners },
+    { monotonicMs: () => nowMs, electionTimeoutMaxMs: () => ELECTION_MS, log() {} },
+  );
+  return node;
+}
+
+test("each slow command is awaited for one retry per two voters, which includes its transfer", () => {
+  const node = createNode([1, 2, 3, 4, 5]);
+  const oneSecond = encodeValue("x".repeat(LINK_BYTES_PER_SECOND_MIN));
+  const waits = [encodeValue(SIGN_UP), oneSecond, encodeValue(SIGN_UP)].map((bytes) => {
+    node.run(bytes, 1000);
+    return node.waitForExpiry();
+  });
+  const retryMs = 4 * ELECTION_MS + 5000;
+  expect(waits).toEqual([retryMs, retryMs + 1000, retryMs].map((ms) => 2 * ms + 100));
+});
+
+test("a commit ends only its own command's tolerance, which is limited for a long pause", () => {
+  const node = createNode([1, 2, 3]);
+  const [paused, slow] = [encodeValue("paused"), encodeValue("slow")];
+  node.run(paused, 3_600_000);
+  node.run(slow, 1000);
+  expect(node.toleratedMs).toBe(2 * (30_000 + ELECTION_MS));
+  node.commit(paused);
+  expect(node.toleratedMs).toBe(2 * (1000 + ELECTION_MS));
+  node.commit(slow);
+  expect(node.toleratedMs).toBe(0);
 });
 
 test("a node that has run a slow timer withholds its priority until the leader's rest has ended", () => {
