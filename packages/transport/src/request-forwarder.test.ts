@@ -1,6 +1,6 @@
 /** Ends a peer stream at each step of a forwarded request, and checks what its client is told. */
 import { OUTCOME_HEADER } from "@raftarium/grpc";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { ClientCall } from "./call.ts";
 import { RequestForwarder, type RequestToForward } from "./forwarding.ts";
 
@@ -50,3 +50,17 @@ test.each([
     }
   },
 );
+
+test("a stream that writes nothing takes 1 MiB of small requests, and more once it has written them", () => {
+  const write = vi.fn<ClientCall["write"]>();
+  const forwarder = new RequestForwarder({
+    allowLargeResponses() {},
+    write,
+  } as unknown as ClientCall);
+  const forward = () => forwarder.forward({ ...REQUEST, message: new Uint8Array(1024) }, () => {});
+  expect(Array.from({ length: 2000 }, forward).filter(Boolean)).toHaveLength(1025);
+  forwarder.flush();
+  expect(forward()).toBe(false);
+  write.mock.lastCall![1]!();
+  expect(forward()).toBe(true);
+});

@@ -1,8 +1,8 @@
 /** Tests the projection and the event stream of examples/feed on real nodes. */
 import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createServer, get, type IncomingMessage } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -138,4 +138,28 @@ test("the event stream publishes any value, and resumes at another node after th
   await expect.poll(() => events, POLL).toStrictEqual(expected);
   expect(log.mock.calls).toEqual([[expect.stringContaining("the node has stopped")]]);
   source.close();
+});
+
+test("the event stream buffers one event for a browser that stops reading, and then continues", async () => {
+  await using cluster = await startCluster({ stateMachine: bank, nodes: 1, timing });
+  const node = await cluster.leader();
+  // Together, the events exceed the kernel's buffers.
+  const [count, padding] = [20, "x".repeat(2 ** 20)];
+  const publish = vi.fn(() => ({ padding }));
+  const server = createServer((request, response) => {
+    void streamEvents({ node, query: "accounts" as const, publish }, request, response);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  const accepted = once(server, "connection");
+  const request = get(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const [response] = (await once(request, "response")) as [IncomingMessage];
+  await expect.poll(() => publish, POLL).toHaveBeenCalled();
+  for (let at = 1; at < count; at += 1) await node.propose({ name: "ann", cents: 1n });
+  const [connection] = (await accepted) as [Socket];
+  expect(connection.writableLength).toBeLessThan(2 * padding.length);
+  response.resume();
+  await expect.poll(() => publish, POLL).toHaveBeenCalledTimes(count);
+  response.destroy();
+  await new Promise((resolve) => connection.once("close", resolve));
 });

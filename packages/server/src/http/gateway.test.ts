@@ -6,6 +6,7 @@ import { createServer, request as send } from "node:http";
 import { connect as connectHttp2, constants } from "node:http2";
 import { connect, createServer as createTcpServer } from "node:net";
 import { Server } from "@grpc/grpc-js";
+import { bytesOf, encodePut } from "@raftarium/kv";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
@@ -275,9 +276,10 @@ test("a malformed path gets status 404, and a failing endpoint gets 500", async 
 
 /** Connects to the gateway over HTTP/2, behind a gRPC server that has no services. */
 async function serveHttp2() {
-  const { gateway } = await serve();
+  const { gateway, node } = await serve();
   const server = new Server({ "grpc.enable_channelz": 0 });
-  serveHttp2Requests(server, gateway.handle);
+  const handle = vi.fn(gateway.handle);
+  serveHttp2Requests(server, handle);
   const session = connectHttp2(`http://${await bindGrpcServer(server)}`);
   onTestFinished(() => {
     session.destroy();
@@ -290,7 +292,7 @@ async function serveHttp2() {
     const [response] = (await once(stream, "response")) as [{ ":status": number }];
     return [response[":status"], (await stream.toArray()).join("")];
   };
-  return { session, post, request };
+  return { node, handle, session, post, request };
 }
 
 test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", async () => {
@@ -307,6 +309,20 @@ test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", as
   expect(
     (await request(...PUT, { ":authority": "page.example", "sec-fetch-site": "same-origin" }))[0],
   ).toBe(403);
+});
+
+test.each([
+  ["/v3/kv/range", '{"key": "YQ==", "range_end": "Yg=="}'],
+  ["/v3/maintenance/snapshot", "{}"],
+])("the text of %s is produced only as the client reads it", async (path, body) => {
+  const { node, handle, session, post } = await serveHttp2();
+  const value = new Uint8Array(2 ** 19);
+  for (let at = 0; at < 8; at += 1) node.machine.apply(encodePut(bytesOf(`a${at}`), value), 1);
+  const unread = post(path).end(body);
+  await once(unread, "response");
+  for (let turn = 0; turn < 100; turn += 1) await new Promise((resolve) => session.ping(resolve));
+  expect(handle.mock.lastCall![1].writableLength).toBeLessThan(6 * value.length);
+  expect(Buffer.concat(await unread.toArray()).length).toBeGreaterThan(8 * value.length);
 });
 
 test("an HTTP/2 request that is canceled before its end is not executed", async () => {
