@@ -10,7 +10,11 @@ import { NodeConnection } from "./node-connection.ts";
 const key = Uint8Array.of(1);
 
 /** Accepts connections and never responds, as the kernel does for a paused process. */
-async function pausedNode(): Promise<{ address: string; received: () => Buffer }> {
+async function pausedNode(): Promise<{
+  address: string;
+  sockets: Socket[];
+  received: () => Buffer;
+}> {
   const sockets: Socket[] = [];
   const chunks: Buffer[] = [];
   const server = createServer((socket) => {
@@ -24,6 +28,7 @@ async function pausedNode(): Promise<{ address: string; received: () => Buffer }
   });
   return {
     address: `127.0.0.1:${await listenOnLoopback(server)}`,
+    sockets,
     received: () => Buffer.concat(chunks),
   };
 }
@@ -60,6 +65,22 @@ test("a write fails definitely if it is aborted while it waits for a connection"
   const result = clientOf([address]).put({ key }, { signal: aborting.signal });
   aborting.abort();
   expect(await result).toMatchObject({ outcome: "failed", code: "canceled" });
+});
+
+test("a stalled handshake is bypassed for a call that still waits after another has given up", async () => {
+  const { address, sockets } = await pausedNode();
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const client = clientOf([address]);
+  const [first, second] = [new AbortController(), new AbortController()];
+  const puts = [first, second].map(({ signal }) => client.put({ key }, { signal }));
+  await expect.poll(() => sockets).toHaveLength(1);
+  first.abort();
+  await puts[0];
+  vi.advanceTimersByTime(1250);
+  await expect.poll(() => sockets.length).toBeGreaterThan(1);
+  second.abort();
+  await puts[1];
 });
 
 test("a request right after a ping timeout does not cause an unhandled error", async () => {

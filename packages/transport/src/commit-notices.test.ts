@@ -55,6 +55,14 @@ test("if no append follows, the latest commit notice is sent at the first notice
   expect(sent).toEqual([latest]);
 });
 
+test("a commit notice is sent after an earlier one has waited for its deadline", () => {
+  const first = send(0, 2);
+  vi.runAllTimers();
+  const second = send(0, 3);
+  vi.runAllTimers();
+  expect(sent).toEqual([first, second]);
+});
+
 test("after a single, infrequent write, a commit notice waits only one event loop turn", () => {
   vi.advanceTimersByTime(NOTICE_DELAY_MS_MAX);
   const entries = send(1, 1);

@@ -140,6 +140,16 @@ test("each commit is sent before the application of its entry, although a later 
   expect(reader.received.slice(1).map(({ body }) => body)).toEqual(bodies);
 });
 
+test("a subscriber keeps its observations after others have left before and beside it", () => {
+  hub.subscribe(new Reader()).close();
+  const reader = new Reader();
+  hub.subscribe(reader);
+  hub.subscribe(new Reader()).close();
+  node.observe(truncated(1));
+  vi.advanceTimersByTime(10);
+  expect(reader.kinds).toEqual(["node-view", "log-truncated"]);
+});
+
 test("a slow subscriber receives the number of dropped observations, followed by the node's full state", () => {
   const reader = new Reader();
   const subscription = hub.subscribe(reader);

@@ -36,6 +36,19 @@ test("calls are counted in one event per second, and an idle client reports noth
   expect(vi.getTimerCount()).toBe(0);
 });
 
+test("the last update of each burst is reported", () => {
+  let [revision, reported] = [0, 0];
+  const flush = (): void => void (reported = revision);
+  for (const last of [1000, 2000]) {
+    while (revision < last) {
+      revision += 1;
+      reporter.update(flush);
+    }
+    vi.advanceTimersByTime(300);
+    expect(reported).toBe(last);
+  }
+});
+
 test("frequent updates are merged, and the latest value of each is reported", () => {
   let revision = 0;
   const reported: number[][] = Array.from({ length: 25 }, () => []);

@@ -103,9 +103,12 @@ function createQueue(leaderId: number | null, bytesMax = 2) {
     ends,
     openSession,
     forward,
-    add: (timeouts: readonly number[]) =>
+    add: (timeouts: readonly number[], signal?: AbortSignal) =>
       timeouts.forEach((timeoutMs, position) =>
-        client.call({ kind: "proposal", action: "propose", method, message }, { timeoutMs })(
+        client.call(
+          { kind: "proposal", action: "propose", method, message },
+          { timeoutMs, signal },
+        )(
           () => ends.push(position),
           (error) => ends.push((error as RaftError).code),
         ),
@@ -117,6 +120,15 @@ function createQueue(leaderId: number | null, bytesMax = 2) {
     },
   };
 }
+
+test("a shared signal still aborts a proposal after another has ended", () => {
+  const { add, applyNext, ends } = createQueue(1);
+  const aborted = new AbortController();
+  add([1000, 1000], aborted.signal);
+  applyNext();
+  aborted.abort();
+  expect(ends).toEqual([0, "aborted"]);
+});
 
 test("a burst keeps its order, and the timer visits it only when a deadline is due", () => {
   const { add, applyNext, tickAt, ends } = createQueue(1);
