@@ -67,9 +67,9 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
     overrides: { knobs: { "batch.partBytesMax": 150 }, faults: [], nodeCount: 1 },
   },
   mutant("a restored snapshot loses the parts of an incomplete batch", {
-    file: "replica/replica.ts",
-    from: "Object.assign(this.state, state);",
-    to: "Object.assign(this.state, state, { partialBatch: null });",
+    file: "replica/snapshots.ts",
+    from: "Object.assign(replica.state, state);",
+    to: "Object.assign(replica.state, state, { partialBatch: null });",
   }),
   mutant("a leader makes a tip before a majority has confirmed the hash at the switch", {
     file: "replica/comparison/verifier.ts",

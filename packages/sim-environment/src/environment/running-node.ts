@@ -105,7 +105,7 @@ export function startNode(
           return machine.snapshot();
         },
       },
-      snapshotGate: custom?.replica,
+      snapshotGate: custom?.replica.gate,
       transport: {
         send: (sent) => {
           const envelope = ports.asReceived(sent);

@@ -6,13 +6,13 @@ import { StateSender, fetchState } from "./repair.ts";
 const HEALTHY = {
   health: { divergedIndex: null },
   state: { tiedIndex: 0 },
-  maySnapshot: () => true,
+  gate: { maySnapshot: () => true },
 };
 
 test.each([
   ["it has diverged", { health: { divergedIndex: 3 } }, 0],
   ["it is part of a tie", { state: { tiedIndex: 3 } }, 0],
-  ["it has not caught up", { maySnapshot: () => false }, 0],
+  ["it has not caught up", { gate: { maySnapshot: () => false } }, 0],
   ["it has abandoned the transfer", {}, 1],
 ])("a node refuses to send its state if %s", (reason, fields, sequence) => {
   const sender = new StateSender({ ...HEALTHY, ...fields } as never, {} as never);

@@ -5,7 +5,7 @@
  */
 import { ByteWriter, EMPTY } from "@raftarium/bytes";
 import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
-import type { Restore, StateMachine } from "@raftarium/node";
+import type { Restore, SnapshotGate, StateMachine } from "@raftarium/node";
 import { PEER_TIMEOUT_MS, Refusal } from "../base/ports.ts";
 import type {
   CoordinatorPorts,
@@ -21,7 +21,7 @@ interface Replica {
   readonly state: ReplicaState;
   readonly health: Health;
   readonly replicated: Pick<StateMachine, "snapshot">;
-  maySnapshot(index: LogIndex): boolean;
+  readonly gate: Pick<SnapshotGate, "maySnapshot">;
   replaceState(index: LogIndex): Restore;
 }
 
@@ -54,7 +54,7 @@ export class StateSender {
     if (sequence === 0) {
       // A copy would decide the tie, which only the missing voters or the operator may do.
       if (replica.state.tiedIndex > 0) return new Error("it is part of a tie");
-      if (!replica.maySnapshot(appliedIndex)) return new Error("it has not caught up");
+      if (!replica.gate.maySnapshot(appliedIndex)) return new Error("it has not caught up");
       this.#end(nodeId);
       const chunks = replica.replicated.snapshot();
       const start = { transferId, index: appliedIndex, chunks, rest: EMPTY, sequence, usedMs: 0 };
