@@ -144,6 +144,7 @@ export class InteractiveCluster {
       stateMachineObserver: createAgreementChecker(checker),
       network: this.#network,
       sabotage,
+      isInteractive: true,
       throwingIsFatal: true,
       onThrow: (nodeId) => this.#processes.markHalted(nodeId),
       startServer: (parts) => this.#clients.startServer(parts),

@@ -84,6 +84,8 @@ export interface Environment {
   readonly chain: ConfigurationChain;
   readonly stateMachineObserver: StateMachineObserver;
   readonly sabotage: Sabotage;
+  /** True for the cluster of the web UI and the lessons, and false for the fuzzer's. */
+  readonly isInteractive: boolean;
   /**
    * Counts coverage points and runs the cause checks (see checks/monitor.ts). It must observe the
    * cluster from its first start.

@@ -30,6 +30,8 @@ export interface RunningNode {
    */
   server(): NodeServer;
   startedServer: NodeServer | null;
+  /** Stops the node and ends its open requests, as a server does before it exits. */
+  stop(): void;
 }
 
 export interface ProcessPorts extends Environment, ServerIdentity {

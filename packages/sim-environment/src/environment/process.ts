@@ -347,12 +347,8 @@ export class VirtualProcess implements ServerIdentity {
     this.disk.crash();
   }
 
-  /** Stops the node and ends its open requests, as a server does before it exits. */
   stopNode(): void {
-    this.inside(({ node, startedServer }) => {
-      startedServer?.services.close();
-      node.stop();
-    });
+    this.inside((running) => running.stop());
   }
 
   /** Simulates SIGKILL. The host keeps power, so the disk keeps all writes. */

@@ -8,14 +8,21 @@ import {
   type KvResult,
 } from "@raftarium/kv";
 import { endpointsOf, startRaftNode, withSessions } from "@raftarium/node";
-import type { NodeImage, SessionNotice, StateMachine, Storage } from "@raftarium/node";
+import type {
+  NodeImage,
+  Ports,
+  RaftNodeOptions,
+  SessionNotice,
+  StateMachine,
+  Storage,
+} from "@raftarium/node";
 import { createRaft, decodeConfiguration } from "@raftarium/raft";
 import type { Configuration, RecoveredState } from "@raftarium/raft";
 import type { NodeCauseMonitor } from "../checks/monitor.ts";
 import { ConfigurationChain, type ConfigurationAt } from "../checks/configuration-chain.ts";
 import type { ProcessOptions, ProcessPorts, RunningNode } from "./process-ports.ts";
 import { tapMachine, tapRaft, tapSend, createTaps, tapStorage } from "./taps.ts";
-import type { TappedMachine } from "./taps.ts";
+import type { TappedMachine, Taps } from "./taps.ts";
 import { withSlowScans } from "./cpu-cost.ts";
 import type { Environment, HostedMachine } from "../base/environment.ts";
 import type { ServerIdentity } from "../base/server-identity.ts";
@@ -57,99 +64,132 @@ export function startNode(
   start: Start,
   ready: (running: RunningNode) => void,
 ): void {
-  const { timeline, sabotage, send } = ports;
+  const { timeline, sabotage } = ports;
+  const { monitor, enter } = start;
+  const { recovered } = start.storage;
   const checkers = host.isImpostor ? createImpostorCheckers(options) : ports;
   const environment = { ...checkers, trace: ports.trace };
-  const { monitor } = start;
-  const { recovered } = start.storage;
   const taps = createTaps(options.raft, host, recovered, host.configuration, environment, monitor);
   const storage = tapStorage(start.storage, taps);
-  const { isImpostor } = host;
-  let running: RunningNode | undefined;
   const { kv, replicated, custom } = createMachines(options, ports, host, start);
   // The replica checker compares the snapshots of a user's state machine.
-  const checked =
-    monitor === null || custom !== undefined
-      ? replicated
-      : monitor.checks.monitorSnapshots(replicated, () => machine.appliedIndex, monitor);
-  const machine: TappedMachine<Result> = tapMachine<Result>(checked, taps);
+  const machine = instrumentMachine(replicated, taps, custom === undefined ? monitor : null);
+  let running: RunningNode | undefined;
   // As in the transport, an unlisted node dials its own addresses whenever they may have changed.
   const dialSelf = (): void => {
-    const { id } = options.raft;
     const node = running?.node;
-    if (node?.senderTo(id).unlisted !== true) return;
-    if (!endpointsOf(node.addressOf(id) ?? "").includes(host.address)) return;
-    timeline.after(options.tickUs, () => start.enter(() => node.reachedSelf(host.address)));
+    if (node === undefined || !isUnlistedAt(node, options.raft.id, host.address)) return;
+    timeline.after(options.tickUs, () => enter(() => node.reachedSelf(host.address)));
   };
-  (sabotage.startRaftNode ?? startRaftNode)(
-    {
-      ...options,
-      raft: {
-        ...options.raft,
-        directoryId: host.disk.directoryId,
-        ...(options.checksAddresses && host.addressOptions(recovered)),
-      },
-      incarnation: host.incarnation,
-      ...(start.image !== null && { image: start.image }),
-      onConfiguration(configuration, index) {
-        host.configuration = { index, configuration };
-        dialSelf();
+  const nodePorts: Ports<Result> = {
+    ...createInstrumentedPorts(ports, host, taps, machine),
+    storage,
+    snapshotGate: custom?.replica.gate,
+    scheduler: {
+      nowUs: () => timeline.nowUs(),
+      defer: (task) => timeline.soon(() => enter(task)),
+      catchUp: () => running?.startedServer?.clock?.catchUp(),
+      reconsider: () => running?.startedServer?.clock?.reconsider(),
+    },
+  };
+  const nodeOptions = createNodeOptions(options, host, start, dialSelf);
+  (sabotage.startRaftNode ?? startRaftNode)(nodeOptions, nodePorts, (node) => {
+    if (monitor !== null) monitor.checks.monitorNode(node, monitor);
+    running = createRunningNode({ node, kv, machine, storage, custom, enter }, ports, taps);
+    if (!ports.isInteractive) running.server();
+    dialSelf();
+    ready(running);
+  });
+}
+
+function isUnlistedAt(node: RunningNode["node"], nodeId: number, address: string): boolean {
+  if (node.senderTo(nodeId).unlisted !== true) return false;
+  return endpointsOf(node.addressOf(nodeId) ?? "").includes(address);
+}
+
+function createNodeOptions(
+  options: ProcessOptions,
+  host: Host,
+  { storage, image }: Start,
+  onConfiguration: () => void,
+): RaftNodeOptions {
+  return {
+    ...options,
+    raft: {
+      ...options.raft,
+      directoryId: host.disk.directoryId,
+      ...(options.checksAddresses && host.addressOptions(storage.recovered)),
+    },
+    incarnation: host.incarnation,
+    ...(image !== null && { image }),
+    onConfiguration(configuration, index) {
+      host.configuration = { index, configuration };
+      onConfiguration();
+    },
+  };
+}
+
+function instrumentMachine(
+  replicated: StateMachine<Result>,
+  taps: Taps,
+  monitor: NodeCauseMonitor | null,
+): TappedMachine<Result> {
+  const checked =
+    monitor?.checks.monitorSnapshots(replicated, () => machine.appliedIndex, monitor) ?? replicated;
+  const machine: TappedMachine<Result> = tapMachine<Result>(checked, taps);
+  return machine;
+}
+
+/** Returns the ports through which the checkers see the node's snapshots, messages and core. */
+function createInstrumentedPorts(
+  ports: ProcessPorts,
+  { isImpostor }: Host,
+  taps: Taps,
+  machine: TappedMachine<Result>,
+): Pick<Ports<Result>, "machine" | "transport" | "createRaft"> {
+  const { sabotage, send } = ports;
+  const { monitor } = taps;
+  return {
+    machine: {
+      ...machine,
+      snapshot() {
+        machine.checkSnapshotStart(machine.appliedIndex);
+        return machine.snapshot();
       },
     },
-    {
-      storage,
-      machine: {
-        ...machine,
-        snapshot() {
-          machine.checkSnapshotStart(machine.appliedIndex);
-          return machine.snapshot();
-        },
-      },
-      snapshotGate: custom?.replica.gate,
-      transport: {
-        send: (sent) => {
-          const envelope = ports.asReceived(sent);
-          tapSend(envelope, taps);
-          if (isImpostor) ports.monitor?.impostorEnvelopes.add(envelope);
-          send(envelope);
-        },
-      },
-      scheduler: {
-        nowUs: () => timeline.nowUs(),
-        defer: (task) => timeline.soon(() => start.enter(task)),
-        catchUp: () => running?.startedServer?.clock?.catchUp(),
-        reconsider: () => running?.startedServer?.clock?.reconsider(),
-      },
-      createRaft(raftOptions) {
-        const raft = tapRaft((sabotage.createRaft ?? createRaft)(raftOptions), taps);
-        return monitor === null ? raft : monitor.checks.monitorCore(raft, raftOptions, monitor);
+    transport: {
+      send: (sent) => {
+        const envelope = ports.asReceived(sent);
+        tapSend(envelope, taps);
+        if (isImpostor) ports.monitor?.impostorEnvelopes.add(envelope);
+        send(envelope);
       },
     },
-    (node) => {
-      if (monitor !== null) monitor.checks.monitorNode(node, monitor);
-      const stop = node.stop.bind(node);
-      node.stop = () => {
-        taps.snapshotIndex = null;
-        stop();
-      };
-      running = {
-        node,
-        kv,
-        machine,
-        storage,
-        custom,
-        enter: start.enter,
-        startedServer: null,
-        server() {
-          this.startedServer ??= ports.startServer(this);
-          return this.startedServer;
-        },
-      };
-      if (ports.monitor !== undefined) running.server();
-      dialSelf();
-      ready(running);
+    createRaft(raftOptions) {
+      const raft = tapRaft((sabotage.createRaft ?? createRaft)(raftOptions), taps);
+      return monitor === null ? raft : monitor.checks.monitorCore(raft, raftOptions, monitor);
     },
-  );
+  };
+}
+
+function createRunningNode(
+  parts: Omit<RunningNode, "startedServer" | "server" | "stop">,
+  ports: ProcessPorts,
+  taps: Taps,
+): RunningNode {
+  return {
+    ...parts,
+    startedServer: null,
+    server() {
+      this.startedServer ??= ports.startServer(this);
+      return this.startedServer;
+    },
+    stop() {
+      this.startedServer?.services.close();
+      taps.snapshotIndex = null;
+      this.node.stop();
+    },
+  };
 }
 
 function createMachines(
@@ -161,7 +201,7 @@ function createMachines(
   const { sabotage } = ports;
   const { historyRevisionsMax, snapshotPieceBytes, sessionLimits, wideSteps } = options;
   // The load of an interactive cluster has no credentials, even in a copy that has auth enabled.
-  const treatsAnonymousAsCluster = ports.monitor === undefined;
+  const treatsAnonymousAsCluster = ports.isInteractive;
   const limits = { historyRevisionsMax, snapshotPieceBytes, treatsAnonymousAsCluster };
   const store = createKv(limits);
   const { serverId, isImpostor, disk } = host;

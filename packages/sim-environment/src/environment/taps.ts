@@ -38,7 +38,7 @@ import type { ServerIdentity } from "../base/server-identity.ts";
  * State shared by the taps of one node. A tap wraps a component and reports its events to the
  * checkers.
  */
-type Taps = ReturnType<typeof createTaps>;
+export type Taps = ReturnType<typeof createTaps>;
 
 const TRACE_EVENT = { persist: 1, durable: 2, send: 3, apply: 4, restore: 5, snapshot: 6 } as const;
 
