@@ -25,7 +25,7 @@ import type { NodeId } from "@raftarium/node";
 import { ReplicaService, type GetReplicaResponse } from "@raftarium/protocol/machine";
 import { failed, unknown } from "../base/errors.ts";
 import type { ServiceHost } from "../request-path/host.ts";
-import { describeMistimedTimers } from "./timer-reports.ts";
+import { describeMistimedTimers } from "./timer-warnings.ts";
 
 /** Runs a task of the coordinator, unless the node has stopped. An exception stops the node. */
 export type Enter = (task: () => void) => void;

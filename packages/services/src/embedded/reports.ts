@@ -3,7 +3,7 @@ import type { IndexRange, Replica } from "@raftarium/state-machine/replica";
 import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
 import type { NodeApi, NodeId, RecoveredState } from "@raftarium/node";
 import type { ServiceHost, Logger } from "../request-path/host.ts";
-import { reportTimers } from "./timer-reports.ts";
+import { reportTimers } from "./timer-warnings.ts";
 
 const GUIDE = "(docs/guides/upgrade-a-state-machine.md#divergence)";
 const DATABASE_GUIDE = "(docs/guides/state-on-disk.md#a-database-is-ahead-of-its-log)";

@@ -7,7 +7,7 @@ import { createClusterClock } from "./cluster-clock.ts";
 import { JobRunner } from "./job-runner.ts";
 import { observeDivergence } from "./reports.ts";
 import { replicaClient, type Enter } from "./replica-service.ts";
-import { observeTimers } from "./timer-reports.ts";
+import { observeTimers } from "./timer-observations.ts";
 
 const STATE_CHUNK_BYTES = knob("replica.stateChunkBytes", 256 * 1024, [200, 1000]);
 

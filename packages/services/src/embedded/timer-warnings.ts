@@ -1,16 +1,16 @@
-/** Tells the operator about timers that fail or that a wrong clock has set, and observers about all. */
-import { labelOf, pluralize } from "@raftarium/bytes";
+/** Logs warnings about timers whose commands throw, and about timers that were set under a wrong clock. */
+import { pluralize } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/node";
-import { decodeOutcome, formatRejection, formatValue } from "@raftarium/state-machine";
+import { decodeOutcome, formatValue } from "@raftarium/state-machine";
 import type { Replica, ReplicaListener } from "@raftarium/state-machine/replica";
-import type { HostedCustom, Logger, ServiceHost } from "../request-path/host.ts";
+import type { Logger } from "../request-path/host.ts";
+import { createWindowCounter } from "./window-counter.ts";
 
 /** The log names this many failures in a window of the cluster's time, and then says that more follow. */
 const FAILURES_PER_WINDOW_MAX = 100;
 const WINDOW_MS = 60_000;
 /** A message names this many timers. */
 const NAMED_KEYS_MAX = 10;
-const OBSERVED_PER_SECOND_MAX = 20;
 const FAILING = { warning: "RAFTARIUM_FAILING_TIMER" };
 
 /** @param replayedIndex the last entry that an earlier run of this node has reported */
@@ -19,17 +19,15 @@ export function reportTimers(
   replayedIndex: LogIndex,
   log: Logger,
 ): ReplicaListener {
-  let window = { startMs: -Infinity, count: 0 };
+  const countInWindow = createWindowCounter(WINDOW_MS);
   return {
     onTimer(index, key, _command, result) {
       if (index <= replayedIndex || !replica.isRejection(result)) return;
-      const { timeMs } = replica.state;
-      if (Math.abs(timeMs - window.startMs) >= WINDOW_MS) window = { startMs: timeMs, count: 0 };
-      window.count += 1;
-      if (window.count <= FAILURES_PER_WINDOW_MAX) {
+      const count = countInWindow(replica.state.timeMs);
+      if (count <= FAILURES_PER_WINDOW_MAX) {
         const fields = { index, key, ...decodeOutcome(result), ...FAILING };
         log.warn(fields, describeFailure(replica, key, result));
-      } else if (window.count === FAILURES_PER_WINDOW_MAX + 1) {
+      } else if (count === FAILURES_PER_WINDOW_MAX + 1) {
         const advice = "node.timers() and the metric raftarium_timers_failing show all of them";
         log.warn(FAILING, `further timers are failing, which this minute's log omits; ${advice}`);
       }
@@ -37,35 +35,6 @@ export function reportTimers(
     onTimeReset(index) {
       const text = index > replayedIndex ? describeMistimedTimers(replica) : "";
       if (text !== "") log.warn({ warning: "RAFTARIUM_FROZEN_TIME" }, text);
-    },
-  };
-}
-
-/** Reports the timers that fire while this node leads, except those that it only replays. */
-export function observeTimers(
-  { node, machine, replica }: Pick<HostedCustom, "node" | "machine" | "replica">,
-  { loop }: Pick<ServiceHost, "loop">,
-): ReplicaListener {
-  const storedIndex = node.status().lastIndex;
-  let window = { endMs: -Infinity, count: 0 };
-  return {
-    onTimer(index, key, command, result) {
-      if (index <= storedIndex || node.basicStatus().role !== "leader") return;
-      if (loop.nowMs() >= window.endMs) window = { endMs: loop.nowMs() + 1000, count: 0 };
-      window.count += 1;
-      if (window.count > OBSERVED_PER_SECOND_MAX) return;
-      const failure = replica.timers!.get(key)?.failure;
-      node.observe({
-        kind: "timer-fired",
-        index,
-        key: formatValue(key),
-        command: machine.describe(command),
-        returned: labelOf(result),
-        error: formatRejection(result),
-        isLastReported: window.count === OBSERVED_PER_SECOND_MAX,
-        ...(failure && { retryInMs: failure.retryMs - replica.state.timeMs }),
-        ...(replica.isCompletingJob && { isJob: true }),
-      });
     },
   };
 }
