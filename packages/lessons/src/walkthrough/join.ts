@@ -31,6 +31,8 @@ export interface WalkthroughStep {
   readonly view: ClusterView;
 }
 
+type Decisions = readonly TimedDecision[];
+
 interface Repeated extends TimedDecision {
   /** The number of earlier decisions of its series that this one stands for. */
   readonly skippedCount: number;
@@ -42,7 +44,7 @@ const textOf = ({ action, reason = "", violation }: TimedDecision): string =>
 const keyOf = ({ nodeId, series }: TimedDecision): string => `${nodeId} ${series}`;
 
 /** Keeps the first and the last decision of each series, or only the last of a growing count. */
-function withoutRepetitions(decisions: readonly TimedDecision[]): readonly Repeated[] {
+function withoutRepetitions(decisions: Decisions): readonly Repeated[] {
   const allSeries = new Map<string, TimedDecision[]>(decisions.map((each) => [keyOf(each), []]));
   for (const each of decisions) {
     const series = allSeries.get(keyOf(each))!;
@@ -60,7 +62,7 @@ function withoutRepetitions(decisions: readonly TimedDecision[]): readonly Repea
 }
 
 /** Returns true if a later decision was made by a node of the group, or on a message from one. */
-function dependsOn({ nodeId, messages = [] }: TimedDecision, group: readonly TimedDecision[]) {
+function dependsOn({ nodeId, messages = [] }: TimedDecision, group: Decisions): boolean {
   return group.some(
     (each) =>
       each.nodeId === nodeId ||
@@ -70,44 +72,49 @@ function dependsOn({ nodeId, messages = [] }: TimedDecision, group: readonly Tim
   );
 }
 
+/** Decisions can share a step only if they ran the same code and have the same text or summary. */
 const groupKeyOf = (decision: TimedDecision): string =>
   `${decision.code} ${textOf({ ...decision, ...decision.summary })}`;
 
-/** Returns true if a decision may join a group, which then moves past the decisions between them. */
-function mayJoin(
-  decision: TimedDecision,
-  group: readonly TimedDecision[],
-  between: readonly TimedDecision[],
-): boolean {
-  const { nodeId, summary, isShareable = false, messages: [cause] = [] } = decision;
-  if (summary === undefined)
-    return isShareable && ![...between, decision].some((each) => dependsOn(each, group));
-  const isNextRound = group.some(
-    (each) => each.nodeId === nodeId && each.messages?.[0]?.source === cause?.source,
-  );
-  if (isNextRound) return false;
-  if (cause?.isLost) {
-    const campaigns = between.filter(
-      (each) => !each.summary && (each.rule === "pre-vote" || each.rule === "start-election"),
-    );
-    return !campaigns.some((each) =>
-      group.some((lost) => lost.messages?.[0]?.source === each.nodeId),
-    );
-  }
-  // Another node can depend on a refusal only by receiving it.
-  return !between.some((each) => {
-    const messages =
-      each.messages?.filter(({ message }) => message.reply && !message.success) ?? [];
-    return dependsOn({ ...each, messages }, group);
-  });
+/** Returns true if the group already has this node's decision on a message from the same sender. */
+function beginsNextRound({ nodeId, messages }: TimedDecision, group: Decisions): boolean {
+  const source = messages?.[0]?.source;
+  return group.some((each) => each.nodeId === nodeId && each.messages?.[0]?.source === source);
 }
 
-/** A group moves to the time of its last decision, but never past a decision that depends on it. */
-function grouped(decisions: readonly Repeated[]): readonly (readonly Repeated[])[] {
+/** Returns true if a later decision begins a campaign of a node whose message the group has lost. */
+function isCampaignAfterLoss({ nodeId, rule, summary }: TimedDecision, group: Decisions): boolean {
+  const isCampaign = !summary && (rule === "pre-vote" || rule === "start-election");
+  return isCampaign && group.some((lost) => lost.messages?.[0]?.source === nodeId);
+}
+
+/** Like `dependsOn`, but counts only messages that are refusals, since only those carry the group's result. */
+function dependsOnRefusal(later: TimedDecision, group: Decisions): boolean {
+  const messages = later.messages?.filter(({ message }) => message.reply && !message.success) ?? [];
+  return dependsOn({ ...later, messages }, group);
+}
+
+/**
+ * Returns true if a decision may share the step of an earlier group with the same key. That step
+ * then moves past the decisions in `between`, so none of them may be a consequence of it.
+ */
+function canShareStep(decision: TimedDecision, group: Decisions, between: Decisions): boolean {
+  const { summary, isShareable = false, messages: [cause] = [] } = decision;
+  // Nodes that make exactly the same decision share a step if they made it independently.
+  if (summary === undefined)
+    return isShareable && ![...between, decision].some((each) => dependsOn(each, group));
+  // A summary stands for the lost messages or the refusals of one round.
+  if (beginsNextRound(decision, group)) return false;
+  const isConsequence = cause?.isLost ? isCampaignAfterLoss : dependsOnRefusal;
+  return !between.some((each) => isConsequence(each, group));
+}
+
+/** Returns the decisions of each step. A step takes the position of its last decision. */
+function groupIntoSteps(decisions: readonly Repeated[]): readonly (readonly Repeated[])[] {
   const groups: Repeated[][] = [];
   for (const decision of decisions) {
     const at = groups.findLastIndex(([first]) => groupKeyOf(first!) === groupKeyOf(decision));
-    const joins = at >= 0 && mayJoin(decision, groups[at]!, groups.slice(at + 1).flat());
+    const joins = at >= 0 && canShareStep(decision, groups[at]!, groups.slice(at + 1).flat());
     groups.push([...(joins ? groups.splice(at, 1)[0]! : []), decision]);
   }
   return groups;
@@ -119,7 +126,7 @@ function union(one: Operand, other?: Operand): Operand {
 }
 
 /** Joins comparisons that differ only in the nodes that hold the same values. */
-function merged(comparisons: readonly Comparison[]): readonly Comparison[] {
+function mergeComparisons(comparisons: readonly Comparison[]): readonly Comparison[] {
   const byValues = new Map<string, Comparison>();
   for (const each of comparisons) {
     const key = JSON.stringify([each.left, each.right.name, each.right.value]);
@@ -128,11 +135,8 @@ function merged(comparisons: readonly Comparison[]): readonly Comparison[] {
   return [...byValues.values()];
 }
 
-export function stepsOf(
-  decisions: readonly TimedDecision[],
-  meanwhile: Meanwhile,
-): readonly WalkthroughStep[] {
-  return grouped(withoutRepetitions(decisions)).map((group, at, all) => {
+export function stepsOf(decisions: Decisions, meanwhile: Meanwhile): readonly WalkthroughStep[] {
+  return groupIntoSteps(withoutRepetitions(decisions)).map((group, at, all) => {
     const last = group.at(-1)!;
     const { violation, failedCheck, rule, code, view } = last;
     const isUniform = group.every((each) => textOf(each) === textOf(last));
@@ -153,7 +157,7 @@ export function stepsOf(
       failedInvariant: failedCheck?.invariant,
       code,
       note: group[0]!.note,
-      comparisons: merged(group.flatMap(({ comparisons = [] }) => comparisons)),
+      comparisons: mergeComparisons(group.flatMap(({ comparisons = [] }) => comparisons)),
       decisions: group,
       view,
     };
