@@ -23,7 +23,7 @@ public class See {
     /** Create one at each start of a node. peers is a list of the node names, or their count if they are 0, 1, 2... */
     public See(Object node, Object peers) {
         this.node = node;
-        print("start", Map.of("peers", peers, "lossless", true));
+        print("start", Map.of("peers", peers));
     }
     /** Call before each unlock(), or at the end of each synchronized method. vote is null or -1 if there is none, commit is the
      *  number of committed entries, and first is the 1-based index of the log's first entry. */

@@ -35,7 +35,7 @@ var (
 // NewSee must be called at each start of a node. peers is the node names, or their count if they are 0, 1, 2...
 func NewSee(node, peers interface{}) *See {
 	s := &See{node: node, life: seefmt.Sprintf("%x-%d", seetime.Now().UnixNano(), seeatomic.AddInt64(&seeStarts, 1))}
-	event := seeEvent{"peers": peers, "lossless": true}
+	event := seeEvent{"peers": peers}
 	// The stack names the test, which keeps parallel tests apart. A subtest is identified by its goroutine.
 	if caller := seeCaller.FindStringSubmatch(string(seedebug.Stack())); caller != nil {
 		if event["run"] = caller[2]; caller[3] == "." {

@@ -46,7 +46,7 @@ class See {
   }
 public:
   // Create one at each start of a node. Nodes are numbered 0, 1, 2..., and peers is their count.
-  See(long node, long peers) : node(node) { print("start", json("peers", peers, "lossless", true)); }
+  See(long node, long peers) : node(node) { print("start", json("peers", peers)); }
   // Call before each unlock. vote is -1 if there is none, commit counts the committed entries, first is the 1-based index of entries[0],
   // and read is like [](const Entry &entry) { return std::pair(entry.term, entry.command); }, with the command as a string.
   template <class Log, class Read> void state(const char *role, long term, long vote, long commit, const Log &entries, Read read, size_t first = 1) {

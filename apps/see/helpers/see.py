@@ -76,7 +76,7 @@ class See:
         self.errors = []
         test = os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" ")[0]
         known = {name: value for name, value in [("address", address), ("run", test)] if value}
-        self._print("start", peers=peers if isinstance(peers, int) else list(peers), lossless=True, **known)
+        self._print("start", peers=peers if isinstance(peers, int) else list(peers), **known)
 
     def state(self, role, term, vote, commit, log, first=1):
         """Call before each lock.release(), or without a lock, at the end of each handler, timer and reply.

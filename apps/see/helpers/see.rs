@@ -51,7 +51,7 @@ impl See {
         let life = format!("{:x}-{}", now_us(), STARTS.fetch_add(1, Ordering::Relaxed));
         let see = See { node, life, last: String::new(), first: 1, log: Vec::new() };
         let run = test_name().map_or(String::new(), |name| format!(",\"run\":{}", quoted(name)));
-        see.print("start", format!(",\"peers\":{},\"lossless\":true{}", peers, run));
+        see.print("start", format!(",\"peers\":{}{}", peers, run));
         see
     }
     /// Call before dropping the lock's guard. vote is -1 if there is none, commit counts the committed entries, log yields

@@ -64,7 +64,7 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
   const print = (raft: string, event: object) => {
     process.stdout.write(`${jsonOrError({ raft, node, life, us: nowUs(), ...event })}\n`);
   };
-  print("start", { peers, lossless: true });
+  print("start", { peers });
   return {
     /** Call after each handler, timer and reply. `first` is the 1-based index of log[0]. */
     state(state: Seen, log: readonly object[], first = 1) {

@@ -1,5 +1,5 @@
 /** Tests which timing attached nodes receive. */
-import { DEFAULT_TIMING, type ClusterView, type RaftTiming } from "@raftarium/observer";
+import { type ClusterView, type RaftTiming } from "@raftarium/observer";
 import { clusterOf, type ObservationSpec } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { createTimingOverride } from "./timing-override.ts";
@@ -27,9 +27,6 @@ test("a change that does not fit one node's configuration is refused", () => {
   expect(() => send({ ...SLOW, heartbeatMs: 1000 }, MIXED)).toThrow("above heartbeat_ms");
 });
 
-test("a node that does not report its timeouts gets new ones only if they were chosen", () => {
-  const view = clusterOf([{}]);
-  expect(send({ ...DEFAULT_TIMING, preVote: true, checkQuorum: true }, view)).toEqual([null]);
-  expect(send(FAST, view)).toEqual([FAST]);
-  expect(() => send({ ...DEFAULT_TIMING, preVote: false }, view)).toThrow("does not report it");
+test("a node keeps its configuration until it has reported its timeouts", () => {
+  expect(send(FAST, clusterOf([{}, {}], [configured(1, SLOW)]))).toEqual([FAST, null]);
 });

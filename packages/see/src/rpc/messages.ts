@@ -68,7 +68,7 @@ function successOf(fields: NormalizedFields): boolean | null {
 function entryCountOf(fields: NormalizedFields): number | null {
   const entries = fields.get("entries");
   if (Array.isArray(entries)) return entries.length;
-  // The Java helper of releases up to 0.6.0 prints an array of any length as {}.
+  // An encoder that cannot read a collection prints {}, whatever its length.
   if (isEmptyObject(entries)) return null;
   if (entries === null || isJsonObject(entries)) return entries === null ? 0 : 1;
   const count = integerOf(entries);

@@ -37,12 +37,6 @@ import type { Cancel } from "@raftarium/client-core";
 const STREAM_BYTES = 8 * 1024;
 /** The interval at which the node checks whether it was removed or excluded from the cluster. */
 const EXCLUSION_CHECK_INTERVAL_MS = 500;
-/**
- * Matches the user agent of `raftarium/client`. Up to 0.2.0, it logs in again only if a cancel reason
- * has no prefix. Later releases accept both forms.
- */
-const OWN_CLIENT = /^(\S+ )?connect-es$/;
-
 export interface WatchServiceParts {
   readonly hosted: HostedKv;
   readonly host: ServiceHost;
@@ -266,7 +260,6 @@ function senderTo(
     refusal(range: KeyRange) {
       const error = requests.authenticator.authorize(call, { kind: "range", ...range });
       if (error === null) return null;
-      if (OWN_CLIENT.test(call.caller.header("user-agent") ?? "")) return error.details;
       // etcd sends the text of a Go gRPC error, and some clients compare all of it.
       return `rpc error: code = ${goStatusName(statusName(error.code))} desc = ${error.details}`;
     },
