@@ -7,7 +7,8 @@ import { bytesOf, prefixEnd } from "@raftarium/bytes";
 import { encodePut } from "./codec/command.ts";
 import { ERRORS } from "./errors.ts";
 import { createKv, type KvMachine } from "./state-machine.ts";
-import type { Compare, Operation } from "./types.ts";
+import { runToCompletion } from "./steps.ts";
+import type { Compare, Operation, TxnRequest } from "./types.ts";
 import { validate } from "./validate.ts";
 
 import {
@@ -22,6 +23,8 @@ import {
   all,
   revisionsOf,
 } from "./testing/requests.ts";
+
+const readTxn = (kv: KvMachine, request: TxnRequest) => runToCompletion(kv.readTxnInSteps(request));
 
 describe("revisions", () => {
   test("a new store is at revision 1 and has no compacted revision", () => {
@@ -353,16 +356,16 @@ describe("txn", () => {
     apply(kv, put("a", "1"));
     const strange = range("a", { revision: -2 });
     expect(kv.range(strange)).toMatchObject({ response: { count: 1 } });
-    expect(kv.readTxn(txn({ success: [strange] }))).toEqual(ERRORS.compacted);
+    expect(readTxn(kv, txn({ success: [strange] }))).toEqual(ERRORS.compacted);
   });
 
   test("readTxn serves a read-only txn and throws on a txn that writes", () => {
     const kv = createKv();
     apply(kv, put("a", "1"));
-    expect(kv.readTxn(txn({ success: [range("a")] }))).toMatchObject({
+    expect(readTxn(kv, txn({ success: [range("a")] }))).toMatchObject({
       response: { succeeded: true, revision: 2, responses: [{ count: 1 }] },
     });
-    expect(() => kv.readTxn(txn({ success: [put("a", "2")] }))).toThrow(/expected ranges only/);
-    expect(() => kv.readTxn(txn({ failure: [txn({})] }))).toThrow(/expected ranges only/);
+    expect(() => readTxn(kv, txn({ success: [put("a", "2")] }))).toThrow(/expected ranges only/);
+    expect(() => readTxn(kv, txn({ failure: [txn({})] }))).toThrow(/expected ranges only/);
   });
 });

@@ -6,20 +6,16 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { withKnobs } from "@raftarium/knobs";
 import { decodeResult } from "./codec/result.ts";
-import {
-  decodeCommand,
-  decodeRange,
-  encodeCommand,
-  encodePut,
-  encodeRange,
-} from "./codec/command.ts";
+import { decodeCommand, decodeRange, encodeCommand, encodePut } from "./codec/command.ts";
 import { createKv, type KvMachine } from "./state-machine.ts";
 import { commandArbitrary, keyArbitrary, rangeArbitrary } from "./testing/arbitrary.ts";
 import { ReferenceModel, normalizeResult, textOfBytes } from "./testing/reference-model.ts";
 import { apply, del, put, WHOLE_STORE_RANGE } from "./testing/requests.ts";
-import type { KeyCommand, KeyValue } from "./types.ts";
+import type { Command, KeyCommand, KeyValue, Operation } from "./types.ts";
 import { validate } from "./validate.ts";
 import { eventsOfKey } from "./watch/events.ts";
+
+const encodeRange = (range: Operation): Uint8Array => encodeCommand(range as Command);
 
 /** `pnpm test:slow` multiplies the size of these tests by ten. */
 const SCALE = Number(process.env["TEST_SCALE"] ?? 1);

@@ -90,7 +90,10 @@ test("a range whose response would exceed the size limit fails before the respon
     const few = { ...request, limit: 30 };
     expect(runToCompletion(machine.rangeInSteps(few, () => undefined))).toMatchObject({ ok: true });
     const thrice = { kind: "txn", compare: [], success: [few, few, few], failure: [] } as const;
-    expect(machine.readTxn(thrice)).toMatchObject({ ok: false, code: "resource-exhausted" });
+    expect(runToCompletion(machine.readTxnInSteps(thrice))).toMatchObject({
+      ok: false,
+      code: "resource-exhausted",
+    });
   }
 });
 

@@ -114,44 +114,27 @@ interface WriteSet {
  * Returns true if a branch writes a key twice, at any depth.
  */
 function hasDuplicates(branch: readonly Operation[]): boolean {
-  return (branch.length > 1 || branch[0]?.kind === "txn") && writeSetOf(branch, false) === null;
-}
-
-/**
- * Returns true if a valid txn puts a key inside an unbounded range that it also deletes, which etcd
- * allows.
- */
-export function putsDeletedKey({ success, failure }: TxnRequest): boolean {
-  return [success, failure].some(
-    (branch) => branch.some(deletesUnbounded) && writeSetOf(branch, true) === null,
-  );
-}
-
-function deletesUnbounded(operation: Operation): boolean {
-  if (operation.kind === "delete-range") return isUnbounded(operation.rangeEnd);
-  if (operation.kind !== "txn") return false;
-  return operation.success.some(deletesUnbounded) || operation.failure.some(deletesUnbounded);
+  return (branch.length > 1 || branch[0]?.kind === "txn") && writeSetOf(branch) === null;
 }
 
 /**
  * Returns the write set of a branch, or null if the branch puts a key twice or puts a key that it
  * deletes. The two branches of a nested txn are mutually exclusive, so both may put the same key.
- *
- * @param includeUnbounded whether to count deletes of unbounded ranges, which etcd ignores
  */
-function writeSetOf(branch: readonly Operation[], includeUnbounded: boolean): WriteSet | null {
+function writeSetOf(branch: readonly Operation[]): WriteSet | null {
   let puts = new Set<string>();
   const deletes = new NameRanges();
   for (const operation of branch) {
     if (operation.kind !== "delete-range") continue;
-    if (!includeUnbounded && isUnbounded(operation.rangeEnd)) continue;
+    // etcd ignores the deletes of unbounded ranges here.
+    if (isUnbounded(operation.rangeEnd)) continue;
     const start = nameOf(operation.key);
     deletes.add(start, endNameOf(start, operation.rangeEnd));
   }
   for (const operation of branch) {
     if (operation.kind !== "txn") continue;
-    const success = writeSetOf(operation.success, includeUnbounded);
-    const failure = writeSetOf(operation.failure, includeUnbounded);
+    const success = writeSetOf(operation.success);
+    const failure = writeSetOf(operation.failure);
     if (success === null || failure === null) return null;
     const nested = mergeSets(success.puts, failure.puts);
     if (!deletes.isEmpty) for (const name of nested) if (deletes.has(name)) return null;

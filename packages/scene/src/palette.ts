@@ -56,11 +56,6 @@ export const LIGHT: Palette = {
   laterTerms: ["#127d00", "#c0307c", "#123f66"],
 };
 
-/** Returns a term's position in the cycle of base colors, or -1 for term 0. */
-export function termHue(term: Term): number {
-  return term <= 0 ? -1 : (term - 1) % DARK.terms.length;
-}
-
 /** The indexes of the base colors, in their order around the color wheel. */
 const WHEEL = [0, 5, 2, 6, 1, 4, 3];
 const GOLDEN_RATIO = 0.618_034;

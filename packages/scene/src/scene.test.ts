@@ -15,12 +15,11 @@ import {
   sceneOf,
   shapeOf,
   stageOf,
-  termHue,
   timerRemaining,
   svgOf,
-  toSvg,
   DARK,
 } from "./index.ts";
+import { toSvg } from "./testing/svg.ts";
 
 const SIZE = { width: 900, height: 560 };
 const OPTIONS = { expectedFlightUs: 100_000, marksMax: 100 };
@@ -401,10 +400,6 @@ describe("election timer", () => {
     const node = secondOf(clusterOf(3, [observed, [2, health("paused"), 10_000]]));
     expect(timerRemaining(node, 500_000)).toBeCloseTo(0.5);
   });
-});
-
-test("terms cycle through the palette's colors, and term 0 has no color", () => {
-  expect([0, 1, 7, 8, 15].map(termHue)).toEqual([-1, 0, 6, 0, 0]);
 });
 
 test("SVG output has at most three decimals and escapes untrusted text", () => {

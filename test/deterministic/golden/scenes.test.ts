@@ -3,7 +3,8 @@
  * difference before committing it.
  */
 import { createFold, type Observation } from "@raftarium/observer";
-import { DARK, LIGHT, sceneOf, toSvg, type Palette } from "@raftarium/scene";
+import { DARK, LIGHT, sceneOf, type Palette } from "@raftarium/scene";
+import { toSvg } from "@raftarium/scene/testing";
 import { expect, test } from "vitest";
 import {
   crashedAndPaused,

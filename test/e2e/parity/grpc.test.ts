@@ -12,13 +12,12 @@ import {
   StatusError,
   addReflection,
   addHandlers,
-  addService,
-  callServerStream,
   callUnary,
   createHealth,
-  grpcJsUnaryHandler,
+  unaryHandler,
   type HealthService,
 } from "@raftarium/grpc";
+import { callServerStream } from "@raftarium/grpc/testing/streams";
 import {
   Health,
   HealthCheckResponse_ServingStatus as ServingStatus,
@@ -99,11 +98,11 @@ test("a grpc-js client that watches health receives status changes", async () =>
 
 test("a handler's StatusError keeps its status code, and any other error becomes INTERNAL", async () => {
   let thrown: unknown = null;
-  const fail = grpcJsUnaryHandler((): never => {
+  const fail = unaryHandler((): never => {
     throw thrown;
   });
   const others = { put: fail, deleteRange: fail, txn: fail, compact: fail };
-  addService(server, KV, { range: fail, rangeStream: fail as never, ...others });
+  addHandlers(server, KV, { range: fail, rangeStream: fail as never, ...others });
   const client = new Client(address, credentials.createInsecure());
   try {
     thrown = new StatusError(status.OUT_OF_RANGE, "cannot read revision 9: expected at most 3 — é");

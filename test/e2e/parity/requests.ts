@@ -12,7 +12,6 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
-import { putsDeletedKey } from "@raftarium/kv";
 import type { KeyCommand, Compare, Operation, RangeRequest, TxnRequest } from "@raftarium/kv";
 import {
   Compare_CompareResult,
@@ -216,6 +215,31 @@ export function crashesEtcd(request: KeyCommand | RangeRequest, minor: number): 
   return (
     putsDeletedKey(request) && (minor >= 6 || [...success, ...failure].some(keepsValueOrLease))
   );
+}
+
+/** Returns true if a branch puts a key inside an unbounded range that it also deletes, which etcd allows. */
+function putsDeletedKey({ success, failure }: TxnRequest): boolean {
+  return [success, failure].some((branch) =>
+    branch.some(
+      (one, at) =>
+        (one.kind === "txn" && putsDeletedKey(one)) ||
+        flatten([one]).some((put) =>
+          flatten(branch.toSpliced(at, 1)).some((other) => deletesPut(other, put)),
+        ),
+    ),
+  );
+}
+
+function flatten(operations: readonly Operation[]): Operation[] {
+  return operations.flatMap((each) =>
+    each.kind === "txn" ? flatten([...each.success, ...each.failure]) : [each],
+  );
+}
+
+function deletesPut(deletion: Operation, put: Operation): boolean {
+  if (deletion.kind !== "delete-range" || put.kind !== "put") return false;
+  const isUnbounded = deletion.rangeEnd?.length === 1 && deletion.rangeEnd[0] === 0;
+  return isUnbounded && Buffer.compare(deletion.key, put.key) <= 0;
 }
 
 function keepsValueOrLease(operation: Operation): boolean {

@@ -13,7 +13,8 @@ import {
   type WatchResponse,
 } from "@raftarium/protocol/etcd";
 import { EventSchema } from "@raftarium/protocol/mvcc";
-import { callBidiStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream } from "@raftarium/grpc/testing/streams";
 import * as fc from "fast-check";
 import { expect } from "vitest";
 import { commandArbitrary, keyArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";

@@ -1,7 +1,8 @@
 /** Tests which marks the stage draws in bold while a simulated cluster runs. */
 import { DEFAULT_TIMING, type ClusterAction } from "@raftarium/faults";
 import { describeOutcome, muteOldMarks, nodeOutcomesOf } from "@raftarium/narration";
-import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
+import { LIGHT, sceneOf } from "@raftarium/scene";
+import { toSvg } from "@raftarium/scene/testing";
 import { ObservedCluster, PUT_REQUEST } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { createUiRecording } from "../state/recording.ts";

@@ -24,7 +24,8 @@ import {
 } from "../gen/etcdserverpb/rpc_pb.ts";
 import type { Chunks } from "../base/chunks.ts";
 import { RangeResponseEncoder, encodeResponseIncrementally } from "./incremental-codec.ts";
-import { deleteRangeToWire, putToWire, rangeToWire, txnToWire } from "./kv.ts";
+import { putToWire, rangeToWire } from "./kv.ts";
+import { deleteRangeToWire, txnToWire } from "../testing/responses.ts";
 import { integer } from "../testing/arbitraries.ts";
 
 const RESPONDER = { clusterId: 2n ** 62n + 5n, memberId: 3n, raftTerm: 7n };

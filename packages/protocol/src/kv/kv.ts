@@ -144,54 +144,11 @@ export function putToWire(
   return { header, prevKv: keyValueToWire(response.prevKv) };
 }
 
-export function deleteRangeToWire(
-  response: Kv.DeleteRangeResponse,
-  responder: ResponderIdentity,
-): MessageInitShape<typeof Etcd.DeleteRangeResponseSchema> {
-  return {
-    header: headerToWire(response.revision, responder),
-    deleted: BigInt(response.deleted),
-    prevKvs: response.prevKvs.map(keyValueToWire),
-  };
-}
-
 export function compactToWire(
   response: Kv.CompactResponse,
   responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.CompactionResponseSchema> {
   return { header: headerToWire(response.revision, responder) };
-}
-
-export function txnToWire(
-  response: Kv.TxnResponse,
-  responder: ResponderIdentity,
-): MessageInitShape<typeof Etcd.TxnResponseSchema> {
-  return { header: headerToWire(response.revision, responder), ...resultsOf(response) };
-}
-
-function resultsOf({ succeeded, responses }: Kv.TxnResponse) {
-  return { succeeded, responses: responses.map(operationToWire) };
-}
-
-/** As in etcd, the header of a response inside a transaction holds only the revision. */
-const NO_RESPONDER: ResponderIdentity = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
-
-function operationToWire(
-  response: Kv.OperationResponse,
-): MessageInitShape<typeof Etcd.ResponseOpSchema> {
-  switch (response.kind) {
-    case "range":
-      return { response: { case: "responseRange", value: rangeToWire(response, NO_RESPONDER) } };
-    case "put":
-      return { response: { case: "responsePut", value: putToWire(response, NO_RESPONDER) } };
-    case "delete-range":
-      return {
-        response: { case: "responseDeleteRange", value: deleteRangeToWire(response, NO_RESPONDER) },
-      };
-    case "txn":
-      // As in etcd, the header of a nested transaction is completely empty.
-      return { response: { case: "responseTxn", value: { header: {}, ...resultsOf(response) } } };
-  }
 }
 
 export function headerToWire(
@@ -202,7 +159,7 @@ export function headerToWire(
   return { clusterId, memberId, revision: BigInt(revision), raftTerm };
 }
 
-function keyValueToWire(kv: Kv.KeyValue): MessageInitShape<typeof KeyValueSchema> {
+export function keyValueToWire(kv: Kv.KeyValue): MessageInitShape<typeof KeyValueSchema> {
   return {
     key: kv.key,
     value: kv.value,

@@ -11,7 +11,7 @@ import { vectorBetween } from "../geometry.ts";
 import { laneOf, pointAt } from "../lanes.ts";
 import { LIGHT } from "../palette.ts";
 import { sceneOf, type Scene } from "../scene.ts";
-import { toSvg } from "../svg.ts";
+import { toSvg } from "../testing/svg.ts";
 import type { Box, NodeMark, Point, SiteMark, Size } from "../types.ts";
 import { pointsAround } from "./polygons.ts";
 

@@ -27,7 +27,8 @@ import {
   type WatchResponse,
 } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
-import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream } from "@raftarium/grpc/testing/streams";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";

@@ -1,7 +1,8 @@
 /** Tests the permission checks of a node that is behind: a new leader, a replay and a joining node. */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
-import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream } from "@raftarium/grpc/testing/streams";
 import { bytesOf, encodeCommand, encodePut, textOf, type AuthRequest } from "@raftarium/kv";
 import { encodeOpenSession, withSessionOwner } from "@raftarium/node";
 import { Election } from "@raftarium/protocol/election";

@@ -1,7 +1,8 @@
 /** Tests the effect of each auth change on the calls of every kind of credential. */
 import type { DescMethod, DescMethodBiDiStreaming } from "@bufbuild/protobuf";
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
-import { callBidiStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream } from "@raftarium/grpc/testing/streams";
 import { ERRORS, bytesOf, encodeCommand, encodePut, type AuthRequest } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { KV, Lease, Watch } from "@raftarium/protocol/etcd";

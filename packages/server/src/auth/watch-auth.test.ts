@@ -2,7 +2,8 @@
 import { status as Status, type Metadata, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf, encodeCommand, textOf, type AuthRequest } from "@raftarium/kv";
 import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBidiStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream } from "@raftarium/grpc/testing/streams";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { NODE_LOOP } from "../base/clock.ts";

@@ -2,7 +2,8 @@
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
-import { callBidiStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream } from "@raftarium/grpc/testing/streams";
 import { expect, test } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 

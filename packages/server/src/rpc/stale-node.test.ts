@@ -1,7 +1,8 @@
 /** Tests what clients receive when a stale node ends their calls. */
 import { once } from "node:events";
 import { Client, Metadata, credentials, status as Status } from "@grpc/grpc-js";
-import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream } from "@raftarium/grpc/testing/streams";
 import { bytesOf } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { Auth, KV, Lease, Watch } from "@raftarium/protocol/etcd";

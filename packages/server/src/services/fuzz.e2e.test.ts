@@ -6,7 +6,8 @@ import { ScalarType, type DescField, type DescMessage, type DescMethod } from "@
 import { Metadata } from "@grpc/grpc-js";
 import { bytesOf } from "@raftarium/kv";
 import { Cluster } from "@raftarium/protocol/etcd";
-import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream } from "@raftarium/grpc/testing/streams";
 import { FORWARDED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService } from "@raftarium/protocol/machine";
 import * as fc from "fast-check";

@@ -7,7 +7,8 @@ import {
   type RangeResponse,
   type RangeStreamResponse,
 } from "@raftarium/protocol/etcd";
-import { callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callServerStream } from "@raftarium/grpc/testing/streams";
 import { expect, test } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 

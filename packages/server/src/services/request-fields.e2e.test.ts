@@ -10,7 +10,8 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { bytesOf, encodeCommand, textOf, type Command } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { Cluster, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream, callServerStream } from "@raftarium/grpc/testing/streams";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { PasswordHasher } from "../auth/passwords.ts";
 import {

@@ -2,7 +2,8 @@
 import { bytesOf, textOf } from "@raftarium/kv";
 import { Election, type LeaderResponse } from "@raftarium/protocol/election";
 import { Auth, KV, Lease } from "@raftarium/protocol/etcd";
-import { callServerStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callServerStream } from "@raftarium/grpc/testing/streams";
 import { Lock } from "@raftarium/protocol/lock";
 import { expect, test } from "vitest";
 import { rejectionOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";

@@ -3,7 +3,8 @@ import { Client, credentials, status as Status, type ServiceError } from "@grpc/
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, textOf } from "@raftarium/kv";
 import { KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
-import { callBidiStream, callUnary } from "@raftarium/grpc";
+import { callUnary } from "@raftarium/grpc";
+import { callBidiStream } from "@raftarium/grpc/testing/streams";
 import { expect, onTestFinished, test } from "vitest";
 import { WATCH_SETTINGS, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
