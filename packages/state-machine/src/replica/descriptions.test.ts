@@ -14,6 +14,7 @@ import { BatchWriter, toCommandNumber } from "./base/batch-format.ts";
 import { versionSwitchEntry } from "./base/entries.ts";
 import { Replica } from "./replica.ts";
 import { createTimerDescriber, describeBatchCommand } from "./batches/views.ts";
+import { CLOCK_TOLERANCE_MS } from "./switches/clock.ts";
 import { createReplica } from "../machine/defined-replica.ts";
 
 const initial = () => ({
@@ -94,6 +95,13 @@ test.each<[Action, ...string[]]>([
   [({ queue }) => queue.pop(), "pop from queue, leaving 1 item"],
   [({ queue }) => queue.shift(), "shift 1 item from queue, leaving 1 item"],
   [({ queue }) => queue.unshift(0), "queue = [0, 1, 2]"],
+  [({ long }) => long.push(...long), "push 0, 1, 2, 3, … onto long, leaving 40 items"],
+  [({ long }) => ([long[10], long[2]] = [0, 0]), "long[2] = 0", "long[10] = 0, leaving 20 items"],
+  [
+    ({ long }) => (long[5] = long.shift()!),
+    "shift 1 item from long",
+    "long[5] = 0, leaving 19 items",
+  ],
   [({ long }) => long.unshift(7, 8), "unshift 7, 8 onto long, leaving 22 items"],
   [
     ({ users }) => users.unshift({ tags: new Set() }),
@@ -180,4 +188,24 @@ test("a job is described without its reserved time, and its completion is known 
   });
   completed.replica.replicated.apply(completed.entries[0]!, 2, new EntryContext(2, 1));
   expect(areJobs).toEqual([true, false]);
+});
+
+test("a timer that was set later than the clocks' tolerance allows is mistimed, but a job is not", () => {
+  const { replica, entries } = runBatch(["enqueue", "schedule"]);
+  replica.replicated.apply(entries[0]!, 2, new EntryContext(2, 1));
+  replica.state.timeMs -= CLOCK_TOLERANCE_MS;
+  expect(replica.mistimedTimers).toEqual([]);
+  replica.state.timeMs -= 1;
+  expect(replica.mistimedTimers).toMatchObject([{ key: "t" }]);
+});
+
+test("the view of the timers follows the counts of those that it does not list", () => {
+  const counts = { size: 100, failingCount: 0, jobCount: 0 };
+  const machine = { timers: () => ({ ...counts, earliest: () => [] }) };
+  const describeTimers = createTimerDescriber(machine as never);
+  expect(describeTimers().count).toBe(100);
+  counts.failingCount = 1;
+  expect(describeTimers().failingCount).toBe(1);
+  counts.jobCount = 1;
+  expect(describeTimers().jobCount).toBe(1);
 });

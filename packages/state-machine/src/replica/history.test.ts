@@ -125,3 +125,10 @@ test("the last position survives a snapshot of the same state, but neither a rep
   history.reset(state.commandIndex + 1);
   expect(history.has(head)).toBe(false);
 });
+
+test("a position before the floor is not retained, even with the floor's stamp", () => {
+  const { history, add } = createHistory(0);
+  add(1);
+  add(1);
+  expect(history.has({ ...history.floor, number: history.floor.number - 1 })).toBe(false);
+});

@@ -97,12 +97,13 @@ test("each slow command is awaited for one retry per two voters, which includes 
   expect(waits).toEqual([retryMs, retryMs + 1000, retryMs].map((ms) => 2 * ms + 100));
 });
 
-test("a commit ends only its own command's tolerance, which is limited for a long pause", () => {
+test("a commit ends at most its own command's tolerance, which is limited for a long pause", () => {
   const node = createNode([1, 2, 3]);
   const [paused, slow] = [encodeValue("paused"), encodeValue("slow")];
   node.run(paused, 3_600_000);
   node.run(slow, 1000);
   expect(node.toleratedMs).toBe(2 * (30_000 + ELECTION_MS));
+  node.commit(encodeValue("other"));
   node.commit(paused);
   expect(node.toleratedMs).toBe(2 * (1000 + ELECTION_MS));
   node.commit(slow);
