@@ -1,12 +1,15 @@
-/** Tests when `FeedMonitor` ends a wait, and which reloads share a query. */
+/** Tests when `FeedMonitor` ends a wait, which reloads share a query, and where a feed begins. */
 import { spawn } from "@raftarium/client-core";
+import { formatCursor } from "@raftarium/state-machine/replica";
 import { expect, test, vi } from "vitest";
+import { CommandFeed } from "./command-feed.ts";
 import type { RaftError } from "./errors.ts";
 import { FeedMonitor } from "./feed-monitor.ts";
 
 const TIMEOUT_MS = 4000;
+const ORIGIN = { number: 0, stamp: 0 };
 
-/** Creates the monitor of a follower whose reads never end. Its timer has an interval of one second. */
+/** Creates the monitor of a follower whose reads only the test ends. Its timer has an interval of one second. */
 function createMonitor() {
   const status = { leaderId: 2 as number | null, appliedIndex: 0, transferCount: 0 };
   const replica = {
@@ -17,23 +20,30 @@ function createMonitor() {
     isPaused: false,
   };
   const configuration = { voters: [1, 2], votersOutgoing: [], learners: [] };
+  const reads: ((outcome: { kind: string }) => void)[] = [];
   const tasks: (() => void)[] = [];
   const timers = new Set<() => void>();
   const every = (_intervalMs: number, task: () => void) => (
     timers.add(task),
     () => timers.delete(task)
   );
-  const queries: { signal: AbortSignal; answer: (answer: string) => void }[] = [];
+  const queries: {
+    signal: AbortSignal;
+    answer(answer: string): void;
+    fail(error: unknown): void;
+  }[] = [];
   const call =
-    (_request: object, { signal }: { signal: AbortSignal }) =>
+    ({ message }: { message: { withCursor?: boolean } }, { signal }: { signal: AbortSignal }) =>
     (resolve: (response: object) => void, reject: (error: unknown) => void) => {
       signal.addEventListener("abort", reject);
-      queries.push({ signal, answer: (answer) => resolve({ answer }) });
+      const cursor = message.withCursor === true ? formatCursor(ORIGIN) : "";
+      queries.push({ signal, answer: (answer) => resolve({ answer, cursor }), fail: reject });
     };
   const monitor = new FeedMonitor({
     node: {
       follow() {},
-      read() {},
+      read: (done: (typeof reads)[number]) => reads.push(done),
+      configuration: () => configuration,
       basicStatus: () => status,
       status: () => ({ id: 1, ...status, configuration }),
       transferCount: () => status.transferCount,
@@ -58,7 +68,7 @@ function createMonitor() {
     );
     return feed;
   };
-  return { monitor, status, replica, queries, timers, settle, tick, reload };
+  return { monitor, status, replica, configuration, reads, queries, timers, settle, tick, reload };
 }
 
 type Fixture = ReturnType<typeof createMonitor>;
@@ -125,4 +135,93 @@ test("a signal aborts only its own reload, and the last one cancels the query", 
   queries[1]!.answer("rows");
   settle();
   expect([leaving.end, staying.end]).toEqual(["aborted", "rows"]);
+});
+
+test("a reload that follows an abandoned one in the same turn gets its answer", () => {
+  const { reload, queries, settle } = createMonitor();
+  reload(1).controller.abort();
+  const feed = reload(1);
+  settle();
+  expect(queries.map(({ signal }) => signal.aborted)).toEqual([false]);
+  queries[0]!.answer("rows");
+  settle();
+  expect(feed.end).toBe("rows");
+});
+
+test("every feed that shares a failed query gets its error", () => {
+  const { reload, queries, settle } = createMonitor();
+  const feeds = [reload(1), reload(1)];
+  settle();
+  queries[0]!.fail({ code: "rejected" });
+  settle();
+  expect(feeds.map(({ end }) => end)).toEqual(["rejected", "rejected"]);
+});
+
+test("a feed has caught up only after a read that began after its call", () => {
+  const { monitor, reads, settle } = createMonitor();
+  const caughtUp: number[] = [];
+  for (const feed of [0, 1, 2])
+    spawn(monitor.catchUp(new AbortController().signal), () => caughtUp.push(feed));
+  for (const at of [1, 0]) reads[at]!({ kind: "ready" });
+  settle();
+  expect(caughtUp).toEqual([0, 1]);
+});
+
+/** Returns a node that has retained its only command, and a function that reads a feed's first page. */
+function createFeedSource(clusterId: number | null) {
+  const { monitor, replica, configuration, reads, queries, settle } = createMonitor();
+  const head = { number: 1, stamp: 9 };
+  const history = {
+    floor: ORIGIN,
+    head,
+    switchIndex: 5,
+    migrationNumber: 0,
+    has: ({ number, stamp }: typeof head) => number === 0 && stamp === 0,
+    readAfter: () => ({ commands: ["first"], last: head }),
+  };
+  const health = { divergedIndex: null, verifiedIndex: 5 };
+  const versions = { current: () => 1 };
+  if (clusterId !== null) Object.assign(configuration, { identities: { clusterId } });
+  const readPage = (after: string | null, question: Uint8Array | null = null): unknown => {
+    const { signal } = new AbortController();
+    let page: unknown = "waits";
+    spawn(
+      new CommandFeed(monitor, { after, question, signal }).next(),
+      (found) => (page = found),
+      (error) => (page = (error as RaftError).code),
+    );
+    reads.pop()!({ kind: "ready" });
+    settle();
+    queries.pop()?.answer("rows");
+    settle();
+    return page;
+  };
+  const state = { history, health, versions, storesEffects: true, isEmpty: false };
+  return { replica: Object.assign(replica, state), readPage };
+}
+
+const FIRST_PAGE = { kind: "commands", commands: ["first"] };
+
+test.each([0, 1, 2 ** 32 - 1])(
+  "the cursor of the empty cluster %i resumes there, and in no other cluster",
+  (clusterId) => {
+    const { readPage } = createFeedSource(clusterId);
+    const page = readPage(null, Uint8Array.of(1));
+    expect(page).toMatchObject({ kind: "reloaded", answer: "rows" });
+    const cursor = formatCursor((page as { position: typeof ORIGIN }).position);
+    expect(readPage(cursor)).toEqual(FIRST_PAGE);
+    expect(readPage(formatCursor(ORIGIN))).toBe("compacted");
+    expect(createFeedSource(clusterId + 1).readPage(cursor)).toBe("compacted");
+  },
+);
+
+test("a feed waits for an empty cluster's id and a confirmed state, and refuses an earlier version", () => {
+  const { replica, readPage } = createFeedSource(null);
+  expect(readPage(null)).toEqual(FIRST_PAGE);
+  replica.isEmpty = true;
+  expect(readPage(null)).toBe("waits");
+  [replica.isEmpty, replica.health.verifiedIndex] = [false, 4];
+  expect(readPage(null)).toBe("waits");
+  replica.storesEffects = false;
+  expect(readPage(null)).toBe("refused");
 });

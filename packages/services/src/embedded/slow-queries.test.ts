@@ -61,3 +61,12 @@ test("a query in short steps causes no warning, and releases its resources if it
   steps.return(Uint8Array.of());
   expect([warnings, release.mock.calls.length]).toEqual([[], 1]);
 });
+
+test("a query in steps returns the result of its last step", () => {
+  function* queryInSteps(): Steps<Uint8Array> {
+    yield;
+    return Uint8Array.of(7);
+  }
+  const hosted = { machine: { queryInSteps } as unknown as StateMachine, isDefined: false };
+  expect(runSteps(runQuery(hosted, createHost().host, Uint8Array.of()))).toEqual(Uint8Array.of(7));
+});
