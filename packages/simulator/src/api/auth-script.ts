@@ -182,7 +182,7 @@ function* checkAccess(api: ApiClient, user: StepOptions, grants: readonly Grant[
   }
 }
 
-/** Creates a watch as two kinds of client, each of which expects its own text for a refusal. */
+/** Creates a watch as two kinds of client, both of which get etcd's text for a refusal. */
 function* checkWatch(
   api: ApiClient,
   user: StepOptions,
@@ -194,7 +194,7 @@ function* checkWatch(
     const watch = yield* api.open(Watch.method.watch, watchOf(range), { headers });
     yield* api.until("a watch to be created", () => watch.responses.length > 0);
     const { canceled, cancelReason } = watch.responses[0]!;
-    const prefix = agent === "grpc-go" ? "rpc error: code = PermissionDenied desc = " : "";
+    const prefix = "rpc error: code = PermissionDenied desc = ";
     api.expect(
       "the refusal of a watch",
       [canceled, cancelReason],
