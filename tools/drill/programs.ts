@@ -121,7 +121,8 @@ export const PROGRAMS: readonly CampaignProgram[] = [
       await buildCopy(
         "java",
         directory,
-        ["mvn", "--quiet", "--batch-mode", "dependency:copy-dependencies", "-DoutputDirectory=lib"],
+        // The first phase checks the versions of Java and Maven.
+        ["mvn", "-q", "-B", "validate", "dependency:copy-dependencies", "-DoutputDirectory=lib"],
         ["javac", "-cp", "lib/*", "Service.java"],
       );
       const classPath = [directory, join(directory, "lib/*")].join(delimiter);
