@@ -34,7 +34,7 @@ async function preparePrograms(directory: string, needsPackage: boolean): Promis
   // Several projects have this setup.
   if (process.env["BUILT_COMMAND"] !== undefined) return;
   const build = (): Promise<string> => buildCommand(join(directory, "command"));
-  // A type error prevents packing, but must fail only the package's own tests.
+  // An error in a declaration prevents packing, but must fail only the package's own tests.
   const buildInstead = ({ message }: Error): Promise<string> => {
     print(`cannot pack the release, so the tests use a separate build: ${message}`);
     return build();
