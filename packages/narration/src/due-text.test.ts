@@ -1,5 +1,6 @@
-/** Tests the descriptions of pending messages. */
+/** Tests the descriptions of pending events. */
 import { BLANK_SUMMARY, newFlight, type MessageSummary } from "@raftarium/observer";
+import { clusterOf } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { formatPendingEvent } from "./due-text.ts";
 
@@ -21,4 +22,12 @@ test.each(CASES)("formatPendingEvent describes the pending message %o", (message
     sentAtUs: 0,
   });
   expect(formatPendingEvent({ kind: "message", flight, leftUs: 0 })).toBe(text);
+});
+
+test.each([
+  ["write", "Node 2's write to disk"],
+  ["request", "Forwarded request 2 → 1"],
+] as const)("formatPendingEvent describes a delayed %s", (kind, text) => {
+  const node = clusterOf(1).nodes[0]!;
+  expect(formatPendingEvent({ kind, id: 1, source: 2, leftUs: 0, node })).toBe(text);
 });

@@ -259,3 +259,22 @@ test("only a leader with a timer reports the timers' clock, once a second and at
   expect([countReports(2, 7), countReports(1, 7), countReports(2, null)]).toEqual([2, 0, 0]);
   expect(countReports(2, 7, 0)).toBe(2500);
 });
+
+test("an idle node without timers emits nothing, although fields with their own observations change", () => {
+  const { emitter, status, emitted } = observedNode();
+  emitter.tick();
+  emitted.length = 0;
+  Object.assign(status, { role: "leader", term: 2, leaderId: 1, commitIndex: 1, appliedIndex: 1 });
+  emitter.tick(2500);
+  expect(emitted).toEqual([]);
+});
+
+test("a timer is reported without batching, and another observation flushes no entries", () => {
+  const { emitter, kinds } = observedNode();
+  const timer = { index: 1, key: "t", command: "", returned: "", error: "", isLastReported: false };
+  emitter.observe({ kind: "timer-fired", ...timer });
+  emitter.setBatching(true);
+  emitter.emitFromCore(appended(1, 1, 1));
+  emitter.observe({ kind: "request-forwarded", requestId: "a", leaderId: 2 });
+  expect(kinds()).toEqual(["timer-fired", "request-forwarded"]);
+});

@@ -87,3 +87,8 @@ test("the outbound queue withholds a snapshot chunk while the previous chunk is 
   expect(queue.shift(false)).toBeUndefined();
   expect(queue.shift(true)).toBeDefined();
 });
+
+test("the queue for a small window still holds 4,096 messages and 32 MiB", () => {
+  const limits = { messagesMax: 4096, bytesMax: 32 * 1024 * 1024 };
+  expect(queueLimitsFor({ inflightAppendsMax: 1 })).toEqual(limits);
+});

@@ -90,3 +90,12 @@ test("downsampling drops old outages, but gives none a wrong duration", () => {
   expect(outages.length).toBeLessThan(400);
   expect(new Set(outages.map(measureOutage))).toEqual(new Set([null, 300]));
 });
+
+test("a history has a virtual clock from the first event with a virtual time", () => {
+  const history = new AvailabilityHistory();
+  const areVirtual = [{}, { virtualUs: 5 }, {}].map((time) => {
+    history.take({ kind: "clock", atUs: 0, rate: 1, ...time });
+    return history.hasVirtualClock;
+  });
+  expect(areVirtual).toEqual([false, true, true]);
+});
