@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, createServer, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { addHandlers } from "@raftarium/grpc";
+import { Server } from "@grpc/grpc-js";
+import { FastPath, addHandlers, createAdmission, createHttp2Injector } from "@raftarium/grpc";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import type { Observation } from "@raftarium/observer";
 import { Maintenance } from "@raftarium/protocol/etcd";
@@ -20,8 +20,8 @@ const MIB = 2 ** 20;
 
 /** Sends an empty request through the gate, and does not read the responses. */
 async function openUnread(server: Server, path: string, gate = new ClientGate(() => {})) {
-  const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
-  const listener = createServer((socket) => injector.injectConnection(gate.accept(socket)));
+  const inject = createHttp2Injector(server);
+  const listener = createServer((socket) => inject(gate.accept(socket)));
   const session = connectHttp2(`http://127.0.0.1:${await listenOnLoopback(listener)}`);
   onTestFinished(() => {
     session.destroy();
@@ -38,7 +38,7 @@ async function openUnread(server: Server, path: string, gate = new ClientGate(()
 test("the observer's stream tells the hub when its client stops reading, and when it has caught up", async () => {
   const ready = vi.fn();
   const subscribe = vi.fn((_sink: ObservationSink) => ({ ready, close() {} }));
-  const server = new Server();
+  const server = new Server({ "grpc.enable_channelz": 0 });
   addHandlers(
     server,
     ObserverService,
@@ -64,7 +64,8 @@ test("the observer's stream tells the hub when its client stops reading, and whe
 });
 
 test("a handler behind the client gate learns that a response is sent only once the client has read it", async () => {
-  const [server, gate, onSent] = [new Server(), new ClientGate(() => {}), vi.fn()];
+  const server = new Server({ "grpc.enable_channelz": 0 });
+  const [gate, onSent] = [new ClientGate(() => {}), vi.fn()];
   await gate.configure([]);
   const unused = vi.fn();
   const handlers = gate.wrap(Maintenance, {
@@ -72,7 +73,7 @@ test("a handler behind the client gate learns that a response is sent only once 
     snapshot: (call: ServerStreamCall<unknown, object>) =>
       call.write({ blob: new Uint8Array(MIB) }, onSent),
   } as never);
-  addHandlers(server, Maintenance, handlers);
+  new FastPath(server, createAdmission({ messageBytesMax: MIB })).add(Maintenance, handlers);
   const { stream, roundTrip } = await openUnread(server, `/${Maintenance.typeName}/Snapshot`, gate);
   await expect.poll(() => stream.readableLength).toBeGreaterThan(0);
   await roundTrip();

@@ -21,6 +21,13 @@ const MIB = 2 ** 20;
 const PREFIX_BYTES = 5;
 const key = bytesOf("key");
 
+/** The node stops after the test's connections have closed, because it waits for a stalled one. */
+async function serve(): Promise<ServedNode> {
+  const node = await serveScriptedNode(1);
+  onTestFinished(() => node[Symbol.asyncDispose]());
+  return node;
+}
+
 /** Connects with a flow-control window of 0, so that no buffer of the client or the kernel takes a response. */
 function connectUnread({ address }: ServedNode): ClientHttp2Session {
   const session = connect(`http://${address}`, { settings: { initialWindowSize: 0 } });
@@ -84,7 +91,7 @@ function fill({ machine, client }: ServedNode, count: number): () => Promise<unk
 }
 
 test("a range stream reads its next chunk only after the client has read the last", async () => {
-  await using node = await serveScriptedNode(1);
+  const node = await serve();
   const compact = fill(node, 4);
   const call = openUnread(connectUnread(node), KV.method.rangeStream, [
     { key, rangeEnd: bytesOf("kez") },
@@ -97,7 +104,7 @@ test("a range stream reads its next chunk only after the client has read the las
 });
 
 test("a snapshot stream waits for its client, and releases the snapshot after a minute", async () => {
-  await using node = await serveScriptedNode(1);
+  const node = await serve();
   using after = vi.spyOn(NODE_LOOP, "after");
   const compact = fill(node, 6);
   const call = openUnread(connectUnread(node), Maintenance.method.snapshot, [{}]);
@@ -119,7 +126,7 @@ test.each([
 ] as const)(
   "a %s stream takes its last requests only after the client has read",
   async (_, method, request) => {
-    await using node = await serveScriptedNode(1);
+    const node = await serve();
     const count = 600;
     const call = openUnread(
       connectUnread(node),
@@ -149,7 +156,7 @@ test.each([
 ] as const)(
   "the %s of one connection stop sending at its limit of 1 MiB",
   async (_, method, request) => {
-    await using node = await serveScriptedNode(1);
+    const node = await serve();
     const value = new Uint8Array(MIB / 4);
     await callUnary(node.client, Election.method.campaign, { name: key, value });
     const session = connectUnread(node);
@@ -168,7 +175,7 @@ test.each([
 );
 
 test("an election's observer has one unread value, and then gets the latest", async () => {
-  await using node = await serveScriptedNode(1);
+  const node = await serve();
   const { method } = Election;
   const { leader } = await callUnary(node.client, method.campaign, {
     name: key,
