@@ -100,19 +100,23 @@ test("a rejoin moves aside the files that may be a custom state machine's, and l
   expect(readdirSync(join(pod.dataDir, aside))).toEqual(["backups"]);
 });
 
-test.skipIf(process.platform === "win32").each([
+test.for([
   ["a first join", 0],
   ["a rejoin", 1],
-])("%s that is killed while it deletes files is completed by the next start", async (_, term) => {
-  const pod = await createPod();
-  const scenario = {
-    async prepare(root: string) {
-      await pod.runAsFounder(term, root);
-      if (term > 0) writePodMembership(root, { id: null });
-    },
-    run: async (root: string) => void (await pod.join(root)),
-    verify: async (root: string) => expect(await pod.join(root)).toEqual(["member.json"]),
-  };
-  const isDeletion = ({ name }: FileCall): boolean => name === "rm";
-  expect(await checkKills(scenario, isDeletion)).toBeGreaterThan(5);
-});
+] as const)(
+  "%s that is killed while it deletes files is completed by the next start",
+  async ([, term], { skip }) => {
+    skip(process.platform === "win32", "the recording of a directory needs inodes");
+    const pod = await createPod();
+    const scenario = {
+      async prepare(root: string) {
+        await pod.runAsFounder(term, root);
+        if (term > 0) writePodMembership(root, { id: null });
+      },
+      run: async (root: string) => void (await pod.join(root)),
+      verify: async (root: string) => expect(await pod.join(root)).toEqual(["member.json"]),
+    };
+    const isDeletion = ({ name }: FileCall): boolean => name === "rm";
+    expect(await checkKills(scenario, isDeletion)).toBeGreaterThan(5);
+  },
+);
