@@ -28,6 +28,9 @@ function checkRuntime(): void {
   );
 }
 
+/** A union of definitions whose states differ, such as two versions, has no common type arguments. */
+type AnyDefinition = Pick<StateMachineDefinition, typeof Symbol.toStringTag>;
+
 /**
  * Starts a node in this process. It resolves once the node is listening, which may be before a
  * leader exists. A cluster's only voter replays its log first. The node keeps the process alive until
@@ -53,9 +56,9 @@ export function startNode(
 export function startNode(
   options: StartOptions & { readonly stateMachine?: "kv" | undefined },
 ): Promise<KvNode>;
-/** Starts a node of the state machine that the module at this path exports. */
+/** Starts a node of one of several definitions, or of what the module at this path exports. */
 export function startNode(
-  options: StartOptions & { readonly stateMachine: string },
+  options: StartOptions & { readonly stateMachine: AnyDefinition | string },
 ): Promise<EmbeddedNode>;
 export async function startNode(options: StartOptions): Promise<unknown> {
   checkRuntime();
@@ -83,6 +86,10 @@ export function startCluster(
 export function startCluster(
   options?: ClusterOptions & { readonly stateMachine?: "kv" | undefined },
 ): Promise<TestCluster<KvNode>>;
+/** Starts a test cluster of one of several definitions. */
+export function startCluster(
+  options: ClusterOptions & { readonly stateMachine: AnyDefinition },
+): Promise<TestCluster<EmbeddedNode>>;
 export async function startCluster(options?: ClusterOptions): Promise<unknown> {
   checkRuntime();
   const { LocalCluster } = await import("./cluster.ts");

@@ -21,6 +21,7 @@ import {
   startNode,
   type Follower,
   type NodeOptions,
+  type EmbeddedNode,
   type ResultOf,
 } from "./index.ts";
 
@@ -127,6 +128,15 @@ describe("a single node", () => {
     } | null>();
     expectTypeOf<ResultOf<{ type: "other" }, Result>>().toEqualTypeOf<Result>();
     expectTypeOf<ResultOf<{ type: "add" }, number>>().toEqualTypeOf<number>();
+    expectTypeOf<() => Promise<number>>().toExtend<EmbeddedNode<unknown, number>["propose"]>();
+  });
+
+  test("a program may choose between definitions whose states differ", async () => {
+    const other = defineStateMachine({ name: "other", initial: () => [0], apply: () => 0 });
+    const stateMachine = [counter, other][0]!;
+    await using node = await startNode({ ...singleNodeOptions(), stateMachine });
+    expect(await node.propose({ add: 2 })).toBe(2);
+    expectTypeOf(() => startCluster({ stateMachine })).returns.resolves.toHaveProperty("leader");
   });
 
   test("a burst of large commands waits in the node, and keeps its order", async () => {
