@@ -227,6 +227,12 @@ describe("cluster summary", () => {
     );
   });
 
+  test("the summary names a node that reports a problem", () => {
+    const view = cluster([{ role: "leader" }, F, F]);
+    const nodes = view.nodes.with(1, { ...view.nodes[1]!, trouble: "NOSPACE" });
+    expect(sentence({ ...view, nodes })).toContain("A problem of node 2 may hold up writes.");
+  });
+
   test("neither the summary nor the diagnosis denies that a leader with a bug can commit", () => {
     const correct = cluster([{ role: "leader" }, { health: "crashed" }, { health: "crashed" }]);
     const view = { ...correct, nodes: correct.nodes.map((node) => ({ ...node, bug: "a bug" })) };

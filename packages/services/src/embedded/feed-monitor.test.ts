@@ -11,7 +11,12 @@ const ORIGIN = { number: 0, stamp: 0 };
 
 /** Creates the monitor of a follower whose reads only the test ends. Its timer has an interval of one second. */
 function createMonitor() {
-  const status = { leaderId: 2 as number | null, appliedIndex: 0, transferCount: 0 };
+  const status = {
+    leaderId: 2 as number | null,
+    appliedIndex: 0,
+    transferCount: 0,
+    position: ORIGIN,
+  };
   const replica = {
     listeners: new Set(),
     health: { divergedIndex: null },
@@ -36,7 +41,7 @@ function createMonitor() {
     ({ message }: { message: { withCursor?: boolean } }, { signal }: { signal: AbortSignal }) =>
     (resolve: (response: object) => void, reject: (error: unknown) => void) => {
       signal.addEventListener("abort", reject);
-      const cursor = message.withCursor === true ? formatCursor(ORIGIN) : "";
+      const cursor = message.withCursor === true ? formatCursor(status.position) : "";
       queries.push({ signal, answer: (answer) => resolve({ answer, cursor }), fail: reject });
     };
   const monitor = new FeedMonitor({
@@ -169,7 +174,7 @@ test("a feed has caught up only after a read that began after its call", () => {
 
 /** Returns a node that has retained its only command, and a function that reads a feed's first page. */
 function createFeedSource(clusterId: number | null) {
-  const { monitor, replica, configuration, reads, queries, settle } = createMonitor();
+  const { monitor, status, replica, configuration, reads, queries, settle } = createMonitor();
   const head = { number: 1, stamp: 9 };
   const history = {
     floor: ORIGIN,
@@ -197,7 +202,7 @@ function createFeedSource(clusterId: number | null) {
     return page;
   };
   const state = { history, health, versions, storesEffects: true, isEmpty: false };
-  return { replica: Object.assign(replica, state), readPage };
+  return { status, replica: Object.assign(replica, state), readPage };
 }
 
 const FIRST_PAGE = { kind: "commands", commands: ["first"] };
@@ -205,7 +210,8 @@ const FIRST_PAGE = { kind: "commands", commands: ["first"] };
 test.each([0, 1, 2 ** 32 - 1])(
   "the cursor of the empty cluster %i resumes there, and in no other cluster",
   (clusterId) => {
-    const { readPage } = createFeedSource(clusterId);
+    const { replica, readPage } = createFeedSource(clusterId);
+    replica.isEmpty = true;
     const page = readPage(null, Uint8Array.of(1));
     expect(page).toMatchObject({ kind: "reloaded", answer: "rows" });
     const cursor = formatCursor((page as { position: typeof ORIGIN }).position);
@@ -224,4 +230,10 @@ test("a feed waits for an empty cluster's id and a confirmed state, and refuses 
   expect(readPage(null)).toBe("waits");
   replica.storesEffects = false;
   expect(readPage(null)).toBe("refused");
+});
+
+test("a reload after the first command has the position of its answer", () => {
+  const { status, replica, readPage } = createFeedSource(1);
+  status.position = replica.history.head;
+  expect(readPage(null, Uint8Array.of(1))).toMatchObject({ position: replica.history.head });
 });

@@ -158,12 +158,15 @@ test.each([
   expect(ends).toEqual(codes);
 });
 
-test("a request that expires while its follower applies a backlog reports a timeout", () => {
-  const { add, tickAt, state, ends } = createQueue(2);
+test.each([
+  [2, "timeout"],
+  [null, "no-leader"],
+])("a request that expires in a backlog under leader %s reports %s", (leaderId, code) => {
+  const { add, tickAt, state, ends } = createQueue(leaderId);
   state.commitIndex = 100;
   add([1000]);
   tickAt(1000);
-  expect(ends).toEqual(["timeout"]);
+  expect(ends).toEqual([code]);
 });
 
 test("a proposal that waits because earlier ones have filled a follower's session is overloaded", () => {

@@ -102,6 +102,7 @@ test.each<[Action, ...string[]]>([
     "shift 1 item from long",
     "long[5] = 0, leaving 19 items",
   ],
+  [({ queue }) => queue.splice(0, 2, 5, 6, 7), "queue = [5, 6, 7]"],
   [({ long }) => long.unshift(7, 8), "unshift 7, 8 onto long, leaving 22 items"],
   [
     ({ users }) => users.unshift({ tags: new Set() }),
@@ -188,6 +189,10 @@ test("a job is described without its reserved time, and its completion is known 
   });
   completed.replica.replicated.apply(completed.entries[0]!, 2, new EntryContext(2, 1));
   expect(areJobs).toEqual([true, false]);
+
+  const last = runBatch(["enqueue"], ["j"]);
+  last.replica.replicated.apply(last.entries[0]!, 2, new EntryContext(2, 1));
+  expect(last.replica.isCompletingJob).toBe(false);
 });
 
 test("a timer that was set later than the clocks' tolerance allows is mistimed, but a job is not", () => {

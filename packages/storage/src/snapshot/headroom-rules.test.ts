@@ -154,3 +154,10 @@ test.each([
 ])("if %s, isLow is %s", (_title, isLow, logBytes, currentBytes, free, hasCompleteSegment) => {
   expect(setUp(logBytes, currentBytes, hasCompleteSegment).measure(free).isLow).toBe(isLow);
 });
+
+test("a measurement that ends after storage has closed has no effect", () => {
+  const { io, space, headroom } = setUp(0);
+  space.during = () => io.end();
+  headroom.measureShortfall(() => expect.unreachable());
+  expect(space.measurements).toBe(1);
+});

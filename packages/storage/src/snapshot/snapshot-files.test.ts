@@ -1,5 +1,5 @@
 /** Tests which snapshot files storage accepts, keeps and closes, and how much I/O they cost. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { snapshotName } from "../file-names.ts";
 import { StorageFixture, entries, metadata, snapshotChunk } from "../testing/rig.ts";
 import { BLOCK_DATA_BYTES, BLOCK_PREFIX_BYTES, FOOTER_BYTES } from "./snapshot-format.ts";
@@ -148,4 +148,13 @@ test.each([
   rig.disk.capacityBytes = Infinity;
   for (let round = 0; round < 4; round += 1) rig.run();
   expect(results).toEqual([isKept]);
+});
+
+test("the duration of a snapshot's fsync is reported", () => {
+  const { rig, storage } = setUp();
+  vi.spyOn(rig.disk, "nowUs").mockReturnValueOnce(1000).mockReturnValueOnce(1030);
+  const listener = vi.fn<() => void>();
+  storage.observeSyncs(listener);
+  rig.snapshot(storage, 4, 1, {});
+  expect(listener).toHaveBeenCalledWith("snapshot", 30);
 });

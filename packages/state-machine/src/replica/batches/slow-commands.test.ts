@@ -142,3 +142,17 @@ test("a warning uses the definition's describe, or the key of a timer", () => {
 test("a command below half of the election timeout causes no warning", () => {
   expect(warnAbout(SIGN_UP, { durationMs: ELECTION_MS / 2 - 1 })).toEqual([]);
 });
+
+test("only a timer's commit begins a rest, which is longer if it can cause an election", () => {
+  const listeners = new Set<{ onCommand(number: number, command: Uint8Array): void }>();
+  const slowCommands = new SlowCommands(
+    { tolerateSilence() {}, configuration: () => ({ voters: [1], votersOutgoing: [] }) as never },
+    { defined: null, listeners },
+    { monotonicMs: () => 0, electionTimeoutMaxMs: () => ELECTION_MS, log() {} },
+  );
+  const bytes = encodeValue(SIGN_UP);
+  slowCommands.add({ bytes, timerKey: null, durationMs: 200 });
+  for (const listener of listeners) listener.onCommand(1, bytes);
+  expect(slowCommands.withholdsPriority).toBe(false);
+  expect([99, 100, 296, 300].map((ms) => slowCommands.restMsAfter(ms))).toEqual([0, 25, 74, 600]);
+});
