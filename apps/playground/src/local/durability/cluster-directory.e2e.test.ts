@@ -1,5 +1,14 @@
 /** Tests that the playground starts a whole cluster after it was killed at any moment. */
-import { globSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { RecordedDirectory, checkKills, type FileCall } from "@raftarium/disk/testing";
@@ -44,7 +53,12 @@ test("a first start that is killed is completed by the next one", async () => {
 test("a Start over that is killed leaves the old cluster or a new one, and the old data in one place", async () => {
   const count = await checkKills(
     {
-      prepare: createUsedCluster,
+      async prepare(root) {
+        await createUsedCluster(root);
+        // A recovery has dropped node 3, and left its files.
+        for (const suffix of ["", ".yaml"])
+          cpSync(join(root, `node-2${suffix}`), join(root, `node-3${suffix}`), { recursive: true });
+      },
       async run(root) {
         const directory = await start(root);
         await directory.clear();
@@ -53,7 +67,7 @@ test("a Start over that is killed leaves the old cluster or a new one, and the o
       async verify(root) {
         await expectFounded(root);
         const [old = ""] = globSync("aside-*", { cwd: root });
-        expect(globSync("node-*/incarnation", { cwd: join(root, old) })).toHaveLength(2);
+        expect(globSync("node-*/incarnation", { cwd: join(root, old) })).toHaveLength(3);
         expect(readdirSync(join(root, old))).toContain("members.json");
       },
     },
@@ -73,4 +87,30 @@ test("a Start over that cannot move a node's data leaves the directory as it was
   };
   await expect(directory.clear()).rejects.toThrow("EBUSY");
   expect(readdirSync(root)).toEqual(before);
+});
+
+/** Returns a cluster directory in which a killed Start over has moved `names`. */
+async function interruptMove(names: readonly string[]) {
+  const root = mkdtempSync(join(tmpdir(), "raftarium-cluster-directory-"));
+  await createUsedCluster(root);
+  const staging = join(root, ".aside.part");
+  mkdirSync(staging);
+  for (const name of names) renameSync(join(root, name), join(staging, name));
+  return { root, staging, read: (name: string) => readFileSync(join(root, name), "utf8") };
+}
+
+test("a killed Start over is not undone over the files that an earlier release has written since", async () => {
+  const { root, staging, read } = await interruptMove(["node-1", "node-1.yaml"]);
+  cpSync(staging, root, { recursive: true });
+  writeFileSync(join(root, "node-1/incarnation"), "2\n");
+  await expectFounded(root);
+  expect(["node-1/incarnation", "aside-1/node-1/incarnation"].map(read)).toEqual(["2\n", "1\n"]);
+});
+
+test("the undo of a killed Start over reunites the cluster, and overwrites no file of the user", async () => {
+  const { root, staging, read } = await interruptMove(["node-1"]);
+  writeFileSync(join(root, ".DS_Store"), "outer");
+  writeFileSync(join(staging, ".DS_Store"), "inner");
+  await expectFounded(root);
+  expect([".DS_Store", "aside-1/.DS_Store"].map(read)).toEqual(["outer", "inner"]);
 });
