@@ -94,10 +94,13 @@ export class ProcessTree {
     for (const pid of this.pids().toReversed()) trySendSignal(pid, "SIGCONT");
   }
 
-  /** Sends SIGTERM to each process once. Returns false if no process could be signaled. */
+  /**
+   * Sends SIGTERM to each process once, except to those of a nested tree, whose owner forwards it.
+   * Returns false if no process could be signaled.
+   */
   terminate(): boolean {
     const stopped = this.stop();
-    for (const pid of stopped) trySendSignal(pid, "SIGTERM");
+    for (const pid of stopped.difference(this.#findNested())) trySendSignal(pid, "SIGTERM");
     this.resume();
     return stopped.size > 0;
   }
@@ -141,10 +144,27 @@ export class ProcessTree {
     return this.#members;
   }
 
-  #hasMarker(pid: number): boolean {
+  /** Returns the descendants of each member that has appended a marker of its own to this tree's. */
+  #findNested(): ReadonlySet<number> {
+    const members = this.#members;
+    const pids = members.map(({ pid }) => pid);
+    const marked = new Set(pids.filter((pid) => this.#hasMarker(pid, " ")));
+    const owners = new Set(pids).difference(marked);
+    const nested = new Set(
+      members.flatMap(({ pid, parentPid }) =>
+        marked.has(pid) && owners.has(parentPid) ? [pid] : [],
+      ),
+    );
+    for (const pid of nested) {
+      for (const entry of members) if (entry.parentPid === pid) nested.add(entry.pid);
+    }
+    return nested;
+  }
+
+  #hasMarker(pid: number, suffix = ""): boolean {
     if (this.#marker === undefined || !this.#hasProc) return false;
     try {
-      return readFileSync(`/proc/${pid}/environ`, "latin1").includes(this.#marker);
+      return readFileSync(`/proc/${pid}/environ`, "latin1").includes(this.#marker + suffix);
     } catch {
       // The process has exited, or belongs to another user.
       return false;

@@ -232,6 +232,26 @@ describe.concurrent("a command that outlasts a signal", () => {
       expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([1, 1, undefined]);
     });
 
+  test("under nested locks, only the inner tool forwards SIGTERM to its command", async ({
+    expect,
+    onTestFinished: onFinished,
+  }) => {
+    // A shell merges the signals that arrive during one `sleep`, but `read` returns after each.
+    const counter = `trap "echo >>signaled" TERM; echo "worker $$"; until [ -e finish ]; do read line; done`;
+    const inner = `"${process.execPath}" "${PROGRAM}" client --endpoints ${endpoint} lock inner`;
+    const tool = start(`lock outer --ttl 600 -- ${inner} --ttl 600 -- sh -c '${counter}'`, {
+      onFinished,
+    });
+    await tool.pidOf("worker");
+    process.kill(await tool.pidOf("tool"), "SIGTERM");
+    await expect.poll(() => tool.output().match(/still running after SIGTERM/g)).toHaveLength(2);
+    expect(tool.signals()).toBe(1);
+    tool.finish();
+    tool.child.stdin!.end();
+    await tool.ended;
+    expect([await holderOf("outer"), await holderOf("inner")]).toEqual([undefined, undefined]);
+  });
+
   test("SIGTERM for the whole job also reaches a child outside the process group", async ({
     expect,
     onTestFinished: onFinished,
