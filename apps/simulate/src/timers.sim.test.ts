@@ -187,3 +187,30 @@ test("a timer that fails only until a later one has fired is no violation", () =
   });
   expect(generateSequence(machine, 1, 1, false).violation).toBeNull();
 });
+
+test("a sequence completes jobs, and reduces a failure to the job that causes it", () => {
+  const machine = adapt({
+    ...holdsFor(0),
+    apply(state, { type, id }, { enqueue }) {
+      if (type === "hold") enqueue(`${id}`, { type: "expire", id });
+      if (type === "expire") state.expiredCount += 1;
+    },
+    invariant: ({ expiredCount }) => expiredCount === 0,
+  });
+  const { steps } = reduceFailure(machine, firstFailure(inSequence(machine)));
+  expect(steps.map(({ description }) => description)).toEqual([
+    expect.stringContaining('"hold"'),
+    expect.stringMatching(/^job "\d": {type: "expire"/),
+  ]);
+});
+
+test("a sequence fails if a job that is still pending at its end has a command that throws", () => {
+  const machine = adapt({
+    ...holdsFor(0),
+    apply(_state, { type, id }, { enqueue }) {
+      if (type === "expire") throw new Error("no such hold");
+      enqueue(`${id}`, { type: "expire", id });
+    },
+  });
+  expect(generateSequence(machine, 1, 1, false).violation?.explanation).toContain("no such hold");
+});
