@@ -1,6 +1,6 @@
-/** Checks what a newcomer sees who runs a script with npm instead of pnpm. */
+/** Checks what a newcomer sees who uses npm instead of pnpm. */
 import { spawnSync } from "node:child_process";
-import { cpSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -13,4 +13,8 @@ test.each(["dev", "start", "test"])("`npm run %s` names the pnpm command to use"
   expect(status).toBe(1);
   expect(stderr).toContain(`npx --yes pnpm@12 ${script}\n`);
   expect(stderr).not.toMatch(/^ +at /m);
+});
+
+test("the root manifest uses no protocol of pnpm, because npm installs it from a git URL", () => {
+  expect(readFileSync("package.json", "utf8")).not.toMatch(/"(catalog|workspace):/);
 });
