@@ -179,6 +179,28 @@ test("a proposal that waits because earlier ones have filled a follower's sessio
   expect([...new Set(ends)]).toEqual(["no-leader", "overloaded"]);
 });
 
+test("a proposal keeps its own timeout while an overloaded leader refuses its session", () => {
+  const { add, tickAt, ends, openSession } = createQueue(2, Infinity);
+  const refuse = () =>
+    openSession.mock.lastCall![1](
+      failed(Status.RESOURCE_EXHAUSTED, ERROR_MESSAGES.tooManyRequests),
+    );
+  add([1000, 3000]);
+  refuse();
+  tickAt(1000);
+  expect(ends).toEqual(["overloaded"]);
+  refuse();
+  tickAt(2000);
+  expect(ends).toEqual(["overloaded"]);
+  tickAt(3000);
+  expect(ends).toEqual(["overloaded", "overloaded"]);
+  // The refusals are forgotten once no request is left.
+  tickAt(4000);
+  add([500]);
+  tickAt(4500);
+  expect(ends.at(-1)).toBe("no-leader");
+});
+
 test("a proposal that waits for a silent leader to replace a lost session has no leader", () => {
   const { add, tickAt, ends, openSession, forward } = createQueue(2, Infinity);
   add([1000, 1000]);
