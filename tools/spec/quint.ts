@@ -4,7 +4,16 @@
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  openSync,
+  readFileSync,
+  renameSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { installTool } from "@raftarium/system/install-tool";
 import type { Module } from "./translate.ts";
@@ -24,11 +33,13 @@ export interface QuintResult {
 /** Pass `--backend typescript` to `run` and `test`, because the default backend is a download. */
 export function runQuint(args: readonly string[]): QuintResult {
   if (!existsSync(PROGRAM)) installTool("Quint", PROJECT);
-  const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, ...args], {
-    encoding: "utf8",
-    maxBuffer: Infinity,
-  });
-  return { isSuccess: status === 0, output: `${stdout}${stderr}` };
+  // Quint exits without waiting for a pipe, which can cut off its output.
+  using directory = mkdtempDisposableSync(join(tmpdir(), "raftarium-quint-"));
+  const file = join(directory.path, "output");
+  const fd = openSync(file, "w");
+  const { status } = spawnSync(process.execPath, [PROGRAM, ...args], { stdio: ["ignore", fd, fd] });
+  closeSync(fd);
+  return { isSuccess: status === 0, output: readFileSync(file, "utf8") };
 }
 
 /**
