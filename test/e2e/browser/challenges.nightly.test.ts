@@ -189,6 +189,10 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   expect(await page.locator(".created-link").count()).toBe(0);
   await page.getByLabel("Your name").fill("Bo");
   const handedIn = await createdLink();
+  // The link may appear before the name is saved, which would undo the clearing.
+  await expect
+    .poll(() => page.evaluate("Object.values(localStorage)"))
+    .toContain(new URL(handedIn).searchParams.get("answers"));
   await page.evaluate("localStorage.clear()");
   await page.goto(handedIn);
   await page.getByText("1 of 2 correct").waitFor();
