@@ -28,9 +28,6 @@ function checkRuntime(): void {
   );
 }
 
-/** A union of definitions whose states differ, such as two versions, has no common type arguments. */
-type AnyDefinition = Pick<StateMachineDefinition, typeof Symbol.toStringTag>;
-
 /**
  * Starts a node in this process. It resolves once the node is listening, which may be before a
  * leader exists. A cluster's only voter replays its log first. The node keeps the process alive until
@@ -58,7 +55,9 @@ export function startNode(
 ): Promise<KvNode>;
 /** Starts a node of one of several definitions, or of what the module at this path exports. */
 export function startNode(
-  options: StartOptions & { readonly stateMachine: AnyDefinition | string },
+  options: StartOptions & {
+    readonly stateMachine: Pick<StateMachineDefinition, typeof Symbol.toStringTag> | string;
+  },
 ): Promise<EmbeddedNode>;
 export async function startNode(options: StartOptions): Promise<unknown> {
   checkRuntime();
@@ -86,9 +85,11 @@ export function startCluster(
 export function startCluster(
   options?: ClusterOptions & { readonly stateMachine?: "kv" | undefined },
 ): Promise<TestCluster<KvNode>>;
-/** Starts a test cluster of one of several definitions. */
+/** Starts a test cluster of one of several definitions, such as two versions. */
 export function startCluster(
-  options: ClusterOptions & { readonly stateMachine: AnyDefinition },
+  options: ClusterOptions & {
+    readonly stateMachine: Pick<StateMachineDefinition, typeof Symbol.toStringTag>;
+  },
 ): Promise<TestCluster<EmbeddedNode>>;
 export async function startCluster(options?: ClusterOptions): Promise<unknown> {
   checkRuntime();
