@@ -32,6 +32,11 @@ test("two empty nodes found no cluster beside the third, until the playground st
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-founding-"));
   const first = await start(dataDir);
   await first.ready;
+  // A lost directory is recognized only once every node has stored the ids, which follow the no-op.
+  await first.stream.when(({ nodes }) => {
+    const lastIndex = Math.max(2, ...nodes.map((node) => node.lastIndex));
+    return nodes.every(({ appliedIndex }) => appliedIndex === lastIndex);
+  });
   await first.close();
   expect(first.reports).toEqual([]);
 
