@@ -17,9 +17,9 @@ import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/sim-cluster/
 import type { Disk, DiskFile } from "@raftarium/storage";
 import { NodeControls, type NodeSettings } from "@raftarium/instruments";
 import { LinkGate } from "@raftarium/transport";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import * as offered from "../../apps/web/src/ui/offered-values.ts";
-import { NODE_LOOP } from "../../packages/server/src/base/clock.ts";
 import { parseConfig } from "../../packages/server/src/config/load.ts";
 import { overrideRaftTimes } from "../../packages/server/src/runtime/node-options.ts";
 import { TickSource } from "../../packages/services/src/index.ts";

@@ -1,9 +1,9 @@
 /** One cluster from its start to its end: the nodes, their observations and the checkers. */
 import { createObservationChecker } from "@raftarium/checker";
+import { nowUs } from "@raftarium/system/event-loop";
 import { ATTACHED_MERGE_OPTIONS, attachNodes } from "./attached/attach-nodes.ts";
 import type { SuccessorCluster } from "./attached/cluster-identity.ts";
 import type { AttachOptions } from "./base/options.ts";
-import { nowUs } from "./base/clock.ts";
 import { createClientHistory } from "./history/client-history.ts";
 import { monitorLinearizability } from "./history/linearizability.ts";
 import type { NodeSet } from "./local/local-nodes.ts";

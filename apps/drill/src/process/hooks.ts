@@ -1,6 +1,6 @@
 /** Runs the shell commands of `--setup`, `--ready`, `--check` and `--load`. */
 import { setTimeout } from "node:timers/promises";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import type { CommandLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 

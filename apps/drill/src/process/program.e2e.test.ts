@@ -6,12 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
-import { nowUs } from "@raftarium/app-playground/base/clock";
 import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
 import { awaitSuccess, runSetup, startLoadCommand } from "./hooks.ts";
 import { createCommandLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 import { ProcessTree } from "@raftarium/system/process-tree";
+import { nowUs } from "@raftarium/system/event-loop";
 import { ProgramProcess } from "./program.ts";
 
 function createContext() {

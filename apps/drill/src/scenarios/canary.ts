@@ -5,8 +5,8 @@
 import { createClient } from "@connectrpc/connect";
 import { SECOND_US } from "@raftarium/drill";
 import { KV } from "@raftarium/protocol/etcd";
-import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { ClusterController } from "@raftarium/app-playground/cluster/cluster";
+import { nowUs } from "@raftarium/system/event-loop";
 
 const INTERVAL_US = SECOND_US;
 /** A read that takes this long would exceed the deadline of many clients. */

@@ -1,6 +1,6 @@
 /** The scenarios in which nodes or the links between them fail. */
 import { SECOND_US, formatUsAsSeconds } from "@raftarium/drill";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
 import { visitWatchedNodes } from "./watched-nodes.ts";
 

@@ -1,6 +1,6 @@
 /** The scenarios in which the program's connections fail while the cluster keeps working. */
 import { SECOND_US, formatUsAsSeconds } from "@raftarium/drill";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import { requireActivity, requireWatch } from "./cluster-failures.ts";
 import { NotExercisedError, type ScenarioScript } from "./run.ts";
 import { sumOverModels } from "./subject.ts";

@@ -1,6 +1,6 @@
 /** The scenario in which the program starts while all nodes are down. */
 import { SECOND_US, formatUsAsSeconds, type ClientModel } from "@raftarium/drill";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import type { DrillProblem } from "../process/hooks.ts";
 import { requireActivity } from "./cluster-failures.ts";
 import type { ScenarioRun, ScenarioScript } from "./run.ts";

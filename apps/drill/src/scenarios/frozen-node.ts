@@ -2,7 +2,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { SECOND_US, findWriteShortfall, formatUsAsSeconds } from "@raftarium/drill";
 import type { ClientModel, WriteSample, WriteShortfall } from "@raftarium/drill";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import { RESUME_US, requireActivity, requireNodes, usedNodeIds } from "./cluster-failures.ts";
 import type { ScenarioRun, ScenarioScript } from "./run.ts";
 import { sumOverModels } from "./subject.ts";

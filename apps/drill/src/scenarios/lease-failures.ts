@@ -1,6 +1,6 @@
 /** The scenarios in which the program loses its leases. */
 import { SECOND_US, renewalIntervalUs, formatUsAsSeconds, type Lease } from "@raftarium/drill";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import { loseQuorum, requireActivity, stopCluster } from "./cluster-failures.ts";
 import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
 

@@ -16,7 +16,7 @@ import {
   type ClientIdentity,
   type Observation,
 } from "@raftarium/observer";
-import { nowUs } from "@raftarium/app-playground/base/clock";
+import { nowUs } from "@raftarium/system/event-loop";
 import type { DrillContext, UsageProfile } from "./scenario.ts";
 
 /** The maximum number of process models per program, because each needs its own client fault. */

@@ -17,7 +17,7 @@ import type { ObservationBody } from "@raftarium/observer";
 import type { DeleteRangeRequest, PutRequest, RangeRequest } from "@raftarium/protocol/etcd";
 import { REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { deleteRangeFromWire, putFromWire, rangeFromWire } from "@raftarium/protocol/kv";
-import { nowUs } from "../base/clock.ts";
+import { nowUs } from "@raftarium/system/event-loop";
 
 type Emit = (body: ObservationBody) => void;
 

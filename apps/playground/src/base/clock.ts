@@ -1,5 +1,4 @@
 /** Helpers for time and for sequencing asynchronous tasks. */
-export { nowUs } from "@raftarium/system/event-loop";
 
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => {

@@ -3,8 +3,8 @@ import { DEFAULT_TIMING } from "@raftarium/faults";
 import type { ObservationBody } from "@raftarium/observer";
 import { health, nodeView } from "@raftarium/observer/testing";
 import { PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
+import { nowUs } from "@raftarium/system/event-loop";
 import { expect, onTestFinished, test } from "vitest";
-import { nowUs } from "../base/clock.ts";
 import { ObservationStream } from "../observations/observation-stream.ts";
 import { createTimeSettings } from "./time-settings.ts";
 

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { ObserverService } from "@raftarium/protocol/observer";
+import { nowUs } from "@raftarium/system/event-loop";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
-import { nowUs } from "../base/clock.ts";
 import { ObservationStream } from "./observation-stream.ts";
 import { createObserverSocket } from "./observer-socket.ts";
 

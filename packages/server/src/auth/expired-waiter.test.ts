@@ -3,8 +3,8 @@ import { callUnary } from "@raftarium/grpc";
 import { bytesOf } from "@raftarium/kv";
 import { Election } from "@raftarium/protocol/election";
 import { KV, Lease } from "@raftarium/protocol/etcd";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { NODE_LOOP } from "../base/clock.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 
 test("a canceled Campaign leaves its queue after the early expiry of its token", async () => {

@@ -21,10 +21,10 @@ import jsonwebtoken, { type Algorithm } from "jsonwebtoken";
 import { describe, expect, test } from "vitest";
 import { Authenticator } from "@raftarium/services";
 import { RpcError } from "@raftarium/protocol/rpc";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 import { createJwtProvider } from "./jwt.ts";
 import type { JwtConfig } from "./jwt-keys.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
-import { NODE_LOOP } from "../base/clock.ts";
 import { createCryptography } from "./cryptography.ts";
 
 test("a JWT is verified with the public key, and expires when its user's password changes", () => {

@@ -5,8 +5,8 @@ import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { callBidiStream } from "@raftarium/grpc/testing/streams";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { NODE_LOOP } from "../base/clock.ts";
 import { ROOT_LOGIN, addRoot, serveWithAuth, withToken } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 

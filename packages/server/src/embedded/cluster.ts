@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { formatValue } from "@raftarium/state-machine";
-import { waitUntil } from "../base/clock.ts";
+import { waitUntil } from "../base/wait-until.ts";
 import { listenForConnections } from "../net/port.ts";
 import type { ClusterOptions, NodeOrId, RequestOptions, TestCluster } from "./api.ts";
 import { RaftError, checkRequestOptions, createRequestError } from "@raftarium/services";

@@ -16,7 +16,7 @@ import {
   WritePath,
   type ServiceHost,
 } from "@raftarium/services";
-import { NODE_LOOP } from "../base/clock.ts";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 
 /** A state machine that throws on an empty query. */
 const throwingMachine: StateMachine = {

@@ -1,5 +1,4 @@
-/** The clocks and timers of Node.js. */
-export { NODE_LOOP, nowUs } from "@raftarium/system/event-loop";
+/** Waits for a condition that no event announces. */
 
 const POLL_MS = 5;
 

@@ -3,7 +3,7 @@ import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { createConnection, createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { TickSource } from "@raftarium/services";
-import { NODE_LOOP } from "./clock.ts";
+import { NODE_LOOP } from "@raftarium/system/event-loop";
 
 test("after an event loop stall, pending socket data is read before ticks are reported", async () => {
   const events: string[] = [];
