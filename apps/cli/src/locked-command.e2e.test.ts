@@ -4,7 +4,7 @@ import { runLockedCommand } from "./locked-command.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Runs a command that no signal has reached, under a clock that stands still. */
+/** Runs a command that no signal has reached, under a paused clock. */
 function start() {
   const causes = {
     interrupted: new AbortController(),

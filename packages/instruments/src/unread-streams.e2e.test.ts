@@ -1,4 +1,4 @@
-/** Tests that the instruments pass on the backpressure of a client that stops reading. */
+/** Tests that the instruments forward the backpressure of a client that stops reading. */
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect, createServer, type Socket } from "node:net";
