@@ -214,3 +214,15 @@ test("a sequence fails if a job that is still pending at its end has a command t
   });
   expect(generateSequence(machine, 1, 1, false).violation?.explanation).toContain("no such hold");
 });
+
+test("a timer that is still pending at the end of a sequence is not tried before its time", () => {
+  const machine = adapt({
+    ...holdsFor(0),
+    apply(_state, { type, id }, { schedule, timeMs }) {
+      if (type !== "expire")
+        schedule("a", timeMs + YEAR_MS, { type: "expire", id: timeMs + YEAR_MS });
+      else if (timeMs < id) throw new Error("too early");
+    },
+  });
+  expect(generateSequence(machine, 1, 1, false).violation).toBeNull();
+});

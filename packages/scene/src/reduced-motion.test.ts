@@ -36,3 +36,28 @@ test("in reduced-motion mode, each direction of a link has at most one label for
   folding.apply(emit(1, { kind: "message-sent", ...message(1, 2, 3) }, 1, 200_000));
   expect(labelsAt(330_000)).toEqual(["250 ms"]);
 });
+
+test("in reduced-motion mode, a held message is drawn as it is otherwise", () => {
+  const fold = createFold();
+  const stamp = createObservationStamper();
+  for (const nodeId of [1, 2]) fold.apply(stamp(nodeId, health("running"), 1, 0));
+  fold.apply(stamp(1, { kind: "message-sent", ...message(1, 2, 1) }, 1, 0));
+  const scene = sceneOf(
+    fold.snapshot(),
+    5000,
+    { width: 900, height: 560 },
+    { expectedFlightUs: 15_000, marksMax: 100 },
+  );
+  const messages = scene.motion.messages.map((mark) => ({
+    ...mark,
+    flight: { ...mark.flight, held: true },
+  }));
+  const draw = (still: boolean): unknown[] => {
+    const elements: unknown[] = [];
+    const pen = createElementPen((...element) => void elements.push(element));
+    drawMotion(pen, { ...scene, motion: { ...scene.motion, messages } }, DARK, still);
+    return elements;
+  };
+  expect(messages).toHaveLength(1);
+  expect(draw(true)).toEqual(draw(false));
+});

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { createReader, type RaftLogReader } from "./reader.ts";
 import type { Run } from "./run.ts";
 import { PrintedCluster } from "./testing/cluster.ts";
-import { formatMissingOutput, verdictOf } from "./verdict.ts";
+import { formatCheckedParts, formatMissingOutput, listSuspicions, verdictOf } from "./verdict.ts";
 
 /** Splits the output into one source per node, each with its own clock offset. */
 function split({ lines }: PrintedCluster, shiftsUs: readonly number[]): readonly string[] {
@@ -249,4 +249,32 @@ test("nodes that run one after another, and send in vain, are not taken for join
     );
   }
   expect(cluster.runs[0]!.skipped).toEqual([]);
+});
+
+test.each(["send", "got"])("joined logs are detected without their %s events", (omitted) => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  cluster.elect(1, 2, [0, 2]);
+  const lines = split(cluster, SHARED).join("").split("\n");
+  const { skipped } = readFiles([
+    lines.filter((line) => !line.includes(`"${omitted}"`)).join("\n"),
+  ]);
+  expect(skipped).toMatchObject([{ reason: expect.stringMatching("as cat joins them") }]);
+});
+
+test("the printed parts are not called in order while a violation is suspected", () => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  expect(formatCheckedParts(cluster.runs)).toContain("are in order");
+  for (const [node, value] of [
+    [0, 1],
+    [0, 2],
+  ] as const) {
+    cluster.print("call", node, { client: "a", op: "put", key: "x", value });
+    cluster.print("return", node, { client: "a" });
+  }
+  cluster.print("call", 1, { client: "b", op: "get", key: "x" });
+  cluster.print("return", 1, { client: "b", value: 1 });
+  const runs = [readFiles(split(cluster, SHARED))];
+  expect([listSuspicions(runs), formatCheckedParts(runs)]).toEqual([["linearizability"], null]);
 });

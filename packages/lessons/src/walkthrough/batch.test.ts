@@ -48,3 +48,15 @@ test("the completion of a job is named as one", () => {
     'The command returned 1. Its changes: remove the job "t".',
   ]);
 });
+
+test.each([
+  [SUCCEEDED, "", "Node 1 runs apply for the due timer's command."],
+  [SUCCEEDED, "Error: no", "Node 1 runs apply for the due timer's command, which throws."],
+  [
+    { description: "{}", timerKey: '"t"', changes: [] },
+    null,
+    "Node 1 does not run the due timer's command.",
+  ],
+])("the title says whether a command ran or threw: %#", (command, error, title) => {
+  expect(findFirstStep([command], error).title).toBe(title);
+});

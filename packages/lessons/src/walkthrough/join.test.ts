@@ -2,7 +2,7 @@
 import { createFold } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import type { Decision } from "../rules/decision.ts";
-import { mark } from "../rules/evidence.ts";
+import { mark, type StepMessage } from "../rules/evidence.ts";
 import { stepsOf } from "./join.ts";
 import { Meanwhile } from "./meanwhile.ts";
 
@@ -29,4 +29,39 @@ test("a node that repeats a shareable decision gets another step", () => {
     "Nodes 1 and 2 wait.",
     "Node 1 waits.",
   ]);
+});
+
+const REFUSAL = { reply: true, success: false };
+const ofMessage = (source: number, message = {}, more = {}) =>
+  ({ source, target: 0, message, ...more }) as StepMessage;
+const refuses = (nodeId: number, source: number) => ({
+  nodeId,
+  action: "refuse{s|}",
+  summary: { action: "refuse{s|}", reason: "" },
+  messages: [ofMessage(source)],
+});
+const misses = (nodeId: number, source: number) => ({
+  ...refuses(nodeId, source),
+  messages: [ofMessage(source, {}, { isLost: true })],
+});
+const hears = (message: object) => ({
+  nodeId: 1,
+  action: "hears",
+  messages: [ofMessage(2, message)],
+});
+const campaigns = (nodeId: number) => ({ nodeId, action: "campaigns", rule: "pre-vote" as const });
+
+test.each([
+  ["of one round", [refuses(2, 1), refuses(3, 1)], 1],
+  ["of one node to two senders", [refuses(2, 1), refuses(2, 3)], 1],
+  ["of two rounds", [refuses(2, 1), refuses(2, 1)], 2],
+  ["around a decision on another message", [refuses(2, 1), hears({}), refuses(3, 1)], 2],
+  ["around a decision on the first refusal", [refuses(2, 1), hears(REFUSAL), refuses(3, 1)], 3],
+  ["around the campaign of another node", [misses(2, 1), campaigns(4), misses(3, 1)], 2],
+  ["around the next campaign of their sender", [misses(2, 1), campaigns(1), misses(3, 1)], 3],
+])("refusals or losses share a step only if that reorders no effect: %s", (_, made, stepCount) => {
+  const view = createFold().snapshot();
+  const common = { mark: mark("decided"), fromUs: 0, view };
+  const decisions = made.map((decision, atUs) => ({ ...common, ...decision, atUs }));
+  expect(stepsOf(decisions, new Meanwhile(view))).toHaveLength(stepCount);
 });
