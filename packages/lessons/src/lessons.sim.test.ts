@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { LeasesView } from "@raftarium/observer";
 import { PUT_REQUEST } from "@raftarium/sim-cluster/testing";
+import { choosePrediction, predictionChoiceOf } from "./choices.ts";
 import { hasLock } from "./conditions/clients.ts";
 import { leader } from "./conditions/nodes.ts";
 import { requestSucceeded } from "./conditions/requests.ts";
@@ -12,6 +13,7 @@ import { LESSONS } from "./lessons/index.ts";
 import { logRepairLesson } from "./lessons/log-repair.ts";
 import { logReplicationLesson } from "./lessons/log-replication.ts";
 import { membershipLesson } from "./lessons/membership.ts";
+import { sitesLesson } from "./lessons/sites.ts";
 import { splitVoteLesson } from "./lessons/split-vote.ts";
 import { bindingOf } from "./names.ts";
 import {
@@ -101,6 +103,13 @@ describe("lessons", () => {
       });
     },
   );
+
+  test("in the lesson on sites, a put with the expected duration confirms the prediction", () => {
+    const student = reachStep(sitesLesson, sitesLesson.steps.length);
+    student.doItForMe();
+    expect(predictionChoiceOf(choosePrediction(student.progress, 2))?.isRight).toBe(true);
+    expect(student.result).toMatch(/Yours took \d+ ms\.$/);
+  });
 
   test("Unfreeze fast-forwards only while a step that freezes waits for Step", () => {
     const student = new Student(logReplicationLesson);

@@ -9,6 +9,9 @@ import { drawMotion } from "./draw.ts";
 import { createElementPen } from "./element-pen.ts";
 import { DARK, sceneOf } from "./index.ts";
 
+const SIZE = { width: 900, height: 560 };
+const OPTIONS = { expectedFlightUs: 15_000, marksMax: 100 };
+
 const folding = createFold();
 const emit = createObservationStamper();
 
@@ -18,9 +21,7 @@ function labelsAt(timeUs: number): readonly string[] {
   const pen = createElementPen((_name, _attributes, text) => {
     if (text !== undefined) labels.push(text);
   });
-  const size = { width: 900, height: 560 };
-  const options = { expectedFlightUs: 15_000, marksMax: 100 };
-  drawMotion(pen, sceneOf(folding.snapshot(), timeUs, size, options), DARK, true);
+  drawMotion(pen, sceneOf(folding.snapshot(), timeUs, SIZE, OPTIONS), DARK, true);
   return labels;
 }
 
@@ -42,12 +43,7 @@ test("in reduced-motion mode, a held message is drawn as it is otherwise", () =>
   const stamp = createObservationStamper();
   for (const nodeId of [1, 2]) fold.apply(stamp(nodeId, health("running"), 1, 0));
   fold.apply(stamp(1, { kind: "message-sent", ...message(1, 2, 1) }, 1, 0));
-  const scene = sceneOf(
-    fold.snapshot(),
-    5000,
-    { width: 900, height: 560 },
-    { expectedFlightUs: 15_000, marksMax: 100 },
-  );
+  const scene = sceneOf(fold.snapshot(), 5000, SIZE, OPTIONS);
   const messages = scene.motion.messages.map((mark) => ({
     ...mark,
     flight: { ...mark.flight, held: true },

@@ -266,12 +266,9 @@ test("the printed parts are not called in order while a violation is suspected",
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1, 2]);
   expect(formatCheckedParts(cluster.runs)).toContain("are in order");
-  for (const [node, value] of [
-    [0, 1],
-    [0, 2],
-  ] as const) {
-    cluster.print("call", node, { client: "a", op: "put", key: "x", value });
-    cluster.print("return", node, { client: "a" });
+  for (const value of [1, 2]) {
+    cluster.print("call", 0, { client: "a", op: "put", key: "x", value });
+    cluster.print("return", 0, { client: "a" });
   }
   cluster.print("call", 1, { client: "b", op: "get", key: "x" });
   cluster.print("return", 1, { client: "b", value: 1 });

@@ -6,12 +6,16 @@ import { mark, type StepMessage } from "../rules/evidence.ts";
 import { stepsOf } from "./join.ts";
 import { Meanwhile } from "./meanwhile.ts";
 
+function listSteps(made: readonly (Omit<Decision, "mark"> & { nodeId: number })[]) {
+  const view = createFold().snapshot();
+  const common = { mark: mark("decided"), fromUs: 0, view };
+  const decisions = made.map((decision, atUs) => ({ ...common, ...decision, atUs }));
+  return stepsOf(decisions, new Meanwhile(view));
+}
+
 /** Returns the titles of the steps in which each of the nodes makes the same decision. */
 function listTitles(nodeIds: readonly number[], decision: Omit<Decision, "mark">): string[] {
-  const view = createFold().snapshot();
-  const common = { ...decision, mark: mark("decided"), fromUs: 0, view };
-  const decisions = nodeIds.map((nodeId, atUs) => ({ ...common, nodeId, atUs }));
-  return stepsOf(decisions, new Meanwhile(view)).map(({ title }) => title);
+  return listSteps(nodeIds.map((nodeId) => ({ ...decision, nodeId }))).map(({ title }) => title);
 }
 
 test("nodes share a step for a shareable decision whose text needs no plural form", () => {
@@ -60,8 +64,5 @@ test.each([
   ["around the campaign of another node", [misses(2, 1), campaigns(4), misses(3, 1)], 2],
   ["around the next campaign of their sender", [misses(2, 1), campaigns(1), misses(3, 1)], 3],
 ])("refusals or losses share a step only if that reorders no effect: %s", (_, made, stepCount) => {
-  const view = createFold().snapshot();
-  const common = { mark: mark("decided"), fromUs: 0, view };
-  const decisions = made.map((decision, atUs) => ({ ...common, ...decision, atUs }));
-  expect(stepsOf(decisions, new Meanwhile(view))).toHaveLength(stepCount);
+  expect(listSteps(made)).toHaveLength(stepCount);
 });
