@@ -9,7 +9,7 @@ import { fetchText, loadClient } from "./outputs.ts";
 export const ROOT_USER = { name: "root", password: "secret" };
 
 /** Returns the options of a cluster's only node. Its address has no port, so it is the same in every run. */
-export function onlyNodeOptions(dataDir: string, snapshotEntries = 50_000): Server.NodeOptions {
+export function onlyNodeOptions(dataDir: string, snapshotEntries = 50_000): Server.StartOptions {
   const address = "127.0.0.1:0";
   return {
     id: 1,

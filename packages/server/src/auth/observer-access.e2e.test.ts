@@ -12,7 +12,7 @@ import { ATTACH_HEADER } from "@raftarium/protocol/headers";
 import { ObserverService } from "@raftarium/protocol/observer";
 import { freePorts } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
-import { startNode, type NodeOptions } from "../embedded/index.ts";
+import { startNode, type StartOptions } from "../embedded/index.ts";
 import { singleNodeOptions } from "../testing/embedded.ts";
 import { createObserverAccess } from "./observer-access.ts";
 
@@ -54,7 +54,7 @@ test.each([...LOOPBACK, ...OTHERS])(
 
 test("a node does not start with attach.control and no token", async () => {
   const settings = { attach: { control: true } };
-  await expect(startNode({ ...singleNodeOptions(), ...settings } as NodeOptions)).rejects.toThrow(
+  await expect(startNode({ ...singleNodeOptions(), ...settings } as StartOptions)).rejects.toThrow(
     "attach.token",
   );
 });

@@ -20,7 +20,7 @@ import {
   startCluster,
   startNode,
   type Follower,
-  type NodeOptions,
+  type StartOptions,
   type EmbeddedNode,
   type ResultOf,
 } from "./index.ts";
@@ -39,8 +39,8 @@ const counter = defineStateMachine({
 test("the type of the options has every key of the configuration file", () => {
   type Missing<Config, Options> = Exclude<keyof NonNullable<Config>, keyof NonNullable<Options>>;
   type Section = "timing" | "limits" | "features" | "tls" | "peerTls" | "jwt" | "attach";
-  type MissingInSections = { [Key in Section]: Missing<NodeConfig[Key], NodeOptions[Key]> };
-  expectTypeOf<Missing<NodeConfig, NodeOptions>>().toEqualTypeOf<"stateMachine" | "foundsAlone">();
+  type MissingInSections = { [Key in Section]: Missing<NodeConfig[Key], StartOptions[Key]> };
+  expectTypeOf<Missing<NodeConfig, StartOptions>>().toEqualTypeOf<"stateMachine" | "foundsAlone">();
   expectTypeOf<MissingInSections[Section]>().toBeNever();
 });
 

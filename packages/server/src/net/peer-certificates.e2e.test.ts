@@ -8,7 +8,7 @@ import { defineStateMachine } from "@raftarium/state-machine";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { freePorts } from "@raftarium/supervisor";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
-import type { NodeOptions } from "../embedded/index.ts";
+import type { StartOptions } from "../embedded/index.ts";
 import { HostedNode } from "../embedded/node.ts";
 import { EXPECT_POLL_OPTIONS as POLL, SLOW_HOST_TIMING } from "../testing/embedded.ts";
 
@@ -32,7 +32,7 @@ async function createHosts() {
   const ignore = (): void => undefined;
   const warn = (...parts: unknown[]): void => void warnings.push(JSON.stringify(parts));
   /** Starts node `id` on the host with the same number, unless `host` names another one. */
-  async function start(id: number, options: Partial<NodeOptions>, host = id) {
+  async function start(id: number, options: Partial<StartOptions>, host = id) {
     const profile = {
       hosts: [`127.0.0.${host + 1}`],
       usages: ["serverAuth", "clientAuth"],

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import type { NodeOptions, RaftError } from "../embedded/index.ts";
+import type { StartOptions, RaftError } from "../embedded/index.ts";
 
 /** A long request timeout, so that no request times out on a slow host. */
 export const SLOW_HOST_TIMING = { requestTimeoutMs: 120_000 };
 
 /** Returns the options of a node in a single-node cluster, with a temporary data directory. */
-export function singleNodeOptions(): NodeOptions {
+export function singleNodeOptions(): StartOptions {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-embedded-"));
   onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
   return {
