@@ -113,6 +113,7 @@ export type MessageToSession = Readonly<
   /**
    * Performs recorded actions on a frozen cluster, and then plays it at `speed` up to the virtual
    * time `untilUs`. Unlike `act`, it lets no other time pass, so a recorded run repeats exactly.
+   * A freeze ends it early, as `stop` does.
    */
   | { kind: "play"; id: number; actions: readonly TimedAction[]; untilUs: number; speed: number }
   /** Cancels a pending `run-until` or `play`. */

@@ -290,3 +290,17 @@ test("restoring a saved session recovers its branches, speed and current time", 
     view.nodes.map(({ health, role, term, entries }) => ({ health, role, term, entries }));
   expect(nodesOf(again)).toEqual(nodesOf(driver));
 });
+
+test.each<[string, (driver: SessionDriver) => unknown]>([
+  ["the host", (driver) => driver.send({ kind: "speed", speed: { frozen: true } })],
+  ["the inspector", ({ session }) => (session.inspectView = () => "freeze")],
+])("a play request gets its response if %s freezes time before its end", (_, freeze) => {
+  const driver = new SessionDriver().begin(RUN, 1_000_000, SLOW);
+  driver.send({ kind: "play", id: 1, actions: [], untilUs: 3_000_000, speed: 1 }).wait(0.1);
+  expect(driver.response(1)).toBeUndefined();
+  freeze(driver);
+  driver.wait(0.5);
+  expect(driver.response(1)).toMatchObject({ answer: { ok: true } });
+  expect(driver.view).toMatchObject(FROZEN);
+  expect(driver.moment().atUs).toBeLessThan(1_600_000);
+});
