@@ -3,6 +3,8 @@ import type { Locator, Page } from "playwright-core";
 
 /** The simulated time after which a condition counts as never met. */
 const WAIT_MS_MAX = 20_000;
+/** The host's time for the worker's response to one request, which normally takes milliseconds. */
+const RESPONSE_TIMEOUT_MS = 20_000;
 
 /**
  * Defines `advanceSimulation` in the page. It sends the worker the `play` request with which a
@@ -17,9 +19,13 @@ const DEFINE_ADVANCE = `{
       super.postMessage(message, ...rest);
     }
   };
-  const call = (request) => new Promise((resolve) => {
+  const call = (request) => new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error(
+      "expected a response to " + request.kind + " within ${RESPONSE_TIMEOUT_MS} ms, but the page shows:\\n" + document.body.innerText,
+    )), ${RESPONSE_TIMEOUT_MS});
     session.addEventListener("message", function receive({ data }) {
       if (data.id !== -1) return;
+      clearTimeout(timer);
       session.removeEventListener("message", receive);
       resolve(data.answer);
     });
