@@ -113,16 +113,26 @@ const SHARES_OPTIONS_WITH: Partial<Record<CommandName, CommandName>> = {
   restore: "node",
 };
 
+function listBorrowedOptions(from: CommandName | undefined, terms: readonly string[]): string[] {
+  if (terms.length === 0) return [];
+  return [`These options of [\`${from}\`](#raftarium-${from}) also apply: ${terms.join(", ")}.`];
+}
+
 function parameterBlocks(name: CommandName): string[] {
   const other = SHARES_OPTIONS_WITH[name];
   const otherRows = new Map(other === undefined ? [] : parameterRows(definitionOf(other)));
-  const rows = parameterRows(definitionOf(name));
+  const command = definitionOf(name);
+  const rows = parameterRows(command);
   const shared = rows.filter(([term, meaning]) => otherRows.get(term) === meaning);
   const own = rows.filter((row) => !shared.includes(row));
-  const blocks = own.length === 0 ? [] : [table(["parameter", "meaning"], own)];
-  if (shared.length === 0) return blocks;
-  const terms = shared.map(([term]) => term).join(", ");
-  return [...blocks, `These options of [\`${other}\`](#raftarium-${other}) also apply: ${terms}.`];
+  const sharedTerms = shared.map(([term]) => term);
+  const globalOptions = command.createHelp().visibleGlobalOptions(command);
+  const globalTerms = globalOptions.map(({ flags }) => code(flags));
+  return [
+    ...(own.length === 0 ? [] : [table(["parameter", "meaning"], own)]),
+    ...listBorrowedOptions(other, sharedTerms),
+    ...listBorrowedOptions("client", globalTerms),
+  ];
 }
 
 /** Returns a section with the options of each command. */
@@ -133,9 +143,7 @@ export function optionSections(): string {
     return [
       `## raftarium ${name}`,
       code(`raftarium ${name} ${command.usage()}`),
-      command.parent === null
-        ? description
-        : `${description} The options of [\`raftarium client\`](#raftarium-client) also apply.`,
+      description,
       ...parameterBlocks(name),
       ...subcommandSections(command),
     ];

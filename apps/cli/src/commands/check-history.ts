@@ -29,11 +29,13 @@ The file has one operation per line:
   {"client":3,"op":"cas","key":"x","expected":"1","value":"2","swapped":false,
    "call":14,"return":15,"outcome":"ok"}
 Times are in nanoseconds, from a single clock. "outcome" is ok, fail (no effect) or unknown.
-Only an unknown outcome may lack "return". A --timeout without a unit is in seconds (default: 30).
+Only an unknown outcome may lack "return".
 A line may also describe a fault, which the report shows as a band ("until" defaults to the end):
   {"fault":"cut off","nodes":[1,2],"from":10,"until":20}
 
 Jepsen histories are also accepted: history.edn, history.txt, or events as JSON lines.
+
+Here, --timeout limits the search, and a number without a unit is in seconds.
 
 Example:
   raft-client check-history history.jsonl --html history.html

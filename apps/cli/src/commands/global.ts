@@ -5,6 +5,7 @@ import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from 
 import type { CliIo } from "../io.ts";
 import type { GlobalOptions } from "../context.ts";
 import { parseChoice, parseTimeout, type TimeoutOption } from "../text.ts";
+import { REFUSED_OFFLINE } from "./unused-options.ts";
 
 /** The default timeout is long enough for an election in a slowed-down playground. */
 const DEFAULT_TIMEOUT: TimeoutOption = { callMs: 30_000, checkMs: 30_000 };
@@ -81,11 +82,14 @@ export function addGlobalOptions(program: Command): void {
 
 /**
  * Returns the global options to list in a subcommand's help. Top-level flags such as `--action` and
- * `--version` are excluded.
+ * `--version` are excluded, as are the options that the subcommand refuses.
  */
-export function globalOptionsForHelp({ parent }: Command): Option[] {
+export function globalOptionsForHelp(command: Command): Option[] {
+  const { parent } = command;
   if (parent === null) return [];
-  const own = parent.options.filter((option) => SHARED_OPTIONS.includes(option.attributeName()));
+  const refused = REFUSED_OFFLINE.get(command.name()) ?? [];
+  const accepted = SHARED_OPTIONS.filter((name) => !refused.includes(name));
+  const own = parent.options.filter((option) => accepted.includes(option.attributeName()));
   return [...own, ...globalOptionsForHelp(parent)];
 }
 

@@ -29,6 +29,15 @@ describe("help and global options", () => {
     );
   });
 
+  test.each([
+    ["check-history", ["--output", "--timeout"]],
+    ["recording", ["--output"]],
+    ["completion", []],
+  ])("the help of %s lists only the global options that it accepts", async (name, accepted) => {
+    const [, section = ""] = (await runCli(["help", name])).output.split("Global Options:");
+    expect(section.match(/(?<=^ {2})--[\w-]+/gm) ?? []).toEqual(accepted);
+  });
+
   test("the help lists every command under a topic", async () => {
     const { output } = await runCli(["--help"]);
     expect(output).toMatch(/^Key-value commands:\n {2}put /m);

@@ -2,7 +2,6 @@
 import { isGiven, refuseUnused } from "@raftarium/system/command-line";
 import type { Command } from "commander";
 
-const OFFLINE_COMMANDS: readonly string[] = ["check-history", "recording", "completion"];
 const CREDENTIAL_OPTIONS: readonly string[] = [
   "user",
   "password",
@@ -11,6 +10,14 @@ const CREDENTIAL_OPTIONS: readonly string[] = [
   "cert",
   "key",
 ];
+const CONNECTION_OPTIONS: readonly string[] = ["endpoints", "playground", ...CREDENTIAL_OPTIONS];
+
+/** The commands that contact no server, with the global options that each of them refuses. */
+export const REFUSED_OFFLINE: ReadonlyMap<string, readonly string[]> = new Map([
+  ["check-history", CONNECTION_OPTIONS],
+  ["recording", [...CONNECTION_OPTIONS, "timeout"]],
+  ["completion", [...CONNECTION_OPTIONS, "timeout", "output"]],
+]);
 
 /** @param command the chosen command, or `program` itself for `--action` and `--recording`. */
 export function rejectUnusedOptions(program: Command, command: Command): void {
@@ -28,13 +35,11 @@ export function rejectUnusedOptions(program: Command, command: Command): void {
   if (isGiven(program, "authJwtToken"))
     refuseUnused(program, ["user", "password"], "with --auth-jwt-token");
 
+  const refused = REFUSED_OFFLINE.get(name);
+  if (refused !== undefined) return refuseUnused(program, refused, `with ${name}`);
+
   // A script may pass both addresses to every command, so only the wrong one alone is refused.
-  if (OFFLINE_COMMANDS.includes(name)) {
-    const unused = ["endpoints", "playground", ...CREDENTIAL_OPTIONS];
-    if (name !== "check-history") unused.push("timeout");
-    if (name === "completion") unused.push("output");
-    refuseUnused(program, unused, `with ${name}`);
-  } else if (savesRecording || command.helpGroup().startsWith("Playground")) {
+  if (savesRecording || command.helpGroup().startsWith("Playground")) {
     if (!isGiven(program, "playground"))
       refuseUnused(
         program,
