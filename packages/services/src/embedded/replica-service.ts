@@ -159,6 +159,7 @@ function reportToWire({
     checksums: encodeChecksums(report.checksums),
     divergedIndex: BigInt(report.divergedIndex),
     hashIndex: BigInt(report.hashIndex),
+    ledTerm: BigInt(report.ledTerm),
     firstAcknowledgedIndex: BigInt(acknowledged?.firstIndex ?? 0),
     lastAcknowledgedIndex: BigInt(acknowledged?.lastIndex ?? 0),
   };
@@ -171,6 +172,7 @@ function reportFromWire(response: GetReplicaResponse): Report {
     checksums: decodeChecksums(response.checksums),
     divergedIndex: Number(response.divergedIndex),
     hashIndex: Number(response.hashIndex),
+    ledTerm: Number(response.ledTerm),
     acknowledged:
       firstIndex === 0 ? null : { firstIndex, lastIndex: Number(response.lastAcknowledgedIndex) },
   };

@@ -1,5 +1,11 @@
 /** The messages that replicas exchange, and the I/O that a `ReplicaCoordinator` needs. */
-import { quorumValue, type Configuration, type LogIndex, type NodeId } from "@raftarium/raft";
+import {
+  quorumValue,
+  type Configuration,
+  type LogIndex,
+  type NodeId,
+  type Term,
+} from "@raftarium/raft";
 import type { NodeApi, ProposalOutcome, SessionNotice } from "@raftarium/node";
 import type { IndexRange } from "./entries.ts";
 
@@ -45,6 +51,7 @@ export interface Report {
   readonly isUnverifiable: boolean;
   readonly isAheadOfLog: boolean;
   readonly roomBytes?: number | undefined;
+  readonly ledTerm: Term;
 }
 
 export interface StateRequest {
