@@ -14,6 +14,7 @@ import {
 } from "./embedded.ts";
 import { measureGrading } from "./grading.ts";
 import { measureLeasePuts } from "./lease.ts";
+import { measureLinks } from "./links.ts";
 import { MissingProgramError, type RowContext } from "./row.ts";
 
 interface Row {
@@ -41,6 +42,11 @@ const ROWS: Readonly<Record<string, Row>> = {
     measure: measureCheckHistory,
   },
   grading: { work: "Grading 300 links with five exercises", goal: "10 s", measure: measureGrading },
+  links: {
+    work: "Opening a link to a simulated run",
+    goal: "2, 5 and 10 s when idle",
+    measure: measureLinks,
+  },
   proposals: {
     work: "Embedded proposals, 1,000 in flight",
     goal: "1.5",
