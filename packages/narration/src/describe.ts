@@ -40,6 +40,7 @@ const ALL_DESCRIBERS: ObservationDescribers = {
  */
 export function isSilent({ body }: Observation): boolean {
   if (body.kind === "message-sent") return body.message.kind !== "heartbeat" || body.message.reply;
+  if (body.kind === "heartbeats-omitted") return false;
   return body.kind === "message-dropped"
     ? body.reason !== "loss"
     : FEED_DESCRIBERS[body.kind] === undefined;

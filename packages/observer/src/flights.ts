@@ -111,6 +111,9 @@ export class MessageFlightTracker {
       case "messages-omitted":
         this.#expire(timeUs - OMITTED_US_MAX, ({ target }) => target === observation.nodeId);
         break;
+      case "heartbeats-omitted":
+        this.#expire(Infinity, () => true);
+        break;
       default:
         break;
     }

@@ -91,6 +91,8 @@ export class Fold {
     this.#view.version += 1;
     this.#latest = null;
     this.#view.timeUs = Math.max(this.#view.timeUs, observation.timeUs);
+    if (observation.body.kind === "heartbeats-omitted") this.#view.omitsHeartbeats = true;
+    else if (this.#view.omitsHeartbeats) delete this.#view.omitsHeartbeats;
     this.#flights.apply(observation, this.#view.timeUs, this.#isPaused);
     this.#requests.apply(observation, this.#drafts);
     if (observation.nodeId === 0 || observation.body.kind === "invariant-violated") {

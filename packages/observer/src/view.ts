@@ -333,6 +333,8 @@ export interface ClusterView {
   readonly pendingMembership?: readonly string[];
   /** Present while the steady writer is running. */
   readonly hasSteadyWrites?: true;
+  /** Present in the middle of an idle period whose heartbeats and timers a replay has omitted. */
+  readonly omitsHeartbeats?: true;
   /** At most `REQUESTS_IN_VIEW_MAX` recent requests, oldest first. */
   readonly requests: ReadonlyMap<string, RequestView>;
   /** The leases. Omitted if no node has reported any. */

@@ -25,6 +25,7 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
   "message-received",
   "message-dropped",
   "messages-omitted",
+  "heartbeats-omitted",
   "connection-changed",
   "timer-changed",
   "progress-changed",

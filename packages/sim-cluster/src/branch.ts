@@ -170,7 +170,9 @@ export class ActionReplay {
     this.#actions = actions;
   }
 
-  runTo(untilUs: number): void {
+  /** Returns true if it has performed an action. */
+  runTo(untilUs: number): boolean {
+    const first = this.#next;
     for (; this.#next < this.#actions.length; this.#next += 1) {
       const { atUs, action } = this.#actions[this.#next]!;
       if (atUs > untilUs) break;
@@ -178,5 +180,6 @@ export class ActionReplay {
       this.cluster.act(action);
     }
     this.cluster.run(untilUs);
+    return this.#next > first;
   }
 }

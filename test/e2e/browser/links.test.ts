@@ -9,6 +9,19 @@ const open = useSimulatedPage();
 
 const linesWith = (hasText: string | RegExp) => story().getByRole("listitem").filter({ hasText });
 
+const timeline = () => page.getByRole("slider", { name: "Moment shown" });
+
+async function reopenAsRecording(): Promise<void> {
+  await button("Share").click();
+  const [saved, chooser] = [page.waitForEvent("download"), page.waitForEvent("filechooser")];
+  await page.getByRole("menuitem", { name: /^Save recording/ }).click();
+  const path = await (await saved).path();
+  await button("Share").click();
+  await page.getByRole("menuitem", { name: /^Open recording/ }).click();
+  await (await chooser).setFiles(path);
+  await button("Pause playback").click();
+}
+
 function request(operation: "put" | "get", key: string, value = ""): ClusterAction {
   const requestId = `page-${operation}-${key}`;
   const settings = { nodeId: null, serializable: false, once: false, timeoutMs: 5000 };
@@ -52,16 +65,25 @@ test.each(["1", "0.05"])("a link at speed %s has its sender's times and delay", 
   await linesWith("Node 2 crashed").getByText("00:02.000").waitFor();
   await page.getByRole("tab", { name: "Outages" }).click();
   await page.getByText("include about 35 ms").waitFor();
-  await button("Share").click();
-  const [saved, chooser] = [page.waitForEvent("download"), page.waitForEvent("filechooser")];
-  await page.getByRole("menuitem", { name: /^Save recording/ }).click();
-  const path = await (await saved).path();
-  await button("Share").click();
-  await page.getByRole("menuitem", { name: /^Open recording/ }).click();
-  await (await chooser).setFiles(path);
-  await button("Pause playback").click();
-  const timeline = page.getByRole("slider", { name: "Moment shown" });
-  await expect.poll(() => timeline.getAttribute("aria-valuetext")).toContain("of 00:03.000");
+  await reopenAsRecording();
+  await expect.poll(() => timeline().getAttribute("aria-valuetext")).toContain("of 00:03.000");
+});
+
+test("History says where a link omits idle heartbeats, and so does its recording", async () => {
+  await open(frozenUrl(3, [], { at: "20", speed: "1" }));
+  await page.getByText("frozen", { exact: true }).waitFor();
+  const notice = page.getByRole("status").getByText("Idle heartbeats are omitted here.");
+  const seekAroundOmission = async (): Promise<void> => {
+    await timeline().press("Home");
+    await timeline().press("PageUp");
+    await notice.waitFor();
+    await timeline().press("Home");
+    await notice.waitFor({ state: "detached" });
+  };
+  await seekAroundOmission();
+  await timeline().press("End");
+  await reopenAsRecording();
+  await seekAroundOmission();
 });
 
 test("a search beyond the first 100 keys drops a deleted key", async () => {

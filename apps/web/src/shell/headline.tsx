@@ -60,6 +60,10 @@ export function Headline() {
   const isPast = useTimeline(
     ({ seekUs, connection }) => seekUs !== null && connection.state !== "recorded",
   );
+  const omitsHeartbeats = useTimeline(({ view, live }) => !live && view.omitsHeartbeats === true);
+  const mark =
+    (isPast ? "Viewing the past. " : "") +
+    (omitsHeartbeats ? "Idle heartbeats are omitted here. " : "");
   const line = useRef<HTMLParagraphElement>(null);
   const [whole, setWhole] = useState(false);
   /** Expands the headline if it is truncated. */
@@ -81,11 +85,11 @@ export function Headline() {
           onBlur={close}
         >
           {simulation === null ? null : <LoadingProgress simulation={simulation} />}
-          {isPast ? <i className="past-mark">Viewing the past. </i> : null}
+          {mark === "" ? null : <i className="past-mark">{mark}</i>}
           {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
         </p>
         <p className="visually-hidden" role="status">
-          {isPast ? "Viewing the past. " : ""}
+          {mark}
           {lost === "" ? spansToText(spans) : lost}
         </p>
       </div>

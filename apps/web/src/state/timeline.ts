@@ -47,6 +47,7 @@ const ROUTINE_KINDS = new Set<ObservationKind>([
   "message-received",
   "message-dropped",
   "messages-omitted",
+  "heartbeats-omitted",
   "connection-changed",
   "timer-changed",
   "progress-changed",
