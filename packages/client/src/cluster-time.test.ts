@@ -31,3 +31,9 @@ test("a put skips a node that is down, and its timeout slows and freezes with th
   await vi.advanceTimersByTimeAsync(1);
   expect(replies).toMatchObject([{ outcome: "unknown", endpoint: "silent", attempts: 2 }]);
 });
+
+test("a put that finds every node down has failed, because it was never sent", async () => {
+  const call = createClusterTimeCall([{ name: "down", connect: refuse }], new ScaledClock());
+  const reply = await call(KV.method.put, {}, "write", { timeoutMs: 20 });
+  expect(reply).toMatchObject({ outcome: "failed" });
+});

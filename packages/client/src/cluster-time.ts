@@ -4,7 +4,7 @@ import { createCaller, onAbort, waitFor } from "@raftarium/client-core";
 import type { CallEndpoint, Timers } from "@raftarium/client-core";
 import type { UnaryCall } from "./calls.ts";
 import { promiseOf } from "./coroutines.ts";
-import { attemptErrorOf } from "./outcome.ts";
+import { attemptErrorOf, copyAsFailed } from "./outcome.ts";
 
 export { ScaledClock } from "./scaled-clock.ts";
 
@@ -29,21 +29,20 @@ export function createClusterTimeCall(
 }
 
 function toCallEndpoint({ name, connect }: ClusterTimeEndpoint, timers: Timers): CallEndpoint {
-  let transport: Transport;
   return {
     name,
-    ready: () =>
-      waitFor((resolve, reject) => {
-        try {
-          transport = connect();
-        } catch (error) {
-          return reject(attemptErrorOf(new ConnectError(String(error), Code.Unavailable)));
-        }
-        resolve();
-      }),
+    // There is nothing to wait for, because each attempt gets its own transport from `connect`.
+    ready: () => waitFor((resolve) => resolve()),
     // A gRPC deadline would run in real time, so the attempt is canceled instead.
     unary: (method, request, { timeoutMs, headers, signal }) =>
       waitFor((resolve, reject) => {
+        let transport: Transport;
+        try {
+          transport = connect();
+        } catch (error) {
+          const unsent = copyAsFailed(new ConnectError(String(error), Code.Unavailable));
+          return reject(attemptErrorOf(unsent));
+        }
         const attempt = new AbortController();
         const fail = (error: unknown): void => reject(attemptErrorOf(ConnectError.from(error)));
         const cancelTimeout = timers.after(timeoutMs, () => {
