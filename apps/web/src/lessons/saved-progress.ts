@@ -86,7 +86,10 @@ const unfinishedKeyOf = (name: string): string => `unfinished-lesson.${name}`;
 export async function resumeLesson(name: string, restarts: boolean): Promise<SavedSession | null> {
   savedJson = null;
   if (IS_IN_IFRAME) return null;
-  if (restarts) await removeFromDatabase(unfinishedKeyOf(name));
+  if (restarts) {
+    await removeFromDatabase(unfinishedKeyOf(name));
+    return null;
+  }
   const saved = (await readDatabase(unfinishedKeyOf(name))) as UnfinishedLesson | undefined;
   if (saved?.build !== import.meta.url) return null;
   const { build, views, progress, session } = saved;
