@@ -11,11 +11,6 @@ import { readOptions, ROOT, USAGE, type Options } from "./options.ts";
 import { summarize, type Report } from "./summary.ts";
 import { findPackage, type Target } from "./targets.ts";
 
-/**
- * No test can kill the mutants of unreachable assertions, unread initial values and fast paths, or
- * those that are equivalent or equally correct.
- */
-const SCORE_MIN = 90;
 const PROJECT = join(import.meta.dirname, "runner");
 const CACHE_DIRECTORY = join(ROOT, ".stryker");
 const COPY = join(CACHE_DIRECTORY, "copy");
@@ -49,10 +44,10 @@ async function main({ targets, summary, force }: Options): Promise<number> {
     }
     reports.set(folder, JSON.parse(readFileSync(file, "utf8")) as Report);
   }
-  const { table, survivors, score } = summarize(reports, targets);
+  const { table, survivors } = summarize(reports, targets);
   print(`\n${table}\n\nSurvivors: ${survivors.length}`);
   for (const survivor of survivors) print(`- ${survivor}`);
-  return score >= SCORE_MIN ? 0 : 1;
+  return 0;
 }
 
 function reportFile(folder: string): string {

@@ -27,7 +27,7 @@ function select(...args: string[]): string[] {
 
 beforeAll(() => {
   const moved = "export const majority = (voters) => Math.floor(voters.length / 2) + 1;";
-  for (const name of ["raft", "kv", "simulator"]) {
+  for (const name of ["raft", "kv", "simulator", "lessons"]) {
     write(`${name}/tsconfig.json`, '{ "extends": "../../tsconfig.pure.json" }');
   }
   write("server/tsconfig.json", '{ "extends": "../../tsconfig.node.json" }');
@@ -46,6 +46,7 @@ beforeAll(() => {
     "raft/src/testing/rig",
     "server/src/a",
     "simulator/src/a",
+    "lessons/src/a",
   ]) {
     write(`${path}.ts`, `load("${path}");`);
   }
@@ -66,7 +67,7 @@ test("a path is a folder, a file, a line or a range", () => {
   ]);
 });
 
-test("--since selects new pure lines, except moved lines, renamed files and the fuzzer", () => {
+test("--since selects new pure lines, except moved lines, renamed files and the packages that simulations test", () => {
   expect(select("--since", "HEAD")).toEqual([
     "raft/src/log.ts:2-3",
     "raft/src/quorum/size.ts:1-1",

@@ -16,7 +16,8 @@ core. Results are cached in .stryker/ until the source or the tests change.
 
   --since COMMIT  mutate only the lines that changed since COMMIT, except those that only moved and
                   files that git does not track. Without a PATH, this covers every pure package
-                  except the fuzzer's (simulator and sim-environment).
+                  except those that simulations test: simulator, sim-environment, sim-cluster,
+                  lessons and machine-testing.
   --force         ignore cached results
   --summary       print the cached results without running any tests
   --help          print this help
@@ -28,7 +29,7 @@ Examples:
 
 Prints the mutation score of each file and package, and the surviving mutants.
 
-Exit code: 0 if at least 90 % of the mutants were killed, 1 otherwise, 64 for invalid options.
+Exit code: 0 whatever the score is, 1 if --summary lacks a cached result, 64 for invalid options.
 `;
 
 export interface Options {

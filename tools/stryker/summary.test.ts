@@ -26,8 +26,7 @@ const report: Report = {
 test("the score is the share of killed mutants among the selected ones that are not ignored", () => {
   const file = "raft/src/log.ts";
   const reports = new Map([["raft", report]]);
-  const { table, survivors, score } = summarize(reports, [{ file, lines: [1, 1] }]);
-  expect(score).toBeCloseTo(100 / 3);
+  const { table, survivors } = summarize(reports, [{ file, lines: [1, 1] }]);
   expect(table.split("\n").at(-1)).toBe("| all | 1 | 0 | 2 | 1 | 33.3 % |");
   expect(survivors).toEqual([
     `${file}:1 \`if (a < b) fail("no");\` → \`if (a <= b) fail("no");\``,

@@ -25,8 +25,6 @@ export interface Summary {
   readonly table: string;
   /** One line per surviving mutant: its location, the original line and the mutated line. */
   readonly survivors: readonly string[];
-  /** The percentage of killed mutants among those that were not ignored. */
-  readonly score: number;
 }
 
 type Kind = "killed" | "timeout" | "survived" | "ignored";
@@ -63,7 +61,7 @@ export function summarize(
     }
     if (reports.size > 1 && all.length > first) rows.push(row(folder, all.slice(first)));
   }
-  return { table: [...rows, row("all", all)].join("\n"), survivors, score: scoreOf(all) };
+  return { table: [...rows, row("all", all)].join("\n"), survivors };
 }
 
 function contains(target: Target, file: string, { location }: ReportedMutant): boolean {
@@ -94,6 +92,7 @@ function count(mutants: readonly ReportedMutant[], kind: Kind): number {
   return mutants.filter(({ status }) => kindOf(status) === kind).length;
 }
 
+/** Returns the percentage of killed mutants among those that were not ignored. */
 function scoreOf(mutants: readonly ReportedMutant[]): number {
   const tested = mutants.length - count(mutants, "ignored");
   return tested === 0 ? 100 : (100 * (tested - count(mutants, "survived"))) / tested;

@@ -14,8 +14,17 @@ export interface Target {
 }
 
 const TEST_CODE = /\.test\.ts$|\/testing\//;
-/** These pure packages are the fuzzer. `pnpm mutants` measures whether it detects bugs. */
-const FUZZER = ["packages/sim-environment", "packages/simulator"];
+/**
+ * Simulations test these pure packages, and Stryker runs only unit tests, so their false survivors
+ * would bury the real ones. For the fuzzer, `pnpm mutants` measures whether it detects bugs.
+ */
+const TESTED_BY_SIMULATIONS = [
+  "simulator",
+  "sim-environment",
+  "sim-cluster",
+  "lessons",
+  "machine-testing",
+].map((name) => `packages/${name}`);
 /** Makes git print moved lines in blue, and the other added lines in green. */
 const DIFF = [
   ...["new=green", "newMoved=blue", "frag=normal", "meta=normal", "context=normal"].flatMap(
@@ -70,7 +79,7 @@ export function resolvePath(root: string, argument: string): Target[] {
 /**
  * Lists the pure source lines that were added or edited since a commit, except those that only moved.
  *
- * @param within limits the result to these targets. Without it, only the fuzzer is left out.
+ * @param within limits the result to these targets. Without it, only `TESTED_BY_SIMULATIONS` is left out.
  * @throws Error with a message for the user if the commit does not exist.
  */
 export function findChanges(root: string, commit: string, within?: readonly Target[]): Target[] {
@@ -86,7 +95,7 @@ export function findChanges(root: string, commit: string, within?: readonly Targ
     isPureSource(root, file),
   );
   if (within === undefined)
-    return changes.filter(({ file }) => !FUZZER.includes(findPackage(file)));
+    return changes.filter(({ file }) => !TESTED_BY_SIMULATIONS.includes(findPackage(file)));
   return changes.flatMap(({ file, lines }) =>
     within
       .filter((target) => target.file === file)
