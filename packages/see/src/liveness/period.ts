@@ -8,7 +8,7 @@ export const REPEATS = 3;
 const GRACE_US_MIN = 1_000_000;
 /** Without timestamps, each event counts as 1 ms, so this is 40 events for each node of a quorum. */
 const UNTIMED_GRACE_US = 40_000;
-/** The longest period, in grace times. MIT's tester waits 10 s for an agreement. */
+/** The maximum length of a period, as a multiple of `graceUs`. MIT's tester waits 10 s for an agreement. */
 const PERIOD_GRACES = 10;
 
 export function overlapUs(intervals: readonly Interval[], { fromUs, toUs }: Interval): number {

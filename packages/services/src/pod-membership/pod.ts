@@ -74,7 +74,10 @@ export interface PodSettings {
 export type PodPlan =
   /** The volume has a member's data. */
   | { readonly kind: "resume"; readonly settings: PodSettings }
-  /** The pod founds a cluster, unless the other pods do not list it. The first one need not reach any. */
+  /**
+   * The pod founds a cluster if the other pods list it as a member, and otherwise joins. If no pod
+   * responds, only the founder with the lowest ordinal (`isFirst`) proceeds, and the others wait.
+   */
   | { readonly kind: "found"; readonly settings: PodSettings; readonly isFirst: boolean }
   | { readonly kind: "join" };
 
