@@ -170,7 +170,23 @@ s.applied(1, "x");
   },
 };
 
-describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
+/** Returns the language with another value in place of one argument of its compiler. */
+function withArgument(language: Language, old: string, argument: string): Language {
+  const commands = language.commands.map(
+    ([command, ...args]) =>
+      [command, ...args.map((each) => (each === old ? argument : each))] as const,
+  );
+  expect(commands).not.toEqual(language.commands);
+  return { ...language, commands };
+}
+
+/** The helpers support old standards, but students' new projects use the latest ones. */
+const LATEST_STANDARDS = {
+  "rust 2024": withArgument(LANGUAGES["rust"]!, "2021", "2024"),
+  "c++23": withArgument(LANGUAGES["c++"]!, "-std=c++17", "-std=c++23"),
+};
+
+describe.each(Object.entries({ ...LANGUAGES, ...LATEST_STANDARDS }))("%s", (name, language) => {
   test("the helper that `see --helper` prints has fewer than 200 lines", () => {
     const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeLessThan(200);
