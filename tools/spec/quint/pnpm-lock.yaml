@@ -9,8 +9,8 @@ importers:
   .:
     dependencies:
       '@informalsystems/quint':
-        specifier: 0.35.0
-        version: 0.35.0
+        specifier: 0.35.1
+        version: 0.35.1
 
 packages:
 
@@ -28,8 +28,8 @@ packages:
     engines: {node: '>=6'}
     hasBin: true
 
-  '@informalsystems/quint@0.35.0':
-    resolution: {integrity: sha512-IMCoGVKZCmbTLvvaZnAdpYj8xIIde+8TEOhpVV/lsljWPl9+OdsRoZv8PpvV7KYXyvDlUGfVEf9TPQ8GDzjmeA==}
+  '@informalsystems/quint@0.35.1':
+    resolution: {integrity: sha512-iE+akSuruV0OmJzE6M4lv4DrjO2zINyQdpSrTwCMfcjYMnCaJO+rc4KwM5KXJv/iWlzcX3KzB6sFe6BaU3vXdQ==}
     engines: {node: '>=18'}
     hasBin: true
 
@@ -315,7 +315,7 @@ snapshots:
       protobufjs: 7.6.6
       yargs: 17.7.3
 
-  '@informalsystems/quint@0.35.0':
+  '@informalsystems/quint@0.35.1':
     dependencies:
       '@grpc/grpc-js': 1.14.7
       '@grpc/proto-loader': 0.7.15
@@ -327,6 +327,7 @@ snapshots:
       '@types/seedrandom': 3.0.8
       adm-zip: 0.6.1
       antlr4ts: 0.5.0-alpha.4
+      bignumber.js: 9.3.1
       chalk: 4.1.2
       cli-progress: 3.12.0
       cross-spawn: 7.1.2
