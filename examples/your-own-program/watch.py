@@ -1,3 +1,7 @@
+# /// script
+# requires-python = ">=3.15"
+# dependencies = ["aetcd"]
+# ///
 """Watches all keys, and resumes at another node after a failure. Requires `pip install aetcd`."""
 
 import asyncio

@@ -14,7 +14,7 @@ const USAGE = `usage: pnpm drill:campaign [options]
 
 Runs drills on small programs in Go, Python, Node.js and Java. The correct variants must cause no
 failure in any scenario, and each planted bug must be found by the scenario that provokes it.
-Needs go, python3, npm, a JDK and mvn.
+Needs go, Python 3.15, npm, a JDK and mvn.
 
   --runs N      drills of each correct variant (default 20; 0 skips them)
   --bug-runs N  drills of each bug (default 1; 0 skips them)

@@ -1,3 +1,6 @@
+# /// script
+# requires-python = ">=3.15"
+# ///
 """A service on etcd's JSON API that registers itself and caches a prefix.
 
 The optional argument is the kind of finding whose bug is enabled.
