@@ -1,33 +1,27 @@
-/** Tests when the command of `lock` gets SIGTERM. */
-import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+/** Tests the time that the command of `lock` gets for cleaning up. */
+import { listProcesses, readProcess } from "@raftarium/system/process-table";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { runLockedCommand } from "./locked-command.ts";
 
-afterEach(() => void vi.restoreAllMocks());
-
-/** Runs a command that no signal has reached, under a paused clock. */
-function start() {
-  const causes = {
-    interrupted: new AbortController(),
-    terminated: new AbortController(),
-    lost: new AbortController(),
-  };
-  onTestFinished(() => causes.lost.abort());
-  const ended = runLockedCommand("sleep", ["600"], {
-    fence: 1n,
-    interrupted: causes.interrupted.signal,
-    terminated: causes.terminated.signal,
-    lost: causes.lost.signal,
-    warn: () => {},
-  });
-  const kill = vi.spyOn(process, "kill");
-  return { ...causes, ended, kill, clock: vi.spyOn(performance, "now").mockReturnValue(0) };
+/** Returns the process that the tool starts to learn whether a signal was for the whole job. */
+async function findWitness(): Promise<number> {
+  for (const { pid, parentPid } of listProcesses() ?? [])
+    if (parentPid === process.pid && (await readProcess(pid))?.argv[0] === "cat") return pid;
+  return expect.fail("expected a child process that runs cat");
 }
 
-test("after SIGINT or SIGHUP, the command has 10 seconds, and then gets SIGTERM", async ({
+test("a command that outlives a signal for the whole job has 10 seconds, and then gets SIGTERM", async ({
   skip,
 }) => {
   skip(process.platform === "win32", "Windows has no signals");
-  const { interrupted, ended, kill, clock } = start();
+  const [interrupted, lost] = [new AbortController(), new AbortController()];
+  onTestFinished(() => lost.abort());
+  const options = { fence: 1n, interrupted: interrupted.signal, lost: lost.signal, warn: () => {} };
+  const ended = runLockedCommand("sleep", ["600"], options);
+  process.kill(await vi.waitFor(findWitness, 60_000), "SIGINT");
+  const kill = vi.spyOn(process, "kill");
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => [kill, clock].forEach((spy) => spy.mockRestore()));
   interrupted.abort();
   await expect.poll(() => clock).toHaveBeenCalled();
   clock.mockClear().mockReturnValue(9999);
@@ -39,16 +33,3 @@ test("after SIGINT or SIGHUP, the command has 10 seconds, and then gets SIGTERM"
   await ended;
   expect(kill).toHaveBeenCalledWith(expect.any(Number), "SIGTERM");
 });
-
-test.for(["terminated", "lost"] as const)(
-  "the command gets SIGTERM without waiting for its cleanup once `%s` is aborted",
-  async (cause, { skip }) => {
-    skip(process.platform === "win32", "Windows has no signals");
-    const command = start();
-    command.interrupted.abort();
-    await expect.poll(() => command.clock).toHaveBeenCalled();
-    command[cause].abort();
-    await command.ended;
-    expect(command.kill).toHaveBeenCalledWith(expect.any(Number), "SIGTERM");
-  },
-);

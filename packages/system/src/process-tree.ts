@@ -36,6 +36,7 @@ export class ProcessTree {
   readonly #startTicksMin: number;
   readonly #onScan: ScanOptions["onScan"];
   readonly #hasProc = hasProc();
+  readonly #ownGroupPid: number | undefined;
   /** True if the command shares this process's group, and no other program, as in a pipeline, does. */
   readonly #ownsGroup: boolean;
   /** The sessions that may still have members. */
@@ -55,8 +56,8 @@ export class ProcessTree {
     this.#startTicksMin = startTicksMin;
     this.#onScan = onScan;
     const all = sharesGroup ? (listProcesses() ?? []) : [];
-    const ownGroupPid = all.find(({ pid }) => pid === process.pid)?.groupPid;
-    this.#ownsGroup = all.filter(({ groupPid }) => groupPid === ownGroupPid).length === 1;
+    this.#ownGroupPid = all.find(({ pid }) => pid === process.pid)?.groupPid;
+    this.#ownsGroup = all.filter(({ groupPid }) => groupPid === this.#ownGroupPid).length === 1;
   }
 
   /** Adds a child of this process, and tracks its descendants until `exited` is aborted. */
@@ -77,11 +78,14 @@ export class ProcessTree {
   }
 
   /** Stops the processes, including those that are forked meanwhile, and returns their pids. */
-  stop(): ReadonlySet<number> {
+  stop({ skipOwnGroup = false } = {}): ReadonlySet<number> {
     const stopped = new Set<number>();
     for (let round = 0; round < STOP_ROUNDS_MAX; round += 1) {
       const countBefore = stopped.size;
-      for (const pid of this.pids()) if (trySendSignal(pid, "SIGSTOP")) stopped.add(pid);
+      for (const { pid, groupPid } of this.#scan()) {
+        const isSkipped = skipOwnGroup && groupPid === this.#ownGroupPid;
+        if (!isSkipped && trySendSignal(pid, "SIGSTOP")) stopped.add(pid);
+      }
       // A signal to a group also reaches a process whose parent has exited since the scan.
       for (const id of this.#sessionIds) trySendSignal(-id, "SIGSTOP");
       if (stopped.size === countBefore) break;
@@ -98,8 +102,8 @@ export class ProcessTree {
    * Sends SIGTERM to each process once, except to those of a nested tree, whose owner forwards it.
    * Returns false if no process could be signaled.
    */
-  terminate(): boolean {
-    const stopped = this.stop();
+  terminate({ skipOwnGroup = false } = {}): boolean {
+    const stopped = this.stop({ skipOwnGroup });
     for (const pid of stopped.difference(this.#findNested())) trySendSignal(pid, "SIGTERM");
     this.resume();
     return stopped.size > 0;

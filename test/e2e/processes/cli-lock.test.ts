@@ -68,10 +68,12 @@ function start(
           .find(matches)?.pid,
     );
   };
+  /** Returns the pid of the tool's child that detects a signal for the whole job. */
+  const witness = () => findChild("the witness", ({ name }) => name === "cat");
   /** Waits until the watchdog has set its traps, and so reads its input. */
   const watchdog = () =>
     findChild("the watchdog", ({ pid, sessionId, state }) => pid === sessionId && state === "S");
-  return { ...running, watchdog, finish, pidOf, signals };
+  return { ...running, witness, watchdog, finish, pidOf, signals };
 }
 
 for (const signal of SIGNALS) {
@@ -130,10 +132,8 @@ test("a command that outlasts SIGTERM dies with the tool, although the watchdog 
 });
 
 test("a child that the tool has never seen dies with the tool", async () => {
-  const tool = start(
-    `lock unseen --ttl 600 -- sh -c 'echo "script $$"; read line; setsid sh worker.sh &'`,
-  );
-  const [pid] = [await tool.pidOf("tool"), await tool.pidOf("script")];
+  const tool = start("lock unseen --ttl 600 -- sh -c 'read line; setsid sh worker.sh &'");
+  const [pid] = [await tool.pidOf("tool"), await tool.witness()];
   process.kill(pid, "SIGSTOP");
   tool.child.stdin!.end();
   const worker = await tool.pidOf("worker");
@@ -191,6 +191,14 @@ test("an orphan of another program in the tool's process group is left alone", a
   process.kill(pid, "SIGTERM");
   await expect.poll(() => !isRunning(pid) || tool.signals() > 0).toBe(true);
   expect(tool.signals()).toBe(0);
+});
+
+test("a lost lease signals the command although the witness was killed", async () => {
+  const tool = start("lock witness --ttl 6 -- sh worker.sh");
+  await tool.pidOf("worker");
+  process.kill(await tool.witness(), "SIGTERM");
+  await client("lease", "revoke", (await holderOf("witness"))!);
+  await expect.poll(tool.signals).toBe(1);
 });
 
 // These tests wait for the timers of the tool, which take 2 to 10 s.
@@ -252,15 +260,18 @@ describe.concurrent("a command that outlasts a signal", () => {
     expect([await holderOf("outer"), await holderOf("inner")]).toEqual([undefined, undefined]);
   });
 
-  test("SIGTERM for the whole job also reaches a child outside the process group", async ({
+  test("SIGTERM for the whole job is forwarded only to a child outside the process group", async ({
     expect,
     onTestFinished: onFinished,
   }) => {
-    const tool = start("lock job --ttl 600 -- sh -c 'setsid sh worker.sh; true'", { onFinished });
-    await tool.pidOf("worker");
+    const job = `env -i sh -c 'sh worker.sh; true' & setsid sh -c 'echo "daemon $$"; exec sleep 60'`;
+    const tool = start("lock job --ttl 600 -- sh", { onFinished });
+    tool.child.stdin!.end(`${job}\n`);
+    const [daemon] = [await tool.pidOf("daemon"), await tool.pidOf("worker"), await tool.witness()];
     process.kill(-(await tool.pidOf("tool")), "SIGTERM");
     await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
-    expect([tool.signals(), await holderOf("job")]).toEqual([1, expect.any(String)]);
+    expect([tool.signals(), isRunning(daemon)]).toEqual([1, false]);
+    expect(await holderOf("job")).toBeDefined();
   });
 
   testUnless(missingCommand("setsid", "--version") ?? missingCommand("ps", "--version"))(
