@@ -41,6 +41,16 @@ test("one call fires a year of renewals, each at its own time", () => {
   expectTypeOf(machine.timers()[0]!.command).toEqualTypeOf<Command>();
 });
 
+test("a result and an answer lose only the cases that name another request", () => {
+  const respond = (_state: object, { type }: { type: "user" } | { type: "count" }) =>
+    type === "count" ? { type } : ({ type: "notFound" } as { type: "user" } | { type: "notFound" });
+  const machine = testMachine(
+    defineStateMachine({ name: "users", initial: () => ({}), apply: respond, query: respond }),
+  );
+  expectTypeOf(machine.propose({ type: "user" }).type).toEqualTypeOf<"user" | "notFound">();
+  expectTypeOf(machine.query({ type: "user" }).type).toEqualTypeOf<"user" | "notFound">();
+});
+
 test("a rejected command throws a node's error, and changes neither the state nor the timers", () => {
   const machine = testMachine(billing);
   machine.propose({ type: "block", isBlocked: true });

@@ -131,6 +131,23 @@ describe("a single node", () => {
     expectTypeOf<() => Promise<number>>().toExtend<EmbeddedNode<unknown, number>["propose"]>();
   });
 
+  test("a result and an answer keep the cases that name no other request", () => {
+    type Request = { type: "user" } | { type: "count" };
+    type Kept = { type: "user"; name: string } | { type: "notFound" } | { type: "count" | "busy" };
+    type Node = EmbeddedNode<Request, Kept | { type: "count" }, Request, Kept | { type: "count" }>;
+    const request = async (node: Node) => ({
+      result: await node.propose({ type: "user" }),
+      answer: await node.query({ type: "user" }),
+      answers: node.subscribe({ type: "user" }),
+    });
+    expectTypeOf(request).returns.resolves.toEqualTypeOf<{
+      result: Kept;
+      answer: Kept;
+      answers: AsyncIterableIterator<Kept>;
+    }>();
+    expectTypeOf<ResultOf<{ type: "user" }, Kept, { type: string }>>().toEqualTypeOf<Kept>();
+  });
+
   test("a program may choose between definitions whose states differ", async () => {
     const other = defineStateMachine({ name: "other", initial: () => [0], apply: () => 0 });
     const stateMachine = [counter, other][0]!;
