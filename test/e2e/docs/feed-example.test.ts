@@ -1,7 +1,7 @@
 /** Tests the projection and the event stream of examples/feed on real nodes. */
 import { once } from "node:events";
 import { mkdtempSync } from "node:fs";
-import { createServer, get, type IncomingMessage } from "node:http";
+import { createServer, get, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { DatabaseSync } from "node:sqlite";
 import { createEventSource } from "eventsource-client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { defineStateMachine, startCluster } from "../../../apps/raftarium/libraries/server.ts";
-import { decodeEvent } from "../../../examples/feed/events.mts";
+import { decodeEvent, encodeEvent } from "../../../examples/feed/events.mts";
 import { project } from "../../../examples/feed/projection.mts";
 import { streamEvents } from "../../../examples/feed/stream.mts";
 
@@ -140,6 +140,20 @@ test("the event stream publishes any value, and resumes at another node after th
   source.close();
 });
 
+test("the event stream starts no feed for a browser that has left during the check of its user", async () => {
+  await using cluster = await startCluster({ stateMachine: bank, nodes: 1, timing });
+  const node = await cluster.leader();
+  using commands = vi.spyOn(node, "commands");
+  await using server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const browser = get(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const [request, response] = (await once(server, "request")) as [IncomingMessage, ServerResponse];
+  browser.on("error", () => {}).destroy();
+  await once(response, "close");
+  await streamEvents({ node, query: "accounts" as const, publish: () => null }, request, response);
+  expect(commands).not.toHaveBeenCalled();
+});
+
 test("the event stream buffers one event for a browser that stops reading, and then continues", async () => {
   await using cluster = await startCluster({ stateMachine: bank, nodes: 1, timing });
   const node = await cluster.leader();
@@ -162,4 +176,32 @@ test("the event stream buffers one event for a browser that stops reading, and t
   await expect.poll(() => publish, POLL).toHaveBeenCalledTimes(count);
   response.destroy();
   await new Promise((resolve) => connection.once("close", resolve));
+});
+
+test("the page reconnects with its cursor after 30 s without a heartbeat or a response", async () => {
+  const status = { value: "" };
+  const [bodies, cursors] = [[] as ReadableStreamDefaultController[], [] as unknown[]];
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers().unstubAllGlobals());
+  vi.stubGlobal("document", { querySelector: () => status });
+  // Only the first request gets a response.
+  vi.stubGlobal("fetch", async (_url: string, { headers, signal }: RequestInit) => {
+    if (cursors.push(new Headers(headers).get("last-event-id")) > 1) {
+      await once(signal!, "abort");
+      signal!.throwIfAborted();
+    }
+    signal!.addEventListener("abort", () => bodies[0]!.error(signal!.reason));
+    return new Response(new ReadableStream({ start: (body) => void bodies.push(body) }));
+  });
+  await import("../../../examples/feed/browser.mts");
+  const event = `id: 7\ndata: ${encodeEvent({ isComplete: false, accounts: [] })}\n\n`;
+  for (const text of [event, ":\n\n", ":\n\n"]) {
+    bodies[0]!.enqueue(Buffer.from(text));
+    await vi.advanceTimersByTimeAsync(29_000);
+  }
+  expect([status.value, cursors]).toEqual(["Connected", [null]]);
+  await vi.advanceTimersByTimeAsync(5000);
+  expect([status.value, cursors]).toEqual(["Reconnecting", [null, "7"]]);
+  await vi.advanceTimersByTimeAsync(32_000);
+  expect(cursors).toEqual([null, "7", "7"]);
 });
