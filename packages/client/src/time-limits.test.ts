@@ -105,3 +105,18 @@ test("a cluster timeout does not run while time is frozen, or after its end", ()
   vi.advanceTimersByTime(1);
   expect([timeout.signal.aborted, ended.signal.aborted]).toEqual([true, false]);
 });
+
+test("a cluster timeout follows a change of speed", () => {
+  let speed = 1;
+  const timeout = createClusterTimeout(
+    1000,
+    () => false,
+    () => speed,
+  );
+  vi.advanceTimersByTime(500);
+  speed = 0.125;
+  vi.advanceTimersByTime(3750);
+  expect(timeout.signal.aborted).toBe(false);
+  vi.advanceTimersByTime(250);
+  expect(timeout.signal.aborted).toBe(true);
+});

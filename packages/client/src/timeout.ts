@@ -9,14 +9,21 @@ export interface ClusterTimeout {
 
 const POLL_INTERVAL_MS = 250;
 
-/** Starts a timeout of `timeoutMs`. Time does not count while `isFrozen` returns true. */
-export function createClusterTimeout(timeoutMs: number, isFrozen: () => boolean): ClusterTimeout {
+/**
+ * Starts a timeout of `timeoutMs`. Time does not count while `isFrozen` returns true.
+ * @param speed returns the current cluster seconds per wall-clock second.
+ */
+export function createClusterTimeout(
+  timeoutMs: number,
+  isFrozen: () => boolean,
+  speed = (): number => 1,
+): ClusterTimeout {
   const expired = new AbortController();
   let leftMs = timeoutMs;
   let lastPollMs = performance.now();
   const timer = setInterval(() => {
     const nowMs = performance.now();
-    if (!isFrozen()) leftMs -= nowMs - lastPollMs;
+    if (!isFrozen()) leftMs -= (nowMs - lastPollMs) * speed();
     lastPollMs = nowMs;
     if (leftMs > 0) return;
     clearInterval(timer);
