@@ -12,7 +12,7 @@ import { fencedPut, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
 import { clientNote } from "../view/marks.ts";
 
-/** Runs in real time, so that the countdown of the lease matches the user's clock. */
+/** Starts in real time, so that the countdown of the lease matches the user's clock. */
 export const locksLesson: Lesson = {
   name: "a-lock-that-expired",
   title: "Locks, leases and fencing tokens",
@@ -34,8 +34,8 @@ export const locksLesson: Lesson = {
       title: "Let the lease expire",
       text:
         "Alice holds the lock `job`, and Bob is waiting for it. The lock is attached to a " +
-        "**lease**, which expires 2 seconds after its last renewal. Alice's process has just " +
-        "stalled. This lesson runs in real time.",
+        "**lease**, which expires 2 seconds of cluster time after its last renewal. Alice's " +
+        "process has just stalled.",
       view: {
         shows: "clients",
         evidence: [
