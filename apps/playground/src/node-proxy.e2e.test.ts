@@ -11,7 +11,7 @@ import {
 } from "@raftarium/grpc/testing/broken-calls";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { KV } from "@raftarium/protocol/etcd";
-import { NODE_ID_HEADER } from "@raftarium/protocol/headers";
+import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { expect, onTestFinished, test } from "vitest";
 import type { ClusterController } from "./cluster/cluster.ts";
 import { openNodeLink } from "./cluster/node-link.ts";
@@ -23,7 +23,14 @@ async function callThroughProxy(ending: Ending, method: "put" | "range", timeout
   const node = await serveBrokenCall(ending);
   const link = openNodeLink(3, node.address, () => undefined, { isObserved: false });
   onTestFinished(() => link.close());
-  const cluster = { route: () => link, speed: () => 10_000 / timeoutMs, frozen: () => false };
+  const canceledIds: string[] = [];
+  const cluster = {
+    route: () => link,
+    // The speed changes once the call has reached the node.
+    speed: () => (node.processedCount === 0 ? 0.001 : 10_000 / timeoutMs),
+    frozen: () => false,
+    reportCanceled: (requestId: string) => canceledIds.push(requestId),
+  };
   const handlers = proxyService(KV, cluster as unknown as ClusterController);
   const proxy = createServer(
     connectNodeAdapter({ routes: (router) => router.service(KV, handlers) }),
@@ -32,9 +39,13 @@ async function callThroughProxy(ending: Ending, method: "put" | "range", timeout
   const baseUrl = `http://127.0.0.1:${await listenOnLoopback(proxy)}`;
   // The web UI uses this protocol.
   const transport = createGrpcWebTransport({ baseUrl, httpVersion: "1.1" });
-  const call = createClient(KV, transport)[method]({});
+  const call = createClient(KV, transport)[method](
+    {},
+    { headers: { [REQUEST_ID_HEADER]: "page-1" } },
+  );
   const error = ConnectError.from(await call.catch((reason: unknown) => reason));
   expect(error.metadata.get(NODE_ID_HEADER)).toBe("3");
+  expect(canceledIds).toEqual(ending.name === "silence" ? ["page-1"] : []);
   const { processedCount } = node;
   return { outcome: outcomeOf(error), message: error.rawMessage, processedCount };
 }

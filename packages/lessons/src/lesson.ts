@@ -4,8 +4,9 @@
  */
 import type { ClusterAction } from "@raftarium/faults";
 import type { StartingLogs } from "@raftarium/sim-cluster";
-import { always, any, type Condition } from "./condition.ts";
+import { always, any, not, type Condition } from "./condition.ts";
 import { cutOff, leader, noNewTerm } from "./conditions/nodes.ts";
+import { requestCanceled } from "./conditions/requests.ts";
 import type { Prediction } from "./prediction.ts";
 import type { Sketch } from "./sketch.ts";
 import type { Task } from "./task.ts";
@@ -69,6 +70,14 @@ export function stillLeads(node: string): StepRequirement {
   return stepRequirement(
     leader({ node }),
     `This step needs node {${node}} as the leader, and it no longer is.`,
+  );
+}
+
+/** Requires that the client does not give up on a request of an earlier step. */
+export function keepsWaitingFor(request: string): StepRequirement {
+  return stepRequirement(
+    not(requestCanceled(request)),
+    "This step needs a client that waits for its response, and it has stopped waiting.",
   );
 }
 

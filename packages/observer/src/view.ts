@@ -251,7 +251,7 @@ export function isLeaseRead(
 export interface RequestView
   extends
     Omit<BodyOf<"request-started">, "kind">,
-    Pick<BodyOf<"request-finished">, "returned" | "isKeyMissing"> {
+    Pick<BodyOf<"request-finished">, "returned" | "isKeyMissing" | "txnSucceeded"> {
   /** The node that received the request from the client. */
   readonly nodeId: NodeId;
   readonly startedAtUs: number;
@@ -271,6 +271,8 @@ export interface RequestView
   readonly steadySpeed?: number;
   /** True if the client had canceled the request, or if its own timeout ended the request. */
   readonly clientGaveUp?: boolean;
+  /** True if the client stopped waiting, so that the node's `outcome` never reached it. */
+  readonly isCanceled?: true;
   /** Set if the request was a serializable read that returned a stale value. */
   readonly stale?: StaleRead;
   /** The last confirmation that the leader gave while this linearizable read was waiting. */

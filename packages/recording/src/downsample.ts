@@ -43,6 +43,7 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
   "request-forwarded",
   "request-proposed",
   "request-finished",
+  "request-canceled",
   "requests-omitted",
   "watcher-notified",
   "client-event",

@@ -35,7 +35,7 @@ export function createClientSide(
   const ports = { ...given, headers: { [OPERATOR_HEADER]: OPERATOR_KEY } };
   return {
     startServer,
-    user: new InteractiveClient(ports),
+    user: new InteractiveClient(ports, emit),
     longLived: new LongLivedClients(ports, emit),
     setSteadyWrites: createSimulatedSteadyWriter(ports, emit),
     maintain: createMaintenance(ports),

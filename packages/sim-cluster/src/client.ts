@@ -16,6 +16,7 @@ import type {
   Reply,
 } from "@raftarium/sim-environment/clients/virtual-client";
 import type { KvRequest } from "@raftarium/sim-environment/clients/kv-requests";
+import type { ClusterServices } from "./options.ts";
 
 export interface RequestResult {
   readonly outcome: RequestOutcome;
@@ -43,9 +44,11 @@ export class InteractiveClient {
   readonly #client: VirtualClient;
   readonly #sessions = new SessionPool(Infinity);
   readonly #pending = new Map<string, Controller>();
+  readonly #emit: ClusterServices["emit"];
   #opened = 0;
 
-  constructor(ports: VirtualClientPorts) {
+  constructor(ports: VirtualClientPorts, emit: ClusterServices["emit"]) {
+    this.#emit = emit;
     this.#ports = ports;
     this.#client = new VirtualClient(ports, "");
   }
@@ -64,7 +67,10 @@ export class InteractiveClient {
     this.#pending.set(request.requestId, controller);
 
     const end = (reply: Reply<KvResponse>, once: RequestResult["once"] = null): void => {
-      this.#pending.delete(request.requestId);
+      const { requestId } = request;
+      this.#pending.delete(requestId);
+      if (reply.outcome !== "ok" && (signal.aborted || reply.code === "deadline exceeded"))
+        this.#emit(0, { kind: "request-canceled", requestId });
       const result = { tookUs: tookUs(), ...NO_CONTENT, nodeId: reply.nodeId, once };
       // The node's advice is omitted, because it concerns real hosts, such as their firewalls.
       if (reply.outcome !== "ok")

@@ -143,3 +143,23 @@ test("a wipe has one line, and a node that is added later has its own", () => {
     },
   ]);
 });
+
+test.each([
+  { revision: 0, isForwarded: false, outcome: "committed" },
+  { revision: 7, isForwarded: false, outcome: "failed" },
+  { revision: 7, isForwarded: true, outcome: "failed" },
+])(
+  "a canceled transaction shows the branch that it took: %o",
+  ({ revision, isForwarded, outcome }) => {
+    const { sim, leaderId, followers, lineOf } = start();
+    const nodeId = isForwarded ? followers[0]! : leaderId;
+    sim.cluster.ask({ ...PUT_REQUEST, nodeId, fence: { key: "lock", revision } });
+    sim.act({ kind: "cancel-request", requestId: "put" });
+    expect(lineOf("put").outcome).toBe("unknown");
+    sim.run(0.5);
+    expect(lineOf("put")).toMatchObject({
+      outcome,
+      note: expect.stringContaining("The client got no response."),
+    });
+  },
+);

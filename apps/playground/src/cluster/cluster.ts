@@ -134,6 +134,8 @@ export function createClusterController(options: ClusterOptions) {
     /** Resends the settings to an attached node, on which they expire unless renewed. */
     renew: sendSettings,
     route: connections.route,
+    reportCanceled: (requestId: string) =>
+      stream.emit(0, 1, { kind: "request-canceled", requestId }),
     isEmpty: connections.isEmpty,
     leader: connections.leader,
     setLeaving: connections.setDraining,

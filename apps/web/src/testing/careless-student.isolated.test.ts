@@ -3,6 +3,7 @@
  * Every result, headline and verdict on a prediction must be true of the simulated run, only the student's own actions may tick
  * a task, and the lesson must still reach its end.
  */
+import type { ClientRequest } from "@raftarium/faults";
 import {
   LESSONS,
   NEW_STEP_ATTEMPT,
@@ -21,8 +22,10 @@ import {
   type Task,
 } from "@raftarium/lessons";
 import { spansToText } from "@raftarium/narration";
-import { createRng } from "@raftarium/sim-cluster/testing";
+import { createRng, type ReplayedRun } from "@raftarium/sim-cluster/testing";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { REQUEST_DEFAULTS } from "../commands/types.ts";
+import { sendUntilCanceled, stopWaiting } from "../panels/client/send-request.ts";
 import { findFalseClaims } from "./lesson-claims.ts";
 import { LessonPage } from "./lesson-page.ts";
 
@@ -34,11 +37,17 @@ vi.mock("../state/compression.ts", () => ({
   whenCompressed: () => Promise.resolve(),
 }));
 vi.mock("../state/lesson-navigation.ts", () => ({
-  lessonNavigation: { get: () => ({}), change() {} },
+  lessonNavigation: { get: () => ({ shown: "lesson" }), change() {} },
 }));
+vi.mock("../state/challenge-navigation.ts", () => ({}));
 vi.mock("../lessons/saved-progress.ts", () => ({ restoreProgress: () => null, saveProgress() {} }));
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "performance"] }));
+beforeEach(
+  () =>
+    void vi.useFakeTimers({
+      toFake: ["setTimeout", "setInterval", "clearInterval", "performance"],
+    }),
+);
 afterEach(() => void vi.useRealTimers());
 
 const SEED = Number(process.env["STUDENT_SEED"] ?? 1);
@@ -50,6 +59,9 @@ const LONG_S = 3;
 const A_WHILE_S = 1;
 /** The cluster seconds after which an election may still be in progress. */
 const A_MOMENT_S = 0.15;
+
+/** At this speed, `A_WHILE_S` outlasts a timeout that was computed at real time. */
+const SLOW_SPEED = 0.05;
 
 type Rng = ReturnType<typeof createRng>;
 
@@ -70,6 +82,8 @@ interface Habit {
   readonly isAhead?: true;
   /** Selects the tasks that the student leaves out. */
   readonly skips?: (task: Task) => boolean;
+  /** What the student does while a request is pending: at once, or only in the next step. */
+  readonly whilePending?: "slows down" | "stops waiting" | "stops waiting later";
 }
 
 const beginsWith = (position: number): Habit => ({
@@ -115,11 +129,17 @@ const HABITS: Readonly<Record<string, Habit>> = {
     waitsS: TOO_LONG_S,
     order: (_, actions) => actions.slice(0, 1),
   },
+  "slows down while a request is pending": { speed: 1, whilePending: "slows down" },
+  "stops waiting for each request": { whilePending: "stops waiting" },
+  "stops waiting in the next step": { whilePending: "stops waiting later" },
 };
 
 /** The habits that have exposed a false statement of a lesson. */
 const HABIT_IN_CI: Readonly<Record<string, string>> = {
   "new-members": "does only the first action",
+  "a-stale-read": "slows down while a request is pending",
+  "no-answer": "stops waiting in the next step",
+  "a-lock-that-expired": "stops waiting for each request",
 };
 
 /** Redirects a move that names a node to the next one. */
@@ -175,10 +195,56 @@ async function findFalseHeadline(page: LessonPage): Promise<readonly string[]> {
   return headline === undefined ? [] : findFalseClaims(headline, page.replay(moment));
 }
 
-async function perform(page: LessonPage, move: LessonMove): Promise<void> {
+/** The ids of the student's requests for which the page still waits. */
+const pendingIds = new Set<string>();
+/** The student's requests whose line shows no response, with the branch that has this line. */
+const unansweredIds = new Map<string, number>();
+
+/** Sends a request as the client form does. */
+async function send({ timeline, simulation }: LessonPage, sent: ClientRequest): Promise<void> {
+  const request = { ...sent, timeoutMs: REQUEST_DEFAULTS.timeoutMs };
+  const services = { timeline, simulation, source: simulation };
+  const { currentBranchId } = simulation.state.get();
+  pendingIds.add(request.requestId);
+  const { response, isCanceled } = await sendUntilCanceled(
+    services,
+    simulation.commands.sendRequest,
+    request,
+  );
+  pendingIds.delete(request.requestId);
+  if (isCanceled === true || response.outcome === "unknown")
+    unansweredIds.set(request.requestId, currentBranchId);
+}
+
+/** Returns the requests whose client has a response in the run, although their line shows none. */
+function findFalseLines({ simulation }: LessonPage, run: ReplayedRun): readonly string[] {
+  return run.actions.flatMap(({ action, result }) =>
+    action.kind === "request" &&
+    unansweredIds.get(action.request.requestId) === simulation.state.get().currentBranchId &&
+    result?.outcome === "ok"
+      ? `The line of ${action.request.key} shows no response`
+      : [],
+  );
+}
+
+async function perform(
+  page: LessonPage,
+  move: LessonMove,
+  { whilePending }: Habit = {},
+): Promise<void> {
   const { commands } = page.simulation;
   ownMoves.add(kindOf(move));
-  if (move.kind === "act") void commands.act(move.action);
+  if (move.kind === "act" && move.action.kind === "request") {
+    void send(page, move.action.request);
+    if (whilePending === "stops waiting") {
+      // In running time, a frame would outlast the request.
+      if (page.view.frozen) await page.frame();
+      stopWaiting(move.action.request.requestId);
+    } else if (whilePending === "slows down") {
+      await commands.setSpeed(SLOW_SPEED);
+      await page.wait(A_WHILE_S, () => pendingIds.size === 0);
+    }
+  } else if (move.kind === "act") void commands.act(move.action);
   else if (move.kind === "deliver") page.controller.deliver(move.delivery);
   else if (move.kind === "freeze" || move.kind === "thaw") void commands[move.kind]();
   await page.frame();
@@ -193,7 +259,10 @@ async function doItems(
 ): Promise<void> {
   const isDone = (): boolean => page.progress.results.length > at;
   const { tasks } = stepsOf(page.progress.lesson)[at]!;
-  await page.simulation.commands.setSpeed(habit.speed ?? [0.2, 0.5, 1][rng.integer(0, 2)]!);
+  const speed = habit.speed ?? [0.2, 0.5, 1][rng.integer(0, 2)]!;
+  const isSlow = habit.whilePending === "slows down" && pendingIds.size > 0;
+  await page.simulation.commands.setSpeed(isSlow ? SLOW_SPEED : speed);
+  if (habit.whilePending === "stops waiting later") for (const id of pendingIds) stopWaiting(id);
   if (habit.unfreezesForS !== undefined && !isDone()) {
     await perform(page, { kind: "thaw" });
     await page.wait(habit.unfreezesForS, isDone);
@@ -210,7 +279,7 @@ async function doItems(
     for (const move of moves ?? (view.frozen ? [{ kind: "thaw" } as const] : [])) {
       if (isDone()) return;
       const isAstray = habit.picksAnotherNode === true && index === actions[0];
-      await perform(page, isAstray ? toAnotherNode(move, view.nodes.length) : move);
+      await perform(page, isAstray ? toAnotherNode(move, view.nodes.length) : move, habit);
     }
     if (isDone()) return;
     const isTicked = (): boolean =>
@@ -257,6 +326,7 @@ function checkResult(page: LessonPage, progress: LessonProgress): readonly strin
   const run = page.replay(moment);
   return [text, ...listPredictionVerdicts(progress)]
     .flatMap((each) => findFalseClaims(each, run))
+    .concat(findFalseLines(page, run))
     .map((claim) => `${title}: ${claim}`);
 }
 
@@ -274,7 +344,7 @@ async function takeLesson(lesson: Lesson, habit: Habit, rng: Rng): Promise<reado
     if (isNew) untrue.push(...checkResult(page, progress));
   });
   await page.idle();
-  ownMoves.clear();
+  for (const each of [ownMoves, pendingIds, unansweredIds]) each.clear();
   for (const [at, { title, sketch }] of stepsOf(lesson).entries()) {
     const start = page.progress;
     await doItems(page, habit, rng);

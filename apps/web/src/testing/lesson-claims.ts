@@ -275,12 +275,16 @@ const CLIENT_CLAIMS: readonly Claim[] = [
     (run, id) => run.committed("kiwi").at(-1)?.term === run.node(id).term,
   ],
   [/this is an unknown outcome/gu, (run) => run.outcome("pear") !== "ok"],
+  [/knows only that its connection broke/gu, (run) => run.last("cancel-request") === undefined],
   [
     /The plum is lost/gu,
     (run) =>
       run.committed("pear").length === 2 && lastIndexOf(run, "plum") < lastIndexOf(run, "pear"),
   ],
   [/again the client has no response yet/gu, (run) => run.outcome("fig") === "pending"],
+  [/and got its response/gu, (run) => run.outcome("fig") === "ok"],
+  [/the client has its response/gu, (run) => run.outcome("plum") === "ok"],
+  [/Only now does the client get/gu, (run) => ["pending", "ok"].includes(run.outcome("pear"))],
   [/The fig is in the log twice/gu, (run) => run.committed("fig").length >= 2],
   [/sent the event as soon as it applied/gu, (run) => isCommitted(run, "pear")],
   [/The reader reconnected to node \d/gu, (run, id) => run.value("fruit", id) === "plum"],

@@ -199,7 +199,9 @@ export class GoalTracker {
         this.#retries.proposed(body);
         return null;
       case "request-finished":
-        return body.outcome === "ok" ? this.#checkResponse(body.requestId, node, view) : null;
+        // A response that no client has received promises nothing.
+        if (body.outcome !== "ok" || view.requests.get(body.requestId)?.isCanceled) return null;
+        return this.#checkResponse(body.requestId, node, view);
       case "applied": {
         const retries = this.#seeks("repeat-write") ? this.#retries.applied(body, before) : [];
         const retry = retries.find(({ isExecuted, between }) => isExecuted && between !== null);

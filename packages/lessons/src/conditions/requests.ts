@@ -26,25 +26,56 @@ export function requestsOfStep({ view, start }: ConditionContext): readonly Requ
   );
 }
 
+/** Returns true once a request's node has responded or exited. */
+function isOverAtNode(
+  { outcome, nodeId, abandoned }: RequestView,
+  { view }: LessonContext,
+): boolean {
+  const node = nodeById(view, nodeId);
+  return outcome !== null || abandoned === true || (node !== undefined && !hasProcess(node));
+}
+
 /**
- * Returns a request's outcome. If its node exited without responding, a write is "unknown" and a
- * read is "failed".
+ * Returns a request's outcome as its client knows it, or null while the client waits. Without a
+ * response, a write is "unknown" and a read is "failed".
  */
 export function requestOutcomeOf(
-  { outcome, nodeId, write, abandoned }: RequestView,
-  { view }: LessonContext,
+  request: RequestView,
+  context: LessonContext,
 ): RequestOutcome | null {
-  const node = nodeById(view, nodeId);
-  const hasExited = abandoned === true || (node !== undefined && !hasProcess(node));
-  if (outcome !== null || !hasExited) return outcome;
-  return write ? "unknown" : "failed";
+  const withoutResponse = request.write ? "unknown" : "failed";
+  if (request.isCanceled) return withoutResponse;
+  return isOverAtNode(request, context) ? (request.outcome ?? withoutResponse) : null;
 }
 
 function requestOf(name: string, { view, names }: LessonContext): RequestView | undefined {
   return view.requests.get(bindingOf(name, "request", names).requestId);
 }
 
+function hasOutcome(name: string, outcome: RequestOutcome | null): Condition {
+  return holds((context) => {
+    const request = requestOf(name, context);
+    return request !== undefined && requestOutcomeOf(request, context) === outcome;
+  });
+}
+
+/** Holds if the client has received a successful response to the named request. */
 export function requestSucceeded(name: string): Condition {
+  return hasOutcome(name, "ok");
+}
+
+/** Holds if the client still waits for the response to the named request. */
+export function requestPending(name: string): Condition {
+  return hasOutcome(name, null);
+}
+
+/** Holds if the client has stopped waiting for the named request. */
+export function requestCanceled(name: string): Condition {
+  return holds((context) => requestOf(name, context)?.isCanceled === true);
+}
+
+/** Holds if its node has completed the named write, whether or not the client still waited. */
+export function writeCompleted(name: string): Condition {
   return holds((context) => requestOf(name, context)?.outcome === "ok");
 }
 
@@ -57,11 +88,11 @@ export function requestTook(name: string, predicate: (ms: number) => boolean): C
   });
 }
 
-/** Holds if the named request has finished or can no longer receive a response. */
+/** Holds once the node of the named request has finished it or has exited. */
 export function requestSettled(name: string): Condition {
   return holds((context) => {
     const request = requestOf(name, context);
-    return request === undefined || requestOutcomeOf(request, context) !== null;
+    return request === undefined || isOverAtNode(request, context);
   });
 }
 
@@ -82,7 +113,7 @@ export function putInFlight(key: string, as: string): Condition {
 
 /** Holds if the named request was refused, so that it definitely had no effect. */
 export function requestFailed(name: string): Condition {
-  return holds((context) => requestOf(name, context)?.outcome === "failed");
+  return hasOutcome(name, "failed");
 }
 
 /** Holds if the entry of the write `first` precedes that of the write `second`. */

@@ -11,7 +11,7 @@ import {
   nodeHasRole,
   twoLeaders,
 } from "../conditions/nodes.ts";
-import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import { requestSettled, writeCompleted } from "../conditions/requests.ts";
 import {
   isolatedBeforeElection,
   stepRequirement,
@@ -129,14 +129,14 @@ export const staleLeaderLesson: Lesson = {
       shows: "logs",
       marks: [overwrites],
       evidence: [
-        markIf(requestSucceeded("order"), writesOf("fig", "appended again by the new leader")),
+        markIf(writeCompleted("order"), writesOf("fig", "appended again by the new leader")),
       ],
     },
     tasks: [unfreeze, waitUntil("the logs agree")],
     until: all(requestSettled("order"), converged),
     result: [
       when(
-        requestSucceeded("order"),
+        writeCompleted("order"),
         "The new leader committed it. Node {leader} saw that its entry at index {fig} had " +
           "been replaced, so it could safely forward the write. The fig is now at index " +
           "{order.index}.",

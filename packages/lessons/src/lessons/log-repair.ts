@@ -2,7 +2,7 @@
 import { all, any, isBound, not } from "../condition.ts";
 import { putAppended, entryCommitted, hasEntryOnDisk, entryTruncated } from "../conditions/logs.ts";
 import { votedForItself, termAhead, leader, leaderForgotten } from "../conditions/nodes.ts";
-import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import { requestPending, requestSettled, writeCompleted } from "../conditions/requests.ts";
 import { fact, stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { resolveNode } from "../names.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
@@ -72,7 +72,7 @@ export const logRepairLesson: Lesson = {
           "The fig reached a follower before node {leader} was isolated.",
         ),
       ],
-      facts: [fact(not(requestSettled("order")), "Time ran on, and the client no longer waits.")],
+      facts: [fact(requestPending("order"), "The client no longer waits for the fig.")],
       freezes: true,
       result: "Node {leader} has the fig at index {fig} and cannot replicate it. The client waits.",
     },
@@ -141,7 +141,7 @@ export const logRepairLesson: Lesson = {
       requires: [stillLeads("heir")],
       result: [
         when(
-          requestSucceeded("order"),
+          writeCompleted("order"),
           `${REPAIRED} The waiting fig was appended again, at index {order.index}.`,
         ),
         otherwise(`${REPAIRED} The fig had never been committed.`),

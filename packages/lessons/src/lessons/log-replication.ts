@@ -9,7 +9,15 @@ import {
 } from "../conditions/logs.ts";
 import { leader, noMessageInFlight } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
-import { fact, stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import {
+  fact,
+  keepsWaitingFor,
+  stepRequirement,
+  otherwise,
+  stillLeads,
+  when,
+  type Lesson,
+} from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
@@ -40,7 +48,7 @@ export const logReplicationLesson: Lesson = {
         cells: "writes",
         evidence: [copiesOf("pear"), note("leader", "appended it")],
       },
-      tasks: [put("fruit", "pear")],
+      tasks: [put("fruit", "pear", { as: "put" })],
       until: all(
         putAppended("leader", "fruit", "pear", "entry"),
         hasEntryOnDisk("leader", "entry"),
@@ -61,7 +69,7 @@ export const logReplicationLesson: Lesson = {
       view: { shows: "both", cells: "writes", introduces: ["append"], marks: [copiesOf("pear")] },
       tasks: [stepUntil("two of the messages have arrived")],
       until: entryOnMajority("entry"),
-      requires: [stillLeads("leader")],
+      requires: [stillLeads("leader"), keepsWaitingFor("put")],
       facts: [NOT_COMMITTED],
       freezes: true,
       result:
@@ -94,7 +102,7 @@ export const logReplicationLesson: Lesson = {
       },
       tasks: [stepUntil("two replies have reached node {leader}")],
       until: entryCommitted("entry", "leader"),
-      requires: [stillLeads("leader")],
+      requires: [stillLeads("leader"), keepsWaitingFor("put")],
       result:
         "The border is solid: the entry is **committed**, and no crash can undo it. The " +
         "leader advanced its **commitIndex** (the highest committed index) to include index " +

@@ -1,7 +1,12 @@
 /** A lesson on network partitions, in which only the majority side makes progress. */
 import { all, any, not } from "../condition.ts";
 import { converged, cutOff, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
-import { requestFailed, requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import {
+  requestFailed,
+  requestSettled,
+  requestSucceeded,
+  writeCompleted,
+} from "../conditions/requests.ts";
 import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
 import { storesValue } from "../conditions/logs.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
@@ -87,7 +92,7 @@ export const partitionLesson: Lesson = {
       until: all(requestSettled("tea"), converged, leader({ as: "heir" })),
       result: [
         when(
-          requestSucceeded("tea"),
+          writeCompleted("tea"),
           "All nodes follow node {heir} and have the pear. The tea was still waiting at node " +
             "{a}. It was committed only now, at index {tea.index}, by a leader with a quorum.",
         ),

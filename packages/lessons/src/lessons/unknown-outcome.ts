@@ -11,6 +11,7 @@ import { nodeHasHealth, leader } from "../conditions/nodes.ts";
 import { writtenBefore, requestSettled, requestSucceeded } from "../conditions/requests.ts";
 import {
   fact,
+  keepsWaitingFor,
   stepRequirement,
   otherwise,
   stillLeads,
@@ -67,7 +68,7 @@ export const unknownOutcomeLesson: Lesson = {
       },
       tasks: [crash("leader")],
       until: requestSettled("pear"),
-      requires: [noResponseTo("pear")],
+      requires: [noResponseTo("pear"), keepsWaitingFor("pear")],
       result:
         "The client knows only that its connection broke. The write may or may not have taken " +
         "effect: this is an **unknown outcome**.",
@@ -184,6 +185,7 @@ export const unknownOutcomeLesson: Lesson = {
           any(nodeHasHealth("heir", "crashed"), not(requestSucceeded("fig"))),
           RESPONDED,
         ),
+        keepsWaitingFor("fig"),
       ],
       facts: [fact(inLogAtLeast("fig", 2), "The client got its response without a second entry.")],
       result:

@@ -154,12 +154,16 @@ function mismatchOf(
   const outcome = requestOutcomeOf(request, context);
   if (
     context.earlyRequestIds.includes(request.requestId) ||
-    (outcome === "ok" && response !== undefined)
+    (request.outcome === "ok" && response !== undefined)
   ) {
     return {
       reason: `Your ${operation} came too early.`,
       advice: "Do the items above it first, then send it again.",
     };
+  }
+  if (request.isCanceled) {
+    const reason = `The client stopped waiting for the response to your ${operation}.`;
+    return response === undefined ? { reason, advice: "Send it again." } : null;
   }
   const isRefused = outcome === "failed" && response !== "no-success";
   if (isRefused || (outcome === "unknown" && response === undefined)) {
@@ -232,9 +236,9 @@ export function fencedPut(client: string, key: string, value: string, token: str
     button,
     isDone: holds(({ view, start }) =>
       [...view.requests.values()].some(
-        ({ requestId, intent, outcome }) =>
+        ({ requestId, intent, txnSucceeded }) =>
           !start.requests.has(requestId) &&
-          outcome === "ok" &&
+          txnSucceeded !== undefined &&
           intent?.conditional === true &&
           intent.writes.some((write) => write.key === key && write.value === value),
       ),

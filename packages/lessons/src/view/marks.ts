@@ -188,6 +188,7 @@ const REQUESTS_SHOWN_MAX = 2;
 function outcomeOf(request: RequestView, view: ClusterView): Omit<MarkText, "text"> {
   const { write, stale, index, key, nodeId, earlier } = request;
   const outcome = requestOutcomeOf(request, { view, names: {} });
+  if (request.txnSucceeded === false) return { detail: "rejected by its condition", tone: "no" };
   if (outcome === null) return { detail: "waiting for a response" };
   if (outcome === "unknown") return { detail: "no response: outcome unknown" };
   if (outcome !== "ok") return { detail: "failed", tone: "no" };

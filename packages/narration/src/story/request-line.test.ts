@@ -262,3 +262,16 @@ test("a line says so if a node of 0.18.0 has not reported a committed command's 
     "No node has reported whether the state machine accepted the command.",
   );
 });
+
+test("a committed transaction whose branch no node has reported says so", () => {
+  const intent = { writes: [], conditional: true };
+  const specs = [...attempt(1, 1, 1).with(0, [1, { ...started, intent }]), ...commit(1, 1)];
+  const note = "Its entry is committed, but no node has reported whether its condition held.";
+  expect(lineAfter(...specs)).toMatchObject({
+    outcome: "unknown",
+    note: expect.stringContaining(note),
+  });
+  const view = clusterOf(3, specs);
+  const waiting = requestLineOf(view, reportedAccountOf(view.requests.get(requestId)!));
+  expect(waiting).toMatchObject({ outcome: "waiting", note });
+});

@@ -75,8 +75,14 @@ export function isDueForResend(request: RequestView | undefined): boolean {
   return last.fate === "overwritten" || last.fate === "ignored" || last.isSuperseded === true;
 }
 
+/** Returns true if a conditional transaction has run, but no node has reported which branch it took. */
+export function isBranchUnknown(request: RequestView | undefined): boolean {
+  if (request?.intent?.conditional !== true || request.txnSucceeded !== undefined) return false;
+  return request.outcome === "ok" || committedProposalOf(request) !== undefined;
+}
+
 /**
- * Returns what became of a write.
+ * Returns what became of a write. A transaction whose condition was false has failed.
  *
  * @param request the write as the nodes report it, or undefined if none has.
  * @param response the outcome that the client received, or null while it waits. Omit it for a
@@ -88,6 +94,7 @@ export function writeOutcomeOf(
 ): WriteOutcome {
   const committed = request && committedProposalOf(request);
   if (committed?.command?.error !== undefined) return "failed";
+  if (request?.txnSucceeded === false) return "failed";
   if (response === "ok") return "committed";
   if (request === undefined) return response ?? "waiting";
   const proposals = proposalsOf(request);
@@ -99,6 +106,10 @@ export function writeOutcomeOf(
   // The state machine can reject a command whose entry is committed, so a rejection comes first.
   if (response === "failed" || (response === undefined && unrejected.length === 0)) {
     return isOverwritten ? "overwritten" : "failed";
+  }
+  if (isBranchUnknown(request)) {
+    const isOpen = request.outcome === null && request.abandoned !== true;
+    return response === null || (response === undefined && isOpen) ? "waiting" : "unknown";
   }
   // A skipped entry proves nothing: an earlier attempt has decided, or the session has expired.
   const isCommitted = committed !== undefined && committed.isSkipped !== true;

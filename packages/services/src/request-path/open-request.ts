@@ -24,7 +24,7 @@ export type IndeterminateReason = "leader-failed" | "connection-lost" | "timed-o
 /** The outcome of a request as reported to observers. */
 export type RequestEnd = Pick<
   BodyOf<"request-finished">,
-  "outcome" | "detail" | "returned" | "isKeyMissing"
+  "outcome" | "detail" | "returned" | "isKeyMissing" | "txnSucceeded"
 >;
 
 /** The description of a request as reported to observers. */
@@ -60,8 +60,8 @@ export interface RequestMetadata {
   /** The client's timeout in milliseconds, or Infinity if it set none. */
   readonly clientTimeoutMs: number;
   /**
-   * True if the client stated its timeout explicitly, and the timeout does not run while cluster
-   * time is frozen.
+   * True if the client stated its timeout explicitly. That timeout stops while cluster time is
+   * frozen, and follows a change of speed.
    */
   readonly hasClientTimeout: boolean;
 }
@@ -142,9 +142,9 @@ export abstract class RequestTracker<Failure> {
     let nextMs = Infinity;
     const frozenMs = this.host.frozen?.() === true ? nowMs - this.#sweptMs : 0;
     this.#sweptMs = nowMs;
+    const timeoutMs = this.host.requestTimeoutMs();
     for (const request of this.#open.slice()) {
-      request.deadlineMs += frozenMs;
-      if (request.hasClientTimeout) request.rejectAtMs += frozenMs;
+      request.followClusterTime(nowMs, frozenMs, timeoutMs);
       // Nothing else would end a canceled request that has no deadline.
       const isAbandoned = request.deadlineMs === Infinity && request.over;
       if (nowMs >= request.dueMs || isAbandoned) request.expire("timed-out");
@@ -164,6 +164,8 @@ export abstract class OpenRequest<Failure> {
    */
   rejectAtMs: number;
   readonly hasClientTimeout: boolean;
+  /** The host's request timeout from which the deadline derives. A change of speed changes it. */
+  #timeoutMs: number;
   /** The node that forwarded the request, or null if it came directly from a client. */
   readonly forwardedBy: NodeId | null;
   readonly #name: string | null;
@@ -181,6 +183,8 @@ export abstract class OpenRequest<Failure> {
   inFlight = false;
   /** The error of the last attempt. It is sent if the request times out before the next attempt. */
   lastFailure: Failure | null = null;
+  /** The branch of an applied transaction, which observers learn even if no response is sent. */
+  txnSucceeded: boolean | undefined = undefined;
   /** The request's index in the list of open requests, maintained by `RequestTracker`. */
   listIndex = -1;
 
@@ -188,7 +192,8 @@ export abstract class OpenRequest<Failure> {
     const { clientTimeoutMs } = metadata;
     this.requests = requests;
     this.startedMs = requests.nowMs();
-    this.deadlineMs = this.startedMs + requests.host.requestTimeoutMs();
+    this.#timeoutMs = requests.host.requestTimeoutMs();
+    this.deadlineMs = this.startedMs + this.#timeoutMs;
     const earlyMs = Math.min(REJECT_EARLY_MS_MAX, clientTimeoutMs * REJECT_EARLY_FRACTION);
     this.rejectAtMs = this.startedMs + clientTimeoutMs - earlyMs;
     this.hasClientTimeout = metadata.hasClientTimeout;
@@ -206,6 +211,16 @@ export abstract class OpenRequest<Failure> {
   protected abstract refuse(failure: Failure): void;
   /** Returns the client that sent the request, if known. Used only for display. */
   protected describeClient?(): ClientView | undefined;
+
+  /** Moves the timeouts that are in cluster time, after a freeze or a change of speed. */
+  followClusterTime(nowMs: number, frozenMs: number, timeoutMs: number): void {
+    if (frozenMs === 0 && timeoutMs === this.#timeoutMs) return;
+    const stretch = timeoutMs / this.#timeoutMs;
+    this.#timeoutMs = timeoutMs;
+    const move = (atMs: number): number => nowMs + (atMs + frozenMs - nowMs) * stretch;
+    this.deadlineMs = move(this.deadlineMs);
+    if (this.hasClientTimeout) this.rejectAtMs = move(this.rejectAtMs);
+  }
 
   /** The time at which the request expires in its current state. */
   get dueMs(): number {
@@ -277,6 +292,7 @@ export abstract class OpenRequest<Failure> {
       kind: "request-finished",
       requestId,
       ...end,
+      ...(this.txnSucceeded !== undefined && { txnSucceeded: this.txnSucceeded }),
       durationUs,
       ...(clientGaveUp && { clientGaveUp }),
     });

@@ -165,3 +165,17 @@ test.each([
   const ends = requests.observed.filter((body) => body.kind === "request-finished");
   expect(ends.map(({ clientGaveUp }) => clientGaveUp)).toEqual([each.clientGaveUp]);
 });
+
+test.each([
+  { clientTimeoutMs: Infinity, hasClientTimeout: false, dueMs: 8200 },
+  { clientTimeoutMs: 800, hasClientTimeout: true, dueMs: 4200 },
+  { clientTimeoutMs: 800, hasClientTimeout: false, dueMs: 600 },
+])(
+  "slow motion stretches what remains of a timeout in cluster time: %o",
+  ({ dueMs, ...metadata }) => {
+    const { requests, request } = dispatchWrite(1, [], [], metadata);
+    request.inFlight = false;
+    Object.assign(requests.host, { requestTimeoutMs: () => 10_000 });
+    expect(requests.sweep(200)).toBe(dueMs);
+  },
+);

@@ -65,6 +65,8 @@ export type WriteOperation<O extends DescMessage, Result = unknown> = LeaderActi
   mayShareStream?(): boolean;
   /** Describes the write for observers. */
   describe(): Pick<RequestDescription, "description" | "intent">;
+  /** Returns true if the applied write is a transaction whose condition held, and false if it did not. */
+  txnSucceeded?(result: Result): boolean | undefined;
   /** Decides, before each proposal, whether the write may be proposed at the moment. */
   admit?(): AdmissionResult;
   /**
@@ -253,6 +255,7 @@ export class WritePath {
     if (rpc.forwardedBy !== null && operation.kind !== "leader-read") rpc.call.setLogIndex?.(index);
     if (operation.kind === "command" && isSessionNotice(result))
       return rpc.fail(sessionErrorOf(result));
+    rpc.txnSucceeded = operation.txnSucceeded?.(result);
     const response = operation.toResponse(applied, rpc.forwardedBy);
     if (response instanceof RpcError) rpc.fail(response);
     else if (isSteps<Chunks>(response)) rpc.respondInSteps(response);

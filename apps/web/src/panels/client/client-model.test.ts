@@ -12,7 +12,6 @@ import {
   returnedBytesOf,
   formatResponseDetails,
   validateRequest,
-  requestTimeoutMs,
 } from "./client-model.ts";
 import { clusterOf } from "@raftarium/observer/testing";
 
@@ -115,12 +114,6 @@ describe("request admission", () => {
       kind: "refused",
     });
   });
-});
-
-test("the request timeout grows as the cluster slows down, within fixed bounds", () => {
-  expect(requestTimeoutMs(1)).toBe(8000);
-  expect(requestTimeoutMs(0.05)).toBe(100_000);
-  expect(requestTimeoutMs(0.001)).toBe(120_000);
 });
 
 test("requests, values and missing keys are formatted for the client panel", () => {

@@ -1,77 +1,22 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
-import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
-import { WEB_UI_REQUESTS_KEPT, nodeById, isDueForResend } from "@raftarium/observer";
+import { WEB_UI_REQUESTS_KEPT, nodeById } from "@raftarium/observer";
 import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, responseOfError, type ClusterCommands } from "../../commands/types.ts";
-import { NOT_SENT } from "../../commands/queued-requests.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
-import {
-  useCommands,
-  useServices,
-  useStore,
-  useTimeline,
-  type AppServices,
-} from "../../state/hooks.ts";
-import { challengeNavigation } from "../../state/challenge-navigation.ts";
-import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
 import type { Timeline } from "../../state/timeline.ts";
 import { showFailure } from "../../state/failures.ts";
 import { createStore } from "../../base/store.ts";
-import { admitRequest, requestTimeoutMs } from "./client-model.ts";
+import { admitRequest } from "./client-model.ts";
+import { sendUntilCanceled, stopWaiting } from "./send-request.ts";
 import { saveUnloadedRequests } from "./unloaded-requests.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
 
 type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value" | "fence">;
-
-const abortControllers = new Map<string, AbortController>();
-
-export function stopWaiting(requestId: string, reason = "you stopped waiting"): void {
-  abortControllers.get(requestId)?.abort(reason);
-}
-
-/** Returns true in a lesson or a challenge, whose steps and solutions rely on the nodes' retries. */
-function isGuided(): boolean {
-  return (
-    lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge"
-  );
-}
-
-/** Sends a request, and cancels it on the user's demand, at its timeout, or to prevent a retry. */
-async function sendUntilCanceled(
-  { timeline, source }: AppServices,
-  send: ClusterCommands["sendRequest"],
-  request: ClientRequest,
-): Promise<Pick<TrackedRequest, "response" | "isCanceled">> {
-  const { requestId, once } = request;
-  const view = () => timeline.getState().view;
-  const stop = new AbortController();
-  abortControllers.set(requestId, stop);
-  const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
-  const unsubscribe = timeline.subscribe(() => {
-    if (
-      !once &&
-      !isGuided() &&
-      isDueForResend(timeline.recording().glance().requests.get(requestId))
-    )
-      stop.abort("it gave up instead of sending the write again");
-  });
-  const signal = AbortSignal.any([stop.signal, timeout.signal]);
-  const response = await send(request, signal).finally(() => {
-    unsubscribe();
-    timeout.end();
-    abortControllers.delete(requestId);
-  });
-  if (!signal.aborted || response.message.includes(NOT_SENT)) return { response };
-  const isCanceled = !isGuided();
-  // As an action, the cancellation reaches a simulated node and is repeated by links and replays.
-  if (isCanceled) void source.commands.act({ kind: "cancel-request", requestId });
-  const message = stop.signal.aborted ? String(stop.signal.reason) : "no answer came in time";
-  return { response: { ...response, message }, isCanceled };
-}
 
 interface Refusal {
   readonly message: string;
