@@ -80,15 +80,21 @@ function findQueries(text: string): string[] {
   });
 }
 
-function joinWithoutLinks(cells: readonly string[]): string {
+function joinWithoutLinks(cells: readonly string[], separator = ", "): string {
   const texts = cells.map((cell) => withAmpersands(cell).replaceAll(LINK, "").trim());
-  return texts.filter(Boolean).join(", ");
+  return texts.filter(Boolean).join(separator);
 }
 
 export function readText(pasted: string): PastedLinks {
-  const links = unwrapLinks(pasted).flatMap(({ number, text }) => {
+  const quotedQueries = new Set<string>();
+  /** Each reply quotes the lecturer's links again, which would hide a student's link without answers. */
+  const isRepeatedQuote = (query: string): boolean =>
+    !hasAnswers(query) && quotedQueries.size === quotedQueries.add(query).size;
+  const links = unwrapLinks(pasted).flatMap(({ number, text, isQuoted }) => {
     const place: Place = { kind: "line", number, text: joinWithoutLinks([text]) };
-    return findQueries(text).map((query): HandIn => ({ name: "", place, query, cells: [] }));
+    return findQueries(text)
+      .filter((query) => !(isQuoted && isRepeatedQuote(query)))
+      .map((query): HandIn => ({ name: "", place, query, cells: [] }));
   });
   const ignored = links.filter(({ query }) => !hasAnswers(query)).map(({ place }) => place);
   return { handIns: links.filter(({ query }) => hasAnswers(query)), ignored, header: [] };
@@ -118,7 +124,10 @@ export function readTable(pasted: string, delimiter: string, choices: TableChoic
   const handIns = body.flatMap(({ cells, place, queries }): HandIn[] => {
     const found = choices.linkColumn === -1 ? queries.flat() : (queries[choices.linkColumn] ?? []);
     if (!found.every(hasAnswers)) ignored.push(place);
-    const name = joinWithoutLinks(choices.nameColumns.map((at) => cells[at] ?? ""));
+    const name = joinWithoutLinks(
+      choices.nameColumns.map((at) => cells[at] ?? ""),
+      " ",
+    );
     const answered = found.some(hasAnswers) ? found.filter(hasAnswers) : [""];
     return answered.map((query) => ({ name, place, query, cells }));
   });

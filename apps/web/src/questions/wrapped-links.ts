@@ -54,15 +54,18 @@ function continuesLink(pieces: readonly string[], line: string): boolean {
 }
 
 /** A link that ends exactly at the margin also takes the next line, which its decoder must cut off. */
-export function unwrapLinks(pasted: string): UnwrappedLine[] {
-  const unquoted = pasted
-    .split(/\r\n?|\n/)
-    .map((line) => line.replace(QUOTE_MARKS, "").replace(/ $/, ""));
+export function unwrapLinks(pasted: string): (UnwrappedLine & { readonly isQuoted: boolean })[] {
+  const lines = pasted.split(/\r\n?|\n/);
+  const unquoted = lines.map((line) => line.replace(QUOTE_MARKS, "").replace(/ $/, ""));
   const joined: { readonly number: number; readonly pieces: string[] }[] = [];
   for (const { number, text } of decodeLines(unquoted.join("\n"))) {
     const pieces = joined.at(-1)?.pieces;
     if (pieces !== undefined && continuesLink(pieces, text)) pieces.push(text);
     else joined.push({ number, pieces: [text] });
   }
-  return joined.map(({ number, pieces }) => ({ number, text: joinPieces(pieces) }));
+  return joined.map(({ number, pieces }) => ({
+    number,
+    text: joinPieces(pieces),
+    isQuoted: QUOTE_MARKS.test(lines[number - 1]!),
+  }));
 }
