@@ -144,6 +144,22 @@ test("the exercise editor rejects impossible logs, and HTML in a title is render
   await says("Node 1 leads term 3");
 });
 
+test("a correct 'impossible' is handed in outside a set", async () => {
+  await page.goto(`${site.url}?simulate&editor`);
+  await page.getByLabel("Title").fill("Elect");
+  await page.getByRole("textbox", { name: "Logs" }).fill("1\n1 2\n1 2");
+  await page.getByRole("checkbox", { name: /only the next election/i }).check();
+  await page.getByRole("checkbox", { name: /impossible/i }).check();
+  await button("Create the link").click();
+  await page.goto((await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!);
+  await button("This is impossible").click();
+  await page.evaluate("void (navigator.clipboard.write = () => Promise.reject())");
+  await page.getByLabel("Your name").fill("Ann");
+  await page.keyboard.press("Enter");
+  await page.goto(await page.locator(".created-link").innerText());
+  await says("The answer “impossible” of Ann is correct.");
+});
+
 test("a lecturer composes a set, and a student's link restores and grades the answers", async () => {
   const createdLink = async () =>
     (await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!;

@@ -39,6 +39,10 @@ test("a solved challenge offers a named link later, and a reload keeps an attemp
   await button("Take back action 1").waitFor();
   await page.reload();
   await page.getByRole("list", { name: "Your actions" }).getByText("Crash node 3").waitFor();
+  page.once("dialog", (dialog) => void dialog.accept());
+  await button("Delete my solution").press("Enter");
+  await page.getByRole("form", { name: "Hand in" }).waitFor({ state: "detached" });
+  expect(await page.evaluate("Object.values(localStorage).join()")).not.toMatch(/Ann|[\w-]{40}/);
 });
 
 test("a stale read in a free simulation brings a red headline and Why?", async () => {
@@ -114,6 +118,16 @@ test("a solution that is stopped and then run to its goal earns no credit", asyn
   await advanceUntil(page.getByText("Goal reached"));
   await page.getByText("earns no credit").waitFor();
   expect(await page.evaluate("localStorage['raftarium.challenge.double-voter']")).toBeUndefined();
+  // A damaged link starts no run, so the solution's run is still the saved one afterward.
+  await page.waitForFunction("JSON.parse(sessionStorage['raftarium.simulated']).isReplay");
+  await page.goto(`${page.url()}&solution=cut`);
+  await page.getByText("This link is damaged").first().waitFor();
+  await page.goBack();
+  await clickNodeMenuItem("3", "Crash");
+  await button("Take back action 1").waitFor();
+  expect(await page.getByRole("list", { name: "Your actions" }).getByRole("listitem").count()).toBe(
+    1,
+  );
 });
 
 test("an exercise keeps the missing rule of its moment, and a double click adds a problem once", async () => {

@@ -13,13 +13,12 @@ import {
 import type { RuleDecision } from "@raftarium/lessons/rules";
 import { messageOf } from "../commands/types.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { readSessionStorage, writeSessionStorage } from "../base/browser-storage.ts";
 import { fillClientForm } from "../state/client-form.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { createStore } from "../base/store.ts";
 import { uiStore } from "../state/ui.ts";
 import { wait } from "../base/wait.ts";
-import type { Solution } from "./links.ts";
+import { isProvenImpossible, type Solution } from "./links.ts";
 import { recordSolved } from "./progress.ts";
 
 /** The source of the displayed actions. A run is the learner's only if it has no replayed action. */
@@ -52,7 +51,13 @@ export type CorrectRaftOutcome =
 export interface ChallengeState {
   readonly author: RunAuthor;
   /** The verdict on the solution in the page's link, whatever the user does during its replay. */
-  readonly linked: { readonly name: string; readonly reachesGoal: boolean } | null;
+  readonly linked: {
+    readonly name: string;
+    readonly isImpossible: boolean;
+    readonly isCorrect: boolean;
+  } | null;
+  /** True once the learner has answered that the goal cannot be reached. */
+  readonly claimsImpossible: boolean;
   readonly hintCount: number;
   /** The moves of the displayed run. */
   readonly moves: readonly DescribedMove[];
@@ -82,8 +87,6 @@ const REPLAY_SPEED = 1 / 30;
 /** A frozen cluster may pass this much time after the goal, while its disks finish. */
 const SETTLE_US = 2000;
 
-const PLAYING_KEY = "raftarium.challenge-playing";
-
 const NO_RESULT = {
   undone: [],
   hasRunOn: false,
@@ -100,6 +103,7 @@ export class ChallengeController {
     ...NO_RESULT,
     author: "learner",
     linked: null,
+    claimsImpossible: false,
     hintCount: 0,
     moves: [],
   });
@@ -107,8 +111,6 @@ export class ChallengeController {
   /** The built-in challenge, or null for a lecturer's exercise. */
   readonly challenge: Challenge | null;
   readonly start: RunWithEndTime;
-  /** False if a replay was displayed before the page was reloaded, instead of the learner's run. */
-  readonly wasPlaying: boolean;
   readonly #simulation: Simulation;
   #isListing = false;
   #task = new AbortController();
@@ -126,13 +128,11 @@ export class ChallengeController {
     this.challenge = challenge;
     this.start = start;
     simulation.trackGoal(exercise.goal, start.atUs);
-    this.wasPlaying = readSessionStorage(PLAYING_KEY) !== "false";
-    const savePlaying = (): void => {
+    this.state.subscribe(() => {
       const { author, hasRule } = this.state.get();
-      writeSessionStorage(PLAYING_KEY, String(author === "learner" && !hasRule));
-    };
-    savePlaying();
-    this.state.subscribe(savePlaying);
+      const isReplay = author !== "learner" || hasRule;
+      if (isReplay !== simulation.state.get().isReplay) simulation.state.change({ isReplay });
+    });
     let seen: GoalReached | null = null;
     simulation.state.subscribe(() => {
       const { goalReached, isLoading } = simulation.state.get();
@@ -249,11 +249,15 @@ export class ChallengeController {
       this.#showRun("solution", () => this.#simulation.referee("solution", name));
   }
 
-  showLinkedSolution({ name = "", ...end }: Solution): void {
+  showLinkedSolution({ name = "", isImpossible = false, ...end }: Solution): void {
+    if (isImpossible) {
+      const linked = { name, isImpossible, isCorrect: isProvenImpossible(this) };
+      return this.state.change({ author: "link", linked });
+    }
     this.#showRun("link", async () => {
       const { exercise, start } = this;
       const reached = await this.#simulation.referee("checkGoal", end, exercise.goal, start.atUs);
-      this.state.change({ linked: { name, reachesGoal: reached !== null } });
+      this.state.change({ linked: { name, isImpossible, isCorrect: reached !== null } });
       return end;
     });
   }

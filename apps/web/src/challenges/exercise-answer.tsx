@@ -4,12 +4,12 @@ import { useEffect, useState } from "react";
 import { IMPOSSIBLE, openSet, recordAnswer, setPageLink } from "./problem-sets.ts";
 import { showError } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
-import type { ChallengeController, ChallengeWin } from "./controller.ts";
+import type { ChallengeController, ChallengeState } from "./controller.ts";
 import { encodeAnswer } from "./links.ts";
 
 interface Props {
   readonly controller: ChallengeController;
-  readonly win: ChallengeWin | null;
+  readonly state: ChallengeState;
 }
 
 const READ_ONLY = "You are viewing the answers of a link, so nothing that you do here is saved.";
@@ -24,10 +24,13 @@ async function record(position: number, answer: string): Promise<string> {
     : "Your answer is saved.";
 }
 
-export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) {
+export function ExerciseAnswer({
+  controller,
+  state: { win, claimsImpossible: hasClaimed, author },
+}: Props) {
+  const { exercise, start } = controller;
   const parameters = new URLSearchParams(location.search);
   const position = parameters.has("set") ? Number(parameters.get("exercise")) - 1 : null;
-  const [hasClaimed, setClaimed] = useState(false);
   const [note, setNote] = useState("");
   const [heading, setHeading] = useState("");
   useEffect(() => {
@@ -36,16 +39,16 @@ export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) 
       if (place === "link") return setNote(READ_ONLY);
       const [earlier] = answers[position] ?? [];
       setHeading(`Problem ${position + 1} of ${answers.length}. Your first answer counts.`);
-      if (earlier === IMPOSSIBLE) setClaimed(true);
+      if (earlier === IMPOSSIBLE) controller.state.change({ claimsImpossible: true });
       if (earlier !== undefined)
         setNote(`You answered ${earlier === IMPOSSIBLE ? "“impossible”" : "with a run"}.`);
     }, showError);
-  }, [position]);
+  }, [position, controller]);
   const isAnswering = position !== null && note !== READ_ONLY;
   const claim = () => {
     if (hasClaimed) return;
     if (isAnswering && !confirm("Answer “impossible”? Your first answer counts.")) return;
-    setClaimed(true);
+    controller.state.change({ claimsImpossible: true });
     if (position !== null) record(position, IMPOSSIBLE).then(setNote, showError);
   };
   useEffect(() => {
@@ -66,7 +69,7 @@ export function ExerciseAnswer({ controller: { exercise, start }, win }: Props) 
         {note || heading}
       </p>
       <p className="action-row">
-        {exercise.mayBeImpossible === true && win === null ? (
+        {exercise.mayBeImpossible === true && win === null && author !== "link" ? (
           <Button aria-disabled={hasClaimed} onClick={claim}>
             This is impossible
           </Button>

@@ -1,44 +1,62 @@
 /** Keeps a student's latest solution in this browser, and offers it as a link with their name. */
 import { EXERCISE_LIMITS } from "@raftarium/lessons/challenges";
-import { useEffect, useState } from "react";
+import { useEffect, useMemo, useState } from "react";
 import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
 import { writeClipboard } from "../share/clipboard.ts";
 import { showError, showNotice } from "../state/ui.ts";
+import { TextButton } from "../ui/button.tsx";
 import type { ChallengeController, ChallengeState } from "./controller.ts";
 import { CreatedLink } from "./fields.tsx";
-import { decodeSolution, encodeAnswer, encodeSolution } from "./links.ts";
-
-const NAME_KEY = "raftarium.student";
+import { decodeSolution, encodeAnswer, encodeSolution, isProvenImpossible } from "./links.ts";
+import { loadStudentName, saveStudentName } from "./progress.ts";
 
 interface Props {
   readonly controller: ChallengeController;
   readonly state: ChallengeState;
 }
 
-export function HandIn({ controller: { challenge, exercise, start }, state }: Props) {
-  const { author, win, replay } = state;
+export function HandIn({ controller, state }: Props) {
+  const { challenge, exercise, start } = controller;
+  const { author, win, replay, claimsImpossible } = state;
+  /** The correct answer that the student has given on this page, or null. */
+  const solution = useMemo(() => {
+    if (win?.author === "learner") return win.end;
+    return claimsImpossible && isProvenImpossible(controller)
+      ? { ...start, isImpossible: true }
+      : null;
+  }, [controller, start, win, claimsImpossible]);
   const key = `raftarium.solution.${challenge?.name ?? JSON.stringify([exercise, start])}`;
-  const [answer, setAnswer] = useState(() => readLocalStorage(key));
-  const [name, setName] = useState(() => readLocalStorage(NAME_KEY) ?? "");
+  const [answer, setAnswer] = useState(() => readLocalStorage(key) ?? "");
+  const [name, setName] = useState(loadStudentName);
   /** The link is displayed only if the browser denies the clipboard, as it does in many frames. */
   const [shownLink, showLink] = useState("");
   useEffect(() => {
-    if (win?.author !== "learner") return;
-    encodeAnswer(start, win.end).then((text) => {
+    if (solution === null) return;
+    encodeAnswer(start, solution).then((text) => {
       writeLocalStorage(key, text);
       setAnswer(text);
       showLink("");
     }, showError);
-  }, [key, start, win]);
-  if (answer === null || author === "link" || replay?.isRunning === true) return null;
+  }, [key, start, solution]);
+  if (answer === "" || author === "link" || replay?.isRunning === true) return null;
   const copy = async () => {
     const link = decodeSolution(answer, start).then((end) =>
       encodeSolution(start, { ...end, name: name.trim() }),
     );
     // Safari allows clipboard writes only during the event handler.
     if (await writeClipboard(link))
-      showNotice("The link is copied. It has your name and replays your solution.");
+      showNotice("The link is copied. It has your name and your solution.");
     else showLink(await link);
+  };
+  const forget = () => {
+    if (!confirm("Delete your name and this solution from this browser?")) return;
+    writeLocalStorage(key, "");
+    saveStudentName("");
+    setAnswer("");
+    setName("");
+    controller.state.change({ claimsImpossible: false });
+    // A reload would otherwise resume the winning run, and save it again.
+    controller.startOver();
   };
   return (
     <form
@@ -49,7 +67,10 @@ export function HandIn({ controller: { challenge, exercise, start }, state }: Pr
         copy().catch(showError);
       }}
     >
-      <p>Hand in your {win?.author === "learner" ? "" : "earlier "}solution</p>
+      <p>
+        <span>Hand in your {solution === null ? "earlier " : ""}solution</span>{" "}
+        <TextButton onClick={forget}>Delete my solution</TextButton>
+      </p>
       <input
         className="field"
         aria-label="Your name"
@@ -61,7 +82,7 @@ export function HandIn({ controller: { challenge, exercise, start }, state }: Pr
         value={name}
         onChange={({ target }) => {
           setName(target.value);
-          writeLocalStorage(NAME_KEY, target.value);
+          saveStudentName(target.value);
           showLink("");
         }}
       />

@@ -139,6 +139,16 @@ export function findChallenge(name: string): Challenge {
 export interface Solution extends RunWithEndTime {
   /** The student's name. The answers to a set, and links up to 0.19.0, have none. */
   readonly name?: string;
+  /** True for the answer that the goal cannot be reached, which has no actions. */
+  readonly isImpossible?: boolean;
+}
+
+/** Returns true if "impossible" is the correct answer to an exercise. */
+export function isProvenImpossible(item: {
+  readonly exercise: Exercise;
+  readonly start: RunWithEndTime;
+}): boolean {
+  return feasibilityOf(item.exercise.goal, item.start).kind === "impossible";
 }
 
 /** Returns the link of this page's challenge, with the actions that lead from `start` to `end`. */
@@ -152,12 +162,12 @@ export function encodeSolution(
     .map(({ atUs, action }) => ({ atUs: atUs - start.atUs, action }));
   const durationUs = end.atUs - start.atUs;
   checkDuration("a solution", durationUs);
-  const solution = { actions, durationUs, name: end.name };
+  const solution = { actions, durationUs, name: end.name, isImpossible: end.isImpossible };
   return withParameter(base, "solution", solution, "Solve it with fewer actions.");
 }
 
 /** Returns only the `solution` parameter of a solution's link. */
-export async function encodeAnswer(start: RunWithEndTime, end: RunWithEndTime): Promise<string> {
+export async function encodeAnswer(start: RunWithEndTime, end: Solution): Promise<string> {
   return new URL(await encodeSolution(start, end, location.origin)).searchParams.get("solution")!;
 }
 
@@ -169,7 +179,7 @@ export function decodeSolution(text: string, start: RunWithEndTime): Promise<Sol
   return readParameter(text, (input) => {
     const fields = (input ?? {}) as Readonly<Record<string, unknown>>;
     const actions = withLegacyDefault(readActions(fields["actions"]), true);
-    const { durationUs, name } = fields;
+    const { durationUs, name, isImpossible } = fields;
     if (
       typeof durationUs !== "number" ||
       !Number.isSafeInteger(durationUs) ||
@@ -183,6 +193,7 @@ export function decodeSolution(text: string, start: RunWithEndTime): Promise<Sol
       run: { ...start.run, actions: [...start.run.actions, ...shifted] },
       atUs: start.atUs + durationUs,
       ...(typeof name === "string" && { name: name.slice(0, EXERCISE_LIMITS.title) }),
+      ...(isImpossible === true && { isImpossible }),
     };
   });
 }

@@ -2,6 +2,8 @@
 import type { SavedSession } from "@raftarium/sim-cluster";
 import { messageOf } from "../commands/types.ts";
 import { openSet } from "./problem-sets.ts";
+import { readSessionStorage } from "../base/browser-storage.ts";
+import type { SavedRun } from "../sources/saved-run.ts";
 import type { SharedRun } from "../sources/simulation-url.ts";
 import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
@@ -50,16 +52,21 @@ async function createController(
   );
 }
 
+/** Releases up to 0.20.0 saved this fact apart from the run. */
+function isReplay(saved: SavedRun): boolean {
+  return saved.isReplay ?? readSessionStorage("raftarium.challenge-playing") === "false";
+}
+
 /**
  * Returns the run with which the simulation starts. Rejects with a user-facing message if the URL is
  * invalid.
  *
- * @param saved the session that was saved before a reload, if any.
+ * @param saved the run that was saved before a reload, if any.
  */
 export async function openChallenge(
   simulation: Simulation,
   parameters: URLSearchParams,
-  saved?: SavedSession,
+  saved: SavedRun | null,
 ): Promise<SharedRun | SavedSession> {
   try {
     const controller = await createController(simulation, parameters);
@@ -69,7 +76,7 @@ export async function openChallenge(
     openedChallenge.set({ simulation, controller, problem: "" });
     if (end !== null) void whenReady(simulation).then(() => controller.showLinkedSolution(end));
     // After a reload, resume the learner's own attempt, but not a replay.
-    else if (saved !== undefined && controller.wasPlaying) return saved;
+    else if (saved !== null && !isReplay(saved)) return saved.session;
     return { ...start, traceHash: null };
   } catch (error) {
     openedChallenge.set({ simulation, controller: null, problem: messageOf(error) });

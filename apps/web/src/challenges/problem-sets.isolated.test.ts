@@ -23,6 +23,7 @@ import {
   openSet,
   recordAnswer,
 } from "./problem-sets.ts";
+import { saveStudentName } from "./progress.ts";
 
 const visit = (link: string | URL): void => void vi.stubGlobal("location", new URL(link));
 
@@ -53,6 +54,12 @@ describe("saved answers", () => {
     await changeSubmission((before) => ({ ...before, name: "Cy" }));
     expect(await recordAnswer(1, ["d"])).toMatchObject({ place: "link", submission: linked });
     expect((await visitSet("Week 1")).submission).toEqual({ name: "", answers: [null, null] });
+  });
+
+  test("a set starts with the name that was entered for a challenge", async () => {
+    saveStudentName("Zoë");
+    await visitSet("Week 1");
+    expect((await recordAnswer(0, ["a"])).saved).toEqual({ name: "Zoë", answers: [["a"], null] });
   });
 
   test("adoption replaces only the saved answers that the student was told about", async () => {

@@ -21,6 +21,7 @@ import {
   type SetItem,
   type Submission,
 } from "../challenges/problem-sets.ts";
+import { saveStudentName } from "../challenges/progress.ts";
 import { useItem } from "./use-item.ts";
 import { useResult } from "./use-result.ts";
 
@@ -79,7 +80,7 @@ function Overview({ onOpen, onChange, onAdopt, ...set }: OverviewProps) {
   const openCount = answers.filter((answer) => answer === null).length;
   const isStarted = openCount < items.length;
   const clear = () =>
-    confirm("Delete all answers to this set from this browser?") &&
+    confirm("Delete your name and all answers to this set from this browser?") &&
     onChange({ name: "", answers: items.map(() => null) });
   return (
     <section ref={focusPage} tabIndex={-1} aria-label="Problem set">
@@ -170,6 +171,7 @@ export function SetPage({ set }: { readonly set: OpenSet }) {
   if (item === undefined || "exercise" in item) {
     const change = (changed: Partial<Submission>) => {
       setAnswers({ submission: { ...submission, ...changed }, place, saved });
+      if (changed.name !== undefined) saveStudentName(changed.name);
       changeSubmission((before) => ({ ...before, ...changed })).catch(showError);
     };
     const adopt = () => void adoptAnswers(saved).then(setAnswers, showError);

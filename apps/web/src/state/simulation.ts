@@ -33,6 +33,8 @@ export interface SimulationState {
   readonly goalReached: GoalReached | null;
   /** The number of times that the run has been replaced by a new one. */
   readonly restartCount: number;
+  /** True while a challenge's run is not the learner's own. It is saved together with the run. */
+  readonly isReplay: boolean;
 }
 
 /** The live cluster that a simulation was copied from, and the time of the copy. */
