@@ -1,9 +1,10 @@
 /** Describes in speakable sentences what a frozen cluster did, and which event it runs next. */
+import { pluralize } from "@raftarium/bytes";
 import {
   diagnoseNode,
   hasProcess,
   nodeById,
-  pendingEventsOf,
+  pendingStepsOf,
   type ClusterView,
   type Observation,
 } from "@raftarium/observer";
@@ -98,9 +99,11 @@ export class StepReport {
   }
 }
 
-/** Names the event that Step runs next, such as "Next: RequestVote 5 to 3." */
-export function describeNextEvent(view: ClusterView): string {
-  const [next] = pendingEventsOf(view);
+/** Names the events that Step runs next, such as "Next: RequestVote 5 to 3." */
+export function describeNextEvent(view: ClusterView, isSimulated: boolean): string {
+  const [[next, ...others] = []] = pendingStepsOf(view, isSimulated);
   if (next === undefined || next.leftUs === null) return "No event is due.";
-  return `Next: ${formatPendingEvent(next).replace("→", "to")}.`;
+  const more =
+    others.length === 0 ? "" : `, together with ${pluralize(others.length, "more event")}`;
+  return `Next: ${formatPendingEvent(next).replace("→", "to")}${more}.`;
 }

@@ -44,6 +44,20 @@ export function pendingEventsOf(view: ClusterView): readonly PendingEvent[] {
   );
 }
 
+/**
+ * Divides the pending events into those that each Step runs. Real processes take one event at a time.
+ * A simulation runs a whole instant, because its links record only the time.
+ */
+export function pendingStepsOf(
+  view: ClusterView,
+  isSimulated: boolean,
+): readonly (readonly PendingEvent[])[] {
+  const steps = Map.groupBy(pendingEventsOf(view), (due) =>
+    isSimulated && due.leftUs !== null ? Math.max(0, due.leftUs) : due,
+  );
+  return [...steps.values()];
+}
+
 /** Orders delayed events first, then messages by their send time, and then timers. */
 function compareSimultaneous(a: PendingEvent, b: PendingEvent): number {
   if (a.kind === "message" && b.kind === "message") return a.flight.sentAtUs - b.flight.sentAtUs;

@@ -342,7 +342,7 @@ export class InteractiveCluster {
   }
 
   /**
-   * Runs the first pending event that the UI lists, and its fast disk work. Stops early if an event
+   * Runs the first pending events that the UI lists, and their fast disk work. Stops early if an event
    * arises meanwhile that would run unseen.
    */
   nextListed(): void {

@@ -1,6 +1,12 @@
 /** Compares what a frozen session shows at each step with what happens in its cluster. */
 import { NO_DISK_FAULT, sitesAction, type ClusterAction } from "@raftarium/faults";
-import { messageKey, pendingEventsOf, type Observation, type NodeView } from "@raftarium/observer";
+import {
+  messageKey,
+  pendingEventsOf,
+  pendingStepsOf,
+  type Observation,
+  type NodeView,
+} from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { PUT_REQUEST } from "./testing/observed-cluster.ts";
 import { SessionDriver } from "./testing/session-driver.ts";
@@ -32,9 +38,9 @@ function freezeAfter(nodeCount: number, actions: readonly ClusterAction[]) {
 
   /** Presses Step, and checks the shown deliveries and logs. */
   function step(): void {
-    const listed = pendingEventsOf(driver.view).map(
-      (due) => due.kind === "message" && due.flight.key,
-    );
+    const [next = []] = pendingStepsOf(driver.view, true);
+    const listed = next.flatMap((due) => (due.kind === "message" ? due.flight.key : []));
+    const dueUs = driver.session.cluster!.nowUs + next[0]!.leftUs!;
     unsampled.length = 0;
     driver.received.length = 0;
     act({ kind: "step", step: { what: "next" } }).wait(0.1);
@@ -43,7 +49,9 @@ function freezeAfter(nodeCount: number, actions: readonly ClusterAction[]) {
     );
     const deliveries = listDeliveries(unsampled);
     expect(listDeliveries(shown)).toEqual(deliveries);
-    for (const key of deliveries) expect(listed).toContain(key);
+    // Step stops early if an earlier event arises, such as a write of the background load.
+    const hasRun = driver.session.cluster!.nowUs >= dueUs;
+    expect(deliveries.toSorted()).toEqual(hasRun ? listed.toSorted() : []);
     const shownLogs = driver.view.nodes.map(describeLog);
     const states = driver.session.cluster!.present();
     expect(shownLogs).toEqual(
@@ -64,12 +72,15 @@ test.each([
     5,
     [sitesAction([1, 2, 3, 4, 5], [3, 2], 80), slowDisk(5), load(10)],
   ],
-])("with %s, Step delivers only listed messages and shows their effects", (_, count, actions) => {
-  const { driver, act, step } = freezeAfter(count, actions);
-  act({ kind: "request", request: PUT_REQUEST });
-  for (let press = 0; press < 150; press += 1) step();
-  expect(driver.view.requests.get("put")?.outcome).toBe("ok");
-});
+])(
+  "with %s, Step delivers exactly the messages of the first group and shows their effects",
+  (_, count, actions) => {
+    const { driver, act, step } = freezeAfter(count, actions);
+    act({ kind: "request", request: PUT_REQUEST });
+    for (let press = 0; press < 150; press += 1) step();
+    expect(driver.view.requests.get("put")?.outcome).toBe("ok");
+  },
+);
 
 test("Step runs the first row, including delayed writes and forwarded requests", () => {
   const nodeIds = [1, 2, 3];

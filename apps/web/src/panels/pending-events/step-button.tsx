@@ -1,4 +1,4 @@
-/** The Step button and its N key, which process the earliest pending event of a frozen cluster. */
+/** The Step button and its N key, which process what is due next in a frozen cluster. */
 import { useRef } from "react";
 import { useCommands, useSelector, useTimeline } from "../../state/hooks.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
@@ -41,7 +41,7 @@ export function StepButton() {
     <ActionButton
       label="Step"
       aria-keyshortcuts={hasShortcuts ? "N" : undefined}
-      title={`Runs the first pending event${hasShortcuts ? " (N; hold the key to repeat)" : ""}`}
+      title={`Runs what is due next${hasShortcuts ? " (N; hold the key to repeat)" : ""}`}
       reason={
         commands.unavailable ??
         (frozen ? null : "Freeze the cluster first, then step through its events.")

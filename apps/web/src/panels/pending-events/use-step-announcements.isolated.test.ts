@@ -13,7 +13,7 @@ test("an earlier announcement's timer does not speak events before the frame tha
   onTestFinished(() => void vi.useRealTimers());
   const { cluster, observations, leaderId } = new ObservedCluster(1, 3).run(1);
   const timeline = createTimeline();
-  onTestFinished(followSteps(timeline));
+  onTestFinished(followSteps(timeline, true));
   cluster.emitSpeed(1, true);
   timeline.begin(observations.splice(0), 0, null);
   await vi.dynamicImportSettled();

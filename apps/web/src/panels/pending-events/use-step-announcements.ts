@@ -6,7 +6,7 @@ import type { UiRecording } from "../../state/recording.ts";
 import type { Timeline } from "../../state/timeline.ts";
 
 /** Announces the steps until the returned function is called. */
-export function followSteps(timeline: Timeline): () => void {
+export function followSteps(timeline: Timeline, isSimulated: boolean): () => void {
   /** The last announced moment of the frozen cluster, or null while there is none to follow. */
   let told: { readonly recording: UiRecording; version: number; next?: string } | null = null;
   let seen = { recording: timeline.recording(), version: 0, live: true };
@@ -35,7 +35,7 @@ export function followSteps(timeline: Timeline): () => void {
           // now would put the events before the headline that summarizes them.
           if (view.version !== seen.version) return "";
           const events = describeEventsSince(recording, known.version);
-          const next = describeNextEvent(view);
+          const next = describeNextEvent(view, isSimulated);
           known.version = view.version;
           // A real node may report its next event late, which then corrects the announced one.
           if (events === "" && (known.next ?? next) === next) return "";
@@ -48,6 +48,6 @@ export function followSteps(timeline: Timeline): () => void {
 }
 
 export function useStepAnnouncements(): void {
-  const { timeline } = useServices();
-  useEffect(() => followSteps(timeline), [timeline]);
+  const { timeline, simulation } = useServices();
+  useEffect(() => followSteps(timeline, simulation !== null), [timeline, simulation]);
 }
