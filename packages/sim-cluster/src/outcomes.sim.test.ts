@@ -3,7 +3,7 @@ import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { describeOutcome, nodeOutcomesOf } from "@raftarium/narration";
 import { formatList } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { ObservedCluster, PUT_REQUEST } from "./testing/observed-cluster.ts";
+import { GET_REQUEST, ObservedCluster, PUT_REQUEST } from "./testing/observed-cluster.ts";
 
 function start() {
   const sim = new ObservedCluster(1, 3).run(1);
@@ -157,4 +157,17 @@ test("in a stream of writes, the stage follows the latest one that is committed"
   sim.act({ kind: "load", requestsPerSecond: 200 });
   sim.run(0.5);
   expect(said(leaderId)).toContain("committed, acknowledged by 2 nodes");
+});
+
+test("a get has its mark while an older put of its key is uncommitted", () => {
+  const { sim, leaderId, a, b, put } = start();
+  sim.act({ kind: "partition", groups: [[leaderId], [a, b]] });
+  put("plum", "fruit", 0.01);
+  sim.ask({ ...GET_REQUEST, nodeId: leaderId, serializable: true });
+  const read = { request: sim.view.requests.get("get")!, value: "pear" };
+  const markOf = () => nodeOutcomesOf(sim.view, "fruit", read)[leaderId - 1]!.mark?.wordings[0];
+  expect(markOf()).toBe("read pear, asked nobody");
+  sim.run(0.01);
+  put("fig", "fruit", 0.01);
+  expect(markOf()).toMatch(/^fig in log/);
 });
