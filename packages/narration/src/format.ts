@@ -2,6 +2,7 @@
 import { agree, formatDuration, pluralize } from "@raftarium/bytes";
 import {
   activeHostFaults,
+  hasNoData,
   hasObservedTerm,
   isAttached,
   voterSetsAt,
@@ -67,10 +68,20 @@ function hasOwnBug(node: ClusterNode, view: ClusterView | undefined): boolean {
  * that all nodes of `view` share.
  */
 export function formatNodeStatus(node: ClusterNode, view?: ClusterView): string {
-  return hasOwnBug(node, view) ? `${baseStatusOf(node)}, has a bug` : baseStatusOf(node);
+  return hasOwnBug(node, view)
+    ? `${baseStatusOf(node, view)}, has a bug`
+    : baseStatusOf(node, view);
 }
 
-function baseStatusOf(node: ClusterNode): string {
+/** A node without a configuration calls itself a learner, even if no cluster has added it. */
+function isUnlistedEmptyNode(node: ClusterNode, view: ClusterView | undefined): boolean {
+  const isListed = view?.nodes.some(({ configuration }) =>
+    configuration.learners.includes(node.nodeId),
+  );
+  return node.role === "learner" && node.term === 0 && hasNoData(node) && isListed !== true;
+}
+
+function baseStatusOf(node: ClusterNode, view: ClusterView | undefined): string {
   switch (node.health) {
     case "crashed":
       if (isAttached(node)) return "exited";
@@ -90,7 +101,10 @@ function baseStatusOf(node: ClusterNode): string {
         return node.exclusion === "forgotten" ? "excluded: data lost" : "excluded";
       }
       if (!node.known && node.term === 0) return "starting";
-      return [node.role, ...injectedFaultLabels(node)].join(", ");
+      return [
+        isUnlistedEmptyNode(node, view) ? "no data" : node.role,
+        ...injectedFaultLabels(node),
+      ].join(", ");
   }
 }
 
@@ -100,6 +114,7 @@ function injectedFaultLabels(node: ClusterNode): readonly string[] {
 
 /** A node that has reported nothing has only a default role, so the configuration decides. */
 function formatRole(node: ClusterNode, view: ClusterView | undefined): string {
+  if (isUnlistedEmptyNode(node, view)) return "no data";
   if (node.known || node.term > 0) return displayedRoleOf(node);
   const learners = (view && mostUpToDateNode(view)?.configuration.learners) ?? [];
   if (learners.includes(node.nodeId)) return "learner";

@@ -75,6 +75,8 @@ export type Diagnosis =
       readonly count: QuorumCount;
       /** In joint consensus, the configuration whose voters are counted. */
       readonly half?: "old" | "new";
+      /** True if a voter runs, but does not count because it is excluded. */
+      readonly hasExcluded?: true;
     }
   /** Enough nodes are running, but no side of the network partition contains a majority. */
   | { readonly kind: "no-side"; readonly needed: number; readonly of: number }

@@ -422,6 +422,11 @@ export function isAttached({ clockErrorUs }: Pick<ClusterNode, "clockErrorUs">):
   return clockErrorUs !== undefined;
 }
 
+/** Returns true if the node has lost its data directory, or is new and has received nothing yet. */
+export function hasNoData({ known, configuration, lastIndex, program }: ClusterNode): boolean {
+  return known && program === undefined && lastIndex === 0 && configuration.voters.length === 0;
+}
+
 /** Returns true for a node that is down or silent, and has never reported its state. */
 export function isUnobserved({ known, term, health }: ClusterNode): boolean {
   return !known && term === 0 && health !== "running" && health !== "starting";

@@ -1,21 +1,11 @@
 /** Holds the connections to running nodes and routes requests to them. */
-import { leaderOf, nodeById, type ClusterNode, type Observation } from "@raftarium/observer";
+import { hasNoData, leaderOf, type Observation } from "@raftarium/observer";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { openNodeLink, type NodeLink } from "./node-link.ts";
 import type { ProcessController, AttachedLinkOptions } from "./processes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
 export type NodeConnections = ReturnType<typeof createNodeConnections>;
-
-/** Returns true if the node has lost its data directory, or is new and has received nothing yet. */
-export function hasNoData(node: ClusterNode | undefined): boolean {
-  return (
-    node?.known === true &&
-    node.program === undefined &&
-    node.lastIndex === 0 &&
-    node.configuration.voters.length === 0
-  );
-}
 
 /**
  * Creates an empty set of connections.
@@ -35,7 +25,8 @@ export function createNodeConnections(
     supervisor.views().some((view) => view.nodeId === nodeId && view.health === "running");
   const to = (nodeId: number) => (isRunning(nodeId) ? links.get(nodeId) : undefined);
   const leaderId = () => leaderOf(stream.view())?.nodeId;
-  const isEmpty = (nodeId: number): boolean => hasNoData(nodeById(stream.view(), nodeId));
+  const isEmpty = (nodeId: number): boolean =>
+    stream.view().nodes.some((node) => node.nodeId === nodeId && hasNoData(node));
 
   function close(nodeId: number): void {
     links.get(nodeId)?.close();

@@ -1,9 +1,15 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
-import { EDITED, leaderOf, nodeById, votersOf, type ClusterView } from "@raftarium/observer";
+import {
+  EDITED,
+  hasNoData,
+  leaderOf,
+  nodeById,
+  votersOf,
+  type ClusterView,
+} from "@raftarium/observer";
 import { failedPrecondition, unavailable } from "../base/errors.ts";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
 import { createClusterController } from "../cluster/cluster.ts";
-import { hasNoData } from "../cluster/connections.ts";
 import type { StoredMember } from "./members-file.ts";
 import { MembershipManager } from "./membership.ts";
 import { reportFailingTimers, withOutput } from "./node-output.ts";
@@ -143,6 +149,6 @@ export function lacksMajority(view: ClusterView, members: readonly StoredMember[
   const nodes = votersOf(view)
     .filter((id) => !joiningIds.includes(id))
     .map((id) => nodeById(view, id));
-  const empty = nodes.filter(hasNoData);
+  const empty = nodes.filter((node) => node !== undefined && hasNoData(node));
   return empty.length > 0 && 2 * empty.length >= nodes.length && leaderOf(view) === undefined;
 }

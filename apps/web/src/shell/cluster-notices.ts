@@ -1,6 +1,12 @@
 /** Keeps the notices about the cluster true of the moment that is shown. */
 import { formatNodes } from "@raftarium/narration";
-import { formatList, leaderOf, reachesMajority, type ClusterView } from "@raftarium/observer";
+import {
+  formatList,
+  hasNoData,
+  leaderOf,
+  reachesMajority,
+  type ClusterView,
+} from "@raftarium/observer";
 import { useEffect } from "react";
 import { useServices, useTimeline } from "../state/hooks.ts";
 import { findLostMajority } from "../state/lost-data.ts";
@@ -32,17 +38,19 @@ function useLostMajorityNotice(isPresent: boolean): void {
     const nodeIds = isOwn && isPresent ? findLostMajority(view) : [];
     return nodeIds.length === 0 ? null : formatNodes(nodeIds);
   });
+  const hasSurvivor = useTimeline(({ view }) => !view.nodes.every(hasNoData));
   useEffect(() => {
     if (lost === null) return undefined;
-    const text =
-      `The data of ${lost} is lost, so no majority is left. ` +
-      "To keep what another node has, see “Recover a playground” in docs/guides/backup.md.";
+    const text = hasSurvivor
+      ? `The data of ${lost} is lost, so no majority is left. ` +
+        "To keep what another node has, see “Recover a playground” in docs/guides/backup.md."
+      : "The data of every node is lost.";
     const run = (): void =>
       void import("./start-over.ts").then(({ startProcessesOver }) =>
         startProcessesOver(source.commands, timeline.getState().view),
       );
     return holdNotice(text, { label: "Start over", run });
-  }, [lost, source, timeline]);
+  }, [lost, hasSurvivor, source, timeline]);
 }
 
 /** @param isCovered true while a walkthrough shows other moments in place of the page */

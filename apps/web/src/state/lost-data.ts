@@ -1,10 +1,5 @@
-/** Detects nodes without data, and a cluster that cannot continue because of them. */
-import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
-
-/** Returns true if the node has lost its data directory, or is new and has received nothing yet. */
-export function hasNoData({ known, configuration, lastIndex, program }: ClusterNode): boolean {
-  return known && program === undefined && lastIndex === 0 && configuration.voters.length === 0;
-}
+/** Detects a cluster that cannot continue because too many nodes have lost their data. */
+import { hasNoData, leaderOf, votersOf, type ClusterView } from "@raftarium/observer";
 
 /** Returns the voters without data if the others are no majority, and otherwise an empty list. */
 export function findLostMajority(view: ClusterView): readonly number[] {

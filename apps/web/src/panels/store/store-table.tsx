@@ -1,7 +1,7 @@
 /** A table that shows the key-value stores of all nodes side by side. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import { formatValueLabel } from "@raftarium/narration";
-import { ROWS_IN_VIEW_MAX, customMachineOf, hasProcess } from "@raftarium/observer";
+import { ROWS_IN_VIEW_MAX, customMachineOf, hasNoData, hasProcess } from "@raftarium/observer";
 import { createContext, memo, use } from "react";
 import {
   isJsonEqual,
@@ -10,7 +10,6 @@ import {
   useTimeline,
   useThrottledView,
 } from "../../state/hooks.ts";
-import { hasNoData } from "../../state/lost-data.ts";
 import { nodeStatus } from "../log/log-model.ts";
 import { BytesLabel } from "./bytes-label.tsx";
 import { findBytes, type StorePage } from "./store-search.ts";
