@@ -275,6 +275,8 @@ export interface RequestView
   readonly isCanceled?: true;
   /** Set if the request was a serializable read that returned a stale value. */
   readonly stale?: StaleRead;
+  /** For a serializable read of a key that the view lacks, the committed entries that it did not see. */
+  readonly unappliedCount?: number;
   /** The last confirmation that the leader gave while this linearizable read was waiting. */
   readonly confirmation?: ReadConfirmation;
   /** True if the process that received the request exited without responding. */

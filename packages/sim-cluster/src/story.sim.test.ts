@@ -8,7 +8,7 @@ import {
   requestLineOf,
   spansToText,
 } from "@raftarium/narration";
-import { createFold, isDueForResend } from "@raftarium/observer";
+import { ROWS_IN_VIEW_MAX, createFold, isDueForResend } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { GET_REQUEST, ObservedCluster, PUT_REQUEST } from "./testing/observed-cluster.ts";
 import type { ClusterOptions } from "./options.ts";
@@ -163,3 +163,20 @@ test.each([
     });
   },
 );
+
+test("a serializable read at a lagging node is doubted if the view lacks its key", () => {
+  const { sim, followers, lineOf } = start();
+  const [nodeId = 0, ...others] = followers;
+  for (let at = 0; at < ROWS_IN_VIEW_MAX; at += 1)
+    sim.cluster.ask({ ...PUT_REQUEST, key: `a${at}` });
+  const read = (requestId: string): string => {
+    sim.ask({ ...GET_REQUEST, nodeId, serializable: true, requestId });
+    return lineOf(requestId).caveat ?? "";
+  };
+  sim.run(0.5);
+  expect(read("current")).toBe("");
+  sim.act({ kind: "partition", groups: [[nodeId], [sim.leaderId, ...others]] }).ask(PUT_REQUEST);
+  expect(read("late")).toBe(
+    `The value may be stale: node ${nodeId} had not applied 1 entry that another node had.`,
+  );
+});
