@@ -35,6 +35,18 @@ describe("store table", () => {
     ]);
   });
 
+  test.each([
+    ["another entry is committed at its index", 2, 2, []],
+    ["an entry of a later term is committed before it", 1, 2, []],
+    ["only an entry of its own term is committed", 1, 1, ["a"]],
+  ])("an entry is pending only while it can commit: %s", (_, commitIndex, term, keys) => {
+    const view = clusterOf([
+      { entries: [entry(commitIndex, term)], lastIndex: commitIndex, commitIndex },
+      { entries: [{ ...command(2, "a", "1"), term: 1 }], lastIndex: 2 },
+    ]);
+    expect(storeTableOf(view).rows.map(({ key }) => key)).toEqual(keys);
+  });
+
   test("a key that a lagging node has not yet deleted is marked as older", () => {
     const view = clusterOf([
       { role: "leader", appliedIndex: 9, rows: [] },

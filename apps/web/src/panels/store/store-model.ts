@@ -3,8 +3,10 @@ import { bytesOf, labelStartsWith, nameOf, parseLabel } from "@raftarium/bytes";
 import {
   ROWS_IN_VIEW_MAX,
   leaderOf,
+  termAt,
   type ClusterNode,
   type ClusterView,
+  type EntryView,
   type KeyWrite,
 } from "@raftarium/observer";
 
@@ -41,10 +43,24 @@ export interface StoreTable {
   readonly rows: readonly StoreRow[];
 }
 
-/** Returns the unconditional single-key writes in a node's unapplied entries, in log order. */
-function unappliedWrites({ entries, appliedIndex }: ClusterNode): readonly KeyWrite[] {
-  return entries.flatMap(({ index, intent }) => {
-    if (index <= appliedIndex || intent === undefined || intent.conditional) return [];
+/** Returns true if a node has committed another entry at this index, or a newer one before it. */
+function cannotCommit({ nodes }: ClusterView, { index, term }: EntryView): boolean {
+  return nodes.some((node) =>
+    index <= node.commitIndex
+      ? (termAt(node, index) ?? term) !== term
+      : (termAt(node, node.commitIndex) ?? term) > term,
+  );
+}
+
+/** Returns the unconditional single-key writes that a node may still apply, in log order. */
+function unappliedWrites(
+  view: ClusterView,
+  { entries, appliedIndex }: ClusterNode,
+): readonly KeyWrite[] {
+  return entries.flatMap((entry) => {
+    const { index, intent } = entry;
+    if (index <= appliedIndex || intent?.conditional !== false || cannotCommit(view, entry))
+      return [];
     return intent.writes.filter(
       ({ scope, deletes, value }) => scope === "one" && (deletes || value !== null),
     );
@@ -72,7 +88,7 @@ export function storeTableOf(
   const stores = view.nodes.map((node) => ({
     node,
     values: new Map(node.rows.map(({ key, value }) => [key, value])),
-    pending: unappliedWrites(node),
+    pending: unappliedWrites(view, node),
   }));
   const keys = new Set(
     stores.flatMap(({ values, pending }) => [
