@@ -4,9 +4,10 @@ import type { StoreSearch } from "./use-store-search.ts";
 
 const number = new Intl.NumberFormat("en");
 
-function statusText({ page, isLoading, prefix }: StoreSearch, isTruncated: boolean): string {
+function statusText({ page, isLoading, prefix, isTruncated, isEmpty }: Props): string {
   if (isLoading) return "looking…";
-  if (page === null) return isTruncated ? `${prefix === "" ? "" : "of "}the first 100 keys` : "";
+  if (page === null && !isTruncated) return isEmpty ? "no such key" : "";
+  if (page === null) return `${prefix === "" ? "" : "of "}the first 100 keys`;
   const { unresponsive, count, cursor, table } = page;
   const silent = `no answer from node ${unresponsive.join(", ")}`;
   if (table.rows.length === 0 && page.isUncertain) return `unknown: ${silent}`;
@@ -21,13 +22,15 @@ function statusText({ page, isLoading, prefix }: StoreSearch, isTruncated: boole
 interface Props extends StoreSearch {
   /** True if the store may have more keys than the observations contain. */
   readonly isTruncated: boolean;
+  /** True if the table has no row. */
+  readonly isEmpty: boolean;
 }
 
-export function StoreSearchBar({ isTruncated, ...search }: Props) {
-  const { prefix, page, canFetch, find, turnPage, showAll } = search;
+export function StoreSearchBar(search: Props) {
+  const { prefix, page, canFetch, find, turnPage, showAll, isTruncated } = search;
   return (
     <div className="store-find">
-      <span role="status">{statusText(search, isTruncated)}</span>
+      <span role="status">{statusText(search)}</span>
       {(!isTruncated && page === null) || !canFetch ? null : page === null ? (
         <TextButton onClick={showAll}>all keys</TextButton>
       ) : (

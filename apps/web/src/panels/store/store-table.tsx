@@ -134,7 +134,7 @@ export function StoreGrid() {
   }
   return (
     <FetchedPage value={search.page}>
-      <StoreSearchBar {...search} isTruncated={isTruncated} />
+      <StoreSearchBar {...search} isTruncated={isTruncated} isEmpty={table.rows.length === 0} />
       <Stores {...table} />
     </FetchedPage>
   );
