@@ -73,6 +73,8 @@ export interface ClusterNode extends NodeView, HostFaults {
   readonly health: Health;
   /** The time of the last health change in microseconds, or 0 if health was never reported. */
   readonly healthAtUs: number;
+  /** The time at which the current process was first seen running. A pause does not change it. */
+  readonly upSinceUs?: number;
   /** The process id, or 0 if the node has no process. */
   readonly pid: number;
   /** The node's address as host:port, or empty until it is reported. */

@@ -175,8 +175,20 @@ test("a serializable read at a lagging node is doubted if the view lacks its key
   };
   sim.run(0.5);
   expect(read("current")).toBe("");
-  sim.act({ kind: "partition", groups: [[nodeId], [sim.leaderId, ...others]] }).ask(PUT_REQUEST);
+  sim.act({ kind: "partition", groups: [[nodeId], [sim.leaderId, ...others]] });
+  sim.ask(PUT_REQUEST);
   expect(read("late")).toBe(
     `The value may be stale: node ${nodeId} had not applied 1 entry that another node had.`,
   );
+});
+
+test("a node's uptime continues after a pause, and starts again after a restart", () => {
+  const { sim, leaderId: nodeId } = start();
+  const { upSinceUs } = sim.node(nodeId);
+  const uptimeAfter = (...kinds: readonly ("pause" | "resume" | "crash" | "restart")[]) => {
+    for (const kind of kinds) sim.run(0.1).act({ kind, nodeId });
+    return sim.run(0.1).node(nodeId).upSinceUs;
+  };
+  expect(uptimeAfter("pause", "resume")).toBe(upSinceUs);
+  expect(uptimeAfter("crash", "restart")).toBeGreaterThan(1_200_000);
 });

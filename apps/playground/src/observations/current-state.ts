@@ -46,8 +46,9 @@ export function stateAsObservations(
     const { timeUs } = view;
     const add = (body: ObservationBody) =>
       state.push({ nodeId, incarnation, sequence, timeUs, body });
+    const sinceUs = (health === "running" ? node.upSinceUs : undefined) ?? node.healthAtUs;
     const ofProcess = (body: ObservationBody) =>
-      state.push({ nodeId, incarnation, sequence: 0, timeUs: node.healthAtUs, body });
+      state.push({ nodeId, incarnation, sequence: 0, timeUs: sinceUs, body });
     const bug = node.bug === undefined ? {} : { bug: node.bug };
     ofProcess({ kind: "health-changed", health, pid, address, cause, lastWords, ...bug });
     for (const fault of HOST_FAULTS) ofProcess(fault.toObservation(fault.fromFields(node)));
