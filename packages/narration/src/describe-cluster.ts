@@ -71,7 +71,12 @@ function describeHealth({
       return feedEvent(nodeId, richText`${strong("does not respond")}: ${body.cause}`);
     case "stopped":
     case "crashed":
-      if (node !== undefined && isAttached(node) && health === "crashed") {
+      if (
+        node !== undefined &&
+        isAttached(node) &&
+        health === "crashed" &&
+        body.cause !== "SIGKILL"
+      ) {
         return feedEvent(nodeId, richText`${strong("has exited")}: ${body.cause}`);
       }
       return feedEvent(nodeId, [strong(formatExit(body))]);

@@ -84,7 +84,7 @@ function isUnlistedEmptyNode(node: ClusterNode, view: ClusterView | undefined): 
 function baseStatusOf(node: ClusterNode, view: ClusterView | undefined): string {
   switch (node.health) {
     case "crashed":
-      if (isAttached(node)) return "exited";
+      if (isAttached(node) && node.cause !== "SIGKILL") return "exited";
       if (node.cause === "halted") return "halted";
       if (isDiskErrorExit(node)) return "crashed (disk error)";
       return SIGNALS[node.cause] ?? (node.cause === "" ? "crashed" : `crashed (${node.cause})`);

@@ -20,7 +20,11 @@ async function start() {
       incarnation: 1,
       health: agent.health,
     }));
-  const supervisor = { views, start: agent.start } as unknown as Supervisor;
+  const supervisor = {
+    views,
+    start: agent.start,
+    crash: () => void (agent.health = "crashed"),
+  } as unknown as Supervisor;
   const options = {
     files: [],
     host: "127.0.0.1",
@@ -80,4 +84,15 @@ test("a node that has never responded is restarted by the agent at the other mem
   processes.register(2, addressOf(2));
   await processes.start(2);
   expect(agent.start.mock.calls).toEqual([[2]]);
+});
+
+test("only a crash that went through the agent has the cause SIGKILL", async () => {
+  const { agent, processes, respond } = await start();
+  await processes.crash(1);
+  await processes.markUnreachable(1, "crashed", "refused");
+  expect(processes.view(1).cause).toBe("SIGKILL");
+  respond(2n);
+  agent.health = "crashed";
+  await processes.markUnreachable(1, "crashed", "refused");
+  expect(processes.view(1).cause).toBe("refused");
 });
