@@ -183,7 +183,10 @@ export function LargeLog({
           nodes,
           marked,
           fromIndex,
-          fits ? fitting : Math.min(ABRIDGED_COLUMNS_MAX, Math.ceil(fitting / 2)),
+          // Only a command needs a wide cell.
+          fits || cells === "terms"
+            ? fitting
+            : Math.min(ABRIDGED_COLUMNS_MAX, Math.ceil(fitting / 2)),
         );
   const frames = marks.filter((mark) => mark.kind === "column");
   const isNarrow = ({ from }: LogColumn) =>
