@@ -38,6 +38,8 @@ interface Report {
   /** The resident memory that the process has gained since just before it loaded the library. */
   readonly addedMb?: number;
   readonly heapMb?: number;
+  /** The process's highest resident memory so far. */
+  readonly peakMb?: number;
   /** The time from the last election to the first commit, or 0. Only `records:COUNT` measures it. */
   readonly firstCommitMs?: number;
   /** The bytes that minor collections have moved to the old generation during the load. */

@@ -156,6 +156,7 @@ async function run({ inFlight, seconds, commandBytes, countMax = Infinity, isPro
     firstCommitMs,
     promotedBytes,
     heapMb: process.memoryUsage().heapUsed / 2 ** 20,
+    peakMb: process.resourceUsage().maxRSS / 1024,
     isLeader: node.status().isLeader,
     count: sorted.length,
     errors: ends.filter(({ status }) => status === "rejected").length,

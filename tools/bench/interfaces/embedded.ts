@@ -1,4 +1,4 @@
-/** Measures a large query, many proposals, jobs, the feed and a change of leader at embedded nodes. */
+/** Measures a large query, many proposals, memory, jobs, the feed and elections at embedded nodes. */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -46,6 +46,18 @@ export async function measureProposals({ directory }: RowContext): Promise<strin
 export async function measurePromotion({ directory, dist }: RowContext): Promise<string> {
   const bytes = await measurePromotedBytes(createWorkerCommand(dist), directory);
   return `${bytes.toFixed(0)} promoted bytes per proposal`;
+}
+
+/** Measures the peak memory of nodes with a small state, of which the log is a large part. */
+export async function measurePeakMemory({ directory, dist }: RowContext): Promise<string> {
+  await using cluster = await startWorkers([...createWorkerCommand(dist), "defined"], directory);
+  const load = { inFlight: 16, seconds: 600, commandBytes: 65_536, countMax: 5000 };
+  const { errors } = await (await cluster.leader()).ask(load);
+  if (errors > 0) throw new Error(`expected every proposal to succeed, but ${errors} failed`);
+  const reports = await Promise.all(cluster.workers.map(({ ask }) => ask(STATUS)));
+  return reports
+    .map(({ isLeader, peakMb }) => `${isLeader ? "leader" : "follower"} ${peakMb!.toFixed(0)} MB`)
+    .join(", ");
 }
 
 /** Compares a kind of worker with one that only proposes, with small and with large commands. */

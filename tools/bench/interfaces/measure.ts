@@ -8,6 +8,7 @@ import { measureCheckHistory, measureClientStart, measurePrefixGet } from "./com
 import {
   measureBesideProposals,
   measureNewLeader,
+  measurePeakMemory,
   measurePromotion,
   measureProposals,
   measureQuery,
@@ -56,6 +57,11 @@ const ROWS: Readonly<Record<string, Row>> = {
     work: "Garbage in a leader's old generation",
     goal: `${PROMOTED_BYTES_MAX} bytes`,
     measure: measurePromotion,
+  },
+  memory: {
+    work: "The peak memory of embedded nodes, with commands of 64 KiB",
+    goal: "none",
+    measure: measurePeakMemory,
   },
   jobs: {
     work: "Proposals that each enqueue a job",
