@@ -53,6 +53,23 @@ describe("§7 compaction", () => {
     },
   );
 
+  test.each([
+    ["has every entry", 21, 19],
+    ["is catching up", 3, 4],
+  ])(
+    "trailingBytesMax limits only the entries before those of a follower that %s",
+    (_, matchIndex, firstIndex) => {
+      const node = new Driver(optionsFor(1, { trailingEntries: 10 })).lead(3);
+      for (let i = 0; i < 20; i++) {
+        node.propose("x");
+        node.acknowledge(3, node.raft.status().lastIndex);
+      }
+      node.acknowledge(2, matchIndex);
+      node.step({ kind: "snapshot-saved", index: 21, trailingBytesMax: 3 });
+      expect(node.raft.status().firstIndex).toBe(firstIndex);
+    },
+  );
+
   test("the leader retains a bounded number of entries for a follower that is catching up", () => {
     const node = new Driver(optionsFor(1, { trailingEntries: 2 })).lead(3);
     for (let i = 0; i < 8; i++) {
