@@ -93,7 +93,7 @@ test("one panel sets network, disk, timing and load options, Heal all resets the
   await button("Faults and settings").click();
   await page.getByLabel("Loss").selectOption("0.05");
   await page.getByText("All links: 5 % lost").waitFor();
-  await page.getByLabel("Disk of node 1").selectOption("+20 ms per write");
+  await page.getByLabel("Disk of node 1").selectOption("+20 ms");
   await page.getByLabel("Election timeout").selectOption("100 ms");
   await page.getByText("A follower campaigns after 100 to 400 ms").waitFor();
   await page.getByLabel("Writes").selectOption("10 a second");

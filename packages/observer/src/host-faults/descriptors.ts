@@ -119,7 +119,7 @@ export const HOST_FAULT_DESCRIPTORS: {
         full: value === FULL,
       }),
       format: ({ delayMs, fail, full }) =>
-        fail ? "fails once" : full ? "full" : delayMs > 0 ? `+${delayMs} ms per write` : "healthy",
+        fail ? "fails once" : full ? "full" : delayMs > 0 ? `+${delayMs} ms` : "healthy",
     },
   },
   clock: {
