@@ -40,12 +40,15 @@ test("the web UI shows a lock's holder and waiter, and reports the handover on r
   const second = acquireLock("billing");
   await expect.poll(rows).toContain("billing waits");
   const lockRows = (await rows()).slice(1, 4);
-  expect(lockRows).toEqual(["Lock db", "orders has the lock", "billing waits"]);
+  // A long pid moves to the title.
+  expect(lockRows.join("; ")).toMatch(
+    /^Lock db(, held by pid \d+)?; orders has the lock; billing waits$/,
+  );
   if (first.outcome === "ok") await first.value.release();
   await page.getByText("orders released the lock db: billing holds it now").waitFor();
   const held = await second;
   if (held.outcome === "ok") await held.value.release();
-  await expect.poll(rows).not.toContain("Lock db");
+  await expect.poll(rows).not.toContainEqual(expect.stringContaining("Lock db"));
 });
 
 test("the 'Connect your program' panel has the nodes' addresses, and Start over says to restart a connected program", async () => {

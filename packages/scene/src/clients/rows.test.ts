@@ -50,6 +50,10 @@ test("the row of a lock's holder has its pid, because several processes may have
   expect(programRows(calling(3, "etcdctl", 1)[0], [1, leased])).toMatchObject([
     { name: "etcdctl has the lock", note: "pid 3" },
   ]);
+  // The pid moves to the title if it would overlap a longer name.
+  expect(programRows(calling(3, "order-service", 1)[0], [1, leased])).toMatchObject([
+    { name: "order-service has the lock", note: "", title: "Lock job, held by pid 3" },
+  ]);
 });
 
 test("a client with a fault has a row that shows it, even without any activity", () => {
