@@ -35,7 +35,7 @@ function useGrowing(count: number): boolean {
 
 /** Renders its children while a counter grows, and briefly afterward. */
 function Growing({ count, children }: { readonly count: number; readonly children: ReactNode }) {
-  return useGrowing(count) ? <p>{children}</p> : null;
+  return useGrowing(count) ? <p className="counter">{children}</p> : null;
 }
 
 /**
@@ -100,11 +100,11 @@ export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[]
         </p>
       ))}
       {hammer ? <p>Click a node to crash it, and again to restart it. Press Esc to stop.</p> : null}
+      <Growing count={lost}>Some events could not be recorded.</Growing>
       <Growing count={omitted}>{formatCount(omitted, "message")} too fast to draw.</Growing>
       <Growing count={omittedRequests}>
         {formatCount(omittedRequests, "request")} too fast to list.
       </Growing>
-      <Growing count={lost}>Some events could not be recorded.</Growing>
     </div>
   );
 }
