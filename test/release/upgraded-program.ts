@@ -48,16 +48,22 @@ const journal = await library.startNode({ ...optionsOf("journal", 3), stateMachi
 const print = (event: string, value: unknown) =>
   process.stdout.write(`${event} ${JSON.stringify(value)}\n`);
 
-// Jobs stay pending until a signal releases their handlers.
+// Half of the jobs fail twice, and all stay pending until a signal releases their handlers.
 const released = once(process, "SIGWINCH");
-// Release 0.19.0 has no jobs.
-(journal as Partial<typeof journal>).work?.("job", async (_command, { key, signal }) => {
-  await Promise.race([released, once(signal, "abort")]);
-  if (!signal.aborted) print("handled", key);
-});
+journal.work(
+  "job",
+  async (_command, { key, attempt, signal }) => {
+    if (key < "8" && attempt <= 2) throw new Error("the receiver is down");
+    await Promise.race([released, once(signal, "abort")]);
+    if (!signal.aborted) print("handled", key);
+  },
+  { concurrency: 60 },
+);
 
 const PATIENT = { timeoutMs: 60_000 };
-const listJobs = async () => (await journal.timers(PATIENT)).map(({ key }) => key);
+// Release 0.20.0 lists jobs as timers.
+const list = Reflect.has(journal, "jobs") ? "jobs" : "timers";
+const listJobs = async () => (await journal[list](PATIENT)).map(({ key }) => key);
 
 async function enqueueJobs(): Promise<void> {
   const keys = Array.from({ length: 20 }, () => crypto.randomUUID());
@@ -125,7 +131,7 @@ function onSignal(signal: NodeJS.Signals, task: () => unknown): void {
   });
 }
 
-onSignal("SIGTERM", () => Promise.all([store.stop(), journal.stop()]));
+onSignal("SIGTERM", () => Promise.all([store.stop(), journal.stop({ timeoutMs: 0 })]));
 onSignal("SIGUSR2", () => print("idle", true));
 onSignal("SIGHUP", async () => print("journal", await journal.query(undefined, PATIENT)));
 // The writes continue during these tasks.

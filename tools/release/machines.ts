@@ -8,7 +8,7 @@ import type * as Server from "../../apps/raftarium/libraries/server.ts";
 
 type State = Record<string, unknown>;
 /** Release 0.2.0 passes only the index. */
-type Context = Partial<Omit<Server.MigrationContext<Command>, "enqueue">>;
+type Context = Partial<Server.MigrationContext<Command>>;
 
 interface PlainCommand {
   readonly name: string;
@@ -194,6 +194,16 @@ function migrateTimers({ timers, schedule, cancel }: Context): unknown[] {
   return [before, timers!()];
 }
 
+/** Converts a job that has failed, and adds a new one. */
+function migrateJobs({ jobs, enqueue, index }: Context): unknown[] {
+  const before = jobs!();
+  for (const { key } of before.filter((job) => job.key.startsWith("retried")))
+    enqueue!(key, { type: "job", name: "completed jobs", argument: [key, "converted"] });
+  const key = `running since the migration ${index}`;
+  enqueue!(key, { type: "job", name: "completed jobs", argument: [key] });
+  return [before, jobs!()];
+}
+
 /** Returns a definition whose query describes each entry of its state. Version 2 migrates from version 1. */
 export function defineValues(
   { defineStateMachine }: typeof Server,
@@ -223,21 +233,20 @@ export function defineValues(
           migrated: Object.keys(state).length,
           ...(context && { "context of migrate": [useContext(context), context] }),
           ...(context?.timers && { "timers at migrate": migrateTimers(context) }),
+          ...(context?.jobs && { "jobs at migrate": migrateJobs(context) }),
         }),
       });
 }
 
-/** Describes the pending timers and jobs, without the number of attempts, which keeps rising. */
-export async function describeTimers(
-  node: Partial<Pick<Server.EmbeddedNode, "timers">>,
-): Promise<string[]> {
-  const timers = (await node.timers?.()) ?? [];
-  return timers
-    .map(
-      ({ key, atMs, command, error, isJob, enqueuedMs }) =>
-        `${isJob ? `job of ${enqueuedMs}` : "timer"} ${show([key, atMs, command, error])}`,
-    )
+/** Describes the pending timers, without the number of attempts, which keeps rising. */
+export async function describeTimers(node: Pick<Server.EmbeddedNode, "timers">): Promise<string[]> {
+  return (await node.timers())
+    .map(({ key, atMs, command, error }) => `timer ${show([key, atMs, command, error])}`)
     .sort();
+}
+
+export async function describeJobs(node: Pick<Server.EmbeddedNode, "jobs">): Promise<string[]> {
+  return (await node.jobs()).map((job) => `job ${show(job)}`);
 }
 
 /** The forms that `stateHash` can return. A journal uses the next one after each command. */

@@ -7,6 +7,7 @@ import {
   listJobs,
   proposeAll,
   startMachine,
+  withoutJobTimes,
   type MachineNode,
   type RecordedMachine,
 } from "../../../tools/release/machine-data.ts";
@@ -34,11 +35,19 @@ const LOSSY_COMMANDS = [
 const IMPLAUSIBLE_TIME_COMMAND = "timers";
 
 /** Checks that a handler gets each of these jobs once, and that the cluster applies each command once. */
-async function expectJobsToComplete(running: MachineNode, keys: readonly string[]): Promise<void> {
-  const handled: string[] = [];
-  running.work!((_command, { key }) => void handled.push(key));
+async function expectJobsToComplete(
+  running: MachineNode,
+  { jobs: keys = [], attempts = {} }: RecordedMachine,
+): Promise<void> {
+  const handled: server.JobAttempt<never>[] = [];
+  running.work!((_command, job) => void handled.push(job));
   await eventually("the end of the jobs", async () => (await listJobs(running)).length === 0);
-  expect(handled, "the handler's calls").toEqual(keys);
+  // Retries alternate with first attempts.
+  const ordered = handled.toSorted((a, b) => a.attempt - b.attempt);
+  const expected = keys.map((key) => ({ key, attempt: 1, ...attempts[key] }));
+  expect(ordered, "the handler's calls").toMatchObject(
+    expected.toSorted((a, b) => a.attempt - b.attempt),
+  );
   const completed = (await running.state()).find((line) => line.startsWith("completed jobs = "))!;
   const counts = keys.map((key) => completed.split(JSON.stringify(key)).length - 1);
   expect(counts, "the number of commands for each job").toEqual(keys.map(() => 1));
@@ -69,13 +78,13 @@ export function testReleasedMachines(record: ReleaseRecord): void {
     "$name has the release's state, accepts the release's commands, and survives restarts",
     async (recorded) => {
       const { jobs = [] } = recorded;
-      let { state } = recorded;
+      let state: readonly string[] = withoutJobTimes(recorded.state);
       if (jobs.length > 0) {
         // The handler must be gone before the commands below enqueue further jobs.
         await using working = await startMachine(server, folder, recorded);
         expect(await working.state(), "before the jobs run").toEqual(state);
         expect(await listJobs(working)).toEqual(jobs);
-        await expectJobsToComplete(working, jobs);
+        await expectJobsToComplete(working, recorded);
         state = await working.state();
       }
       {

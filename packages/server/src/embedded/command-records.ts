@@ -11,7 +11,7 @@ import {
 import { formatCursor, type PageCache, type PastCommand } from "@raftarium/state-machine/replica";
 import type { CommandRecord, CommandsOptions } from "./api.ts";
 import { encodeRequest } from "./encoding.ts";
-import { hasTimeLeft, takeTurn } from "./feed-turns.ts";
+import { hasTimeLeft, takeTurn } from "./turns.ts";
 import { createAbortableIterator } from "./iterators.ts";
 import type { ResolvedOptions } from "./options.ts";
 

@@ -1,6 +1,6 @@
 /** Tells the operator what happens to a custom state machine: switches, missing fields and divergence. */
 import type { IndexRange, Replica } from "@raftarium/state-machine/replica";
-import { LATEST_CLUSTER_VERSION } from "@raftarium/node";
+import { FOUNDING_CLUSTER_VERSION } from "@raftarium/node";
 import type { NodeApi, NodeId, RecoveredState } from "@raftarium/node";
 import type { ServiceHost, Logger } from "../request-path/host.ts";
 import { reportTimers } from "./timer-warnings.ts";
@@ -75,7 +75,7 @@ export function tieText(
 /** Explains why proposals fail while `switchBlocksProposals` is true. */
 export function describeBlockedSwitch({ state, switchObstacle }: Replica): string {
   return (
-    `expected cluster version ${LATEST_CLUSTER_VERSION}, found ${state.clusterVersion}, which accepts ` +
+    `expected cluster version ${FOUNDING_CLUSTER_VERSION}, found ${state.clusterVersion}, which accepts ` +
     `no commands; ${switchObstacle} (docs/guides/upgrade.md#cluster-versions)`
   );
 }

@@ -54,6 +54,7 @@ export function startCoordinator(
       coordinator,
       leadingTerm: () => (coordinator.isLeading ? node.basicStatus().term : null),
       nowMs: () => loop.nowMs(),
+      electionTimeoutMaxMs: () => host.electionTimeoutMaxMs(),
       after: (delayMs, task) => loop.after(delayMs, () => enter(task)),
       defer,
       enter,

@@ -15,7 +15,7 @@ export function observeTimers(
   const storedIndex = node.status().lastIndex;
   const countInWindow = createWindowCounter(1000);
   return {
-    onTimer(index, key, command, result) {
+    onTimer(index, key, command, result, isJob) {
       if (index <= storedIndex || node.basicStatus().role !== "leader") return;
       const count = countInWindow(loop.nowMs());
       if (count > OBSERVED_PER_SECOND_MAX) return;
@@ -29,7 +29,7 @@ export function observeTimers(
         error: formatRejection(result),
         isLastReported: count === OBSERVED_PER_SECOND_MAX,
         ...(failure && { retryInMs: failure.retryMs - replica.state.timeMs }),
-        ...(replica.isCompletingJob && { isJob: true }),
+        ...(isJob && { isJob }),
       });
     },
   };

@@ -63,13 +63,14 @@ export class LedgerChecks implements ClientChecks {
     machine.fork = function* () {
       const { baseIndex } = replica.verifier;
       const tip = yield* fork();
+      const tag = (effects: string): string =>
+        executions.tag(effects, { leader: replica, baseIndex, fingerprint: fingerprintState(tip) });
       const apply: VersionedMachine["apply"] = (command, index, context) => {
         onCommand(context!.timeMs);
         const executed = tip.apply(command, index, context);
-        const execution = { leader: replica, baseIndex, fingerprint: fingerprintState(tip) };
-        return { ...executed, effects: executions.tag(executed.effects!, execution) };
+        return { ...executed, effects: tag(executed.effects!) };
       };
-      return { ...tip, apply };
+      return { ...tip, apply, replaceTimer: (timer) => tag(tip.replaceTimer(timer)) };
     };
     machine.applyEffects = (tagged) => {
       const { execution, effects } = executions.read(tagged);

@@ -2,7 +2,7 @@
  * The part of the ledger that uses jobs. It mirrors them in the state, so it notices a job whose command
  * is applied twice, or after the job was canceled or replaced. A lost job stays in the mirror.
  */
-import type { CommandContext } from "@raftarium/state-machine";
+import type { CommandContext, MigrationContext } from "@raftarium/state-machine";
 
 export interface Mails {
   /** The id of the command that has enqueued each key's job. */
@@ -12,7 +12,7 @@ export interface Mails {
 }
 
 export interface MailCommand {
-  /** A handler may return a `bounce`, which throws until its `afterMs`. */
+  /** A handler may complete its job with a `bounce`, which throws until its `afterMs`. */
   readonly type: (typeof MAIL_TYPES)[number] | "bounce";
   readonly id: number;
   readonly mail: string;
@@ -30,8 +30,23 @@ export function editMails({ pending }: Mails, id: number, context: CommandContex
     context.cancel(mail);
     pending.delete(mail);
   } else {
-    context.enqueue(mail, { type: MAIL_TYPES[id % MAIL_TYPES.length], id, mail });
+    const job = { type: MAIL_TYPES[id % MAIL_TYPES.length], id, mail };
+    try {
+      context.enqueue(mail, job);
+    } catch {
+      // A bounce that has thrown holds the key as a timer.
+      context.cancel(mail);
+      context.enqueue(mail, job);
+    }
     pending.set(mail, id);
+  }
+}
+
+/** Gives each pending job the other type, which must keep its attempts. */
+export function migrateMails({ jobs, enqueue }: MigrationContext): void {
+  for (const { key, command } of jobs()) {
+    const job = command as MailCommand;
+    enqueue(key, { ...job, type: MAIL_TYPES.find((type) => type !== job.type) });
   }
 }
 

@@ -9,7 +9,13 @@ import {
 } from "@raftarium/state-machine";
 import type { StateMachine } from "@raftarium/node";
 import type { VersionedMachine } from "@raftarium/state-machine/replica";
-import { editMails, recordMail, type MailCommand, type Mails } from "./ledger-mails.ts";
+import {
+  editMails,
+  migrateMails,
+  recordMail,
+  type MailCommand,
+  type Mails,
+} from "./ledger-mails.ts";
 import { createNotes, editNotes, editNotesInvalidly, type Notes } from "./ledger-notes.ts";
 import { editReminders, migrateReminders, remind } from "./ledger-reminders.ts";
 import type { ReminderCommand, Reminders } from "./ledger-reminders.ts";
@@ -102,6 +108,7 @@ export function createLedger(
   };
   const migrate = (state: Ledger, context: MigrationContext): Ledger => {
     migrateReminders(context);
+    if (usesJobs) migrateMails(context);
     const fails =
       migration === "throws for some states"
         ? state.bookings.size % 2 === 1

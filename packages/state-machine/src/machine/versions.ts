@@ -2,7 +2,7 @@
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "@raftarium/node";
 import type { Applied, ApplyContext, LogIndex, StateMachine, Steps } from "@raftarium/node";
 import type { EffectsJson } from "../effects/format.ts";
-import type { TimerQueue } from "../timers/timers.ts";
+import type { Timer, TimerQueue } from "../timers/timers.ts";
 import type { Announce } from "../values/state-copy.ts";
 
 export interface Versions {
@@ -44,6 +44,8 @@ export interface VersionedMachine extends StateMachine {
   describeForLog(command: Uint8Array): string;
   /** Returns the current timers. `apply` fires the one that its context's `timerKey` names. */
   timers(): TimerQueue;
+  /** Replaces the timer or the job that has the same key, and returns the effects. */
+  replaceTimer(timer: Timer): string;
   /** Returns an independent machine with a copy of the state and the timers, which must not change meanwhile. */
   fork(announce?: Announce): Steps<VersionedMachine>;
   /**

@@ -185,14 +185,13 @@ test("a job is described without its reserved time, and its completion is known 
   const areJobs: boolean[] = [];
   const completed = runBatch(["enqueue", "schedule"], ["j", "t"]);
   completed.replica.listeners.add({
-    onTimer: () => areJobs.push(completed.replica.isCompletingJob),
+    onTimer: (_index, _key, _command, _result, isJob) => areJobs.push(isJob),
   });
   completed.replica.replicated.apply(completed.entries[0]!, 2, new EntryContext(2, 1));
   expect(areJobs).toEqual([true, false]);
 
   const last = runBatch(["enqueue"], ["j"]);
   last.replica.replicated.apply(last.entries[0]!, 2, new EntryContext(2, 1));
-  expect(last.replica.isCompletingJob).toBe(false);
 });
 
 test("a timer that was set later than the clocks' tolerance allows is mistimed, but a job is not", () => {

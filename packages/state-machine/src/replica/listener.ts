@@ -10,8 +10,16 @@ export interface ReplicaListener extends HealthListener, DisputeListener, Except
   onHashStarted?(): void;
   /** A command has reached the state machine. Duplicates and skipped commands are not reported. */
   onCommand?(number: CommandNumber, command: Uint8Array, result: Uint8Array): void;
-  /** The command of a timer has succeeded or thrown, in the entry at `index`. It follows `onCommand`. */
-  onTimer?(index: LogIndex, key: string, command: Uint8Array, result: Uint8Array): void;
+  /** The command of a timer or a job has succeeded or thrown, in the entry at `index`. It follows `onCommand`. */
+  onTimer?(
+    index: LogIndex,
+    key: string,
+    command: Uint8Array,
+    result: Uint8Array,
+    isJob: boolean,
+  ): void;
+  /** The entry at `index` has recorded that the handler of this job has failed. */
+  onAttemptFailed?(index: LogIndex, key: string): void;
   /** The leader's tip differs from the state that its logged effects have built, which is a bug of ours. */
   onEffectsDiffer?(): void;
   /** The operator has reset the time. */

@@ -151,6 +151,7 @@ test("a timer whose command throws is reported and removed, and its changes are 
     "key",
     encodeValue("fail"),
     expect.any(Uint8Array),
+    false,
   );
   expect(rig.replica.exceptions.rejectedCount).toBe(1);
 });
@@ -264,7 +265,7 @@ test("migrate lists, schedules and cancels timers, and neither a trial nor a thr
   rig.run(({ schedule }) => [schedule("a", 10, "a"), schedule("b", 20, "b")]);
   rig.upgrade();
   fails = false;
-  runSteps(rig.replica.prepareTrial(2)());
+  runSteps(rig.replica.prepareTrial({ clusterVersion: WITH_TIMERS, version: 2 })());
   expect(rig.keys).toEqual(["a", "b"]);
   rig.upgrade();
   expect(rig.keys).toEqual(["c", "b"]);
@@ -277,7 +278,7 @@ test("migrate lists, schedules and cancels timers, and neither a trial nor a thr
 test("the two runs of a trial differ if migrate sets different timers", () => {
   let atMs = 0;
   const rig = new Rig(WITH_TIMERS, ({ schedule }) => schedule("a", (atMs += 1), "a"));
-  const trial = rig.replica.prepareTrial(2);
+  const trial = rig.replica.prepareTrial({ clusterVersion: WITH_TIMERS, version: 2 });
   expect(runSteps(trial())).not.toBe(runSteps(trial()));
 });
 

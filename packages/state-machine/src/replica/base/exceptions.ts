@@ -15,7 +15,7 @@ export interface ExceptionListener {
 export class ExceptionMonitor {
   /** The count since the node started, which includes the replay of its log. */
   rejectedCount = 0;
-  /** The number of times that a job's handler has thrown in this process. */
+  /** The number of times that a job's handler has failed in this process. */
   failedJobCount = 0;
   /** The bugs of `apply` count where it runs, which is on the leader from cluster version 5. */
   readonly bugCounts = { apply: 0, query: 0 };

@@ -30,6 +30,7 @@ export interface Poll {
   readonly firstIndex: LogIndex;
   readonly count: number;
   readonly trialVersion: number;
+  readonly trialClusterVersion: number;
   readonly switchObstacle: string;
   readonly lacksRoom: boolean;
   readonly hasTip?: boolean;
