@@ -1,4 +1,5 @@
 /** Runs the host program's tasks while its node leads. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { setMaxListeners } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RaftError } from "@raftarium/services";
@@ -18,6 +19,8 @@ export interface LeaderTaskHost {
 
 interface Registration {
   readonly task: LeaderTask;
+  /** Calls a function in the async context of `whileLeader`, as the task and its signal's listeners need. */
+  readonly inContext: ReturnType<typeof AsyncLocalStorage.snapshot>;
   /** True from the wait for the first run until the last run has ended. */
   isActive: boolean;
   /** True while a run has outlived its signal by `STUCK_AFTER_MS`. */
@@ -39,7 +42,12 @@ export class LeaderTasks {
   }
 
   add(task: LeaderTask): void {
-    const registration = { task, isActive: false, isStuck: false };
+    const registration = {
+      task,
+      inContext: AsyncLocalStorage.snapshot(),
+      isActive: false,
+      isStuck: false,
+    };
     this.#registrations.push(registration);
     void this.#activate(registration);
   }
@@ -53,7 +61,7 @@ export class LeaderTasks {
     previous?.abort();
     for (const registration of this.#registrations) {
       if (isLeader && registration.isStuck) this.#reportStuck(registration);
-      void this.#activate(registration);
+      void registration.inContext(() => this.#activate(registration));
     }
   }
 
@@ -80,7 +88,8 @@ export class LeaderTasks {
       }
       const startMs = performance.now();
       const run = new AbortController();
-      leadership.addEventListener("abort", () => run.abort(), { signal: run.signal });
+      const abort = (): void => registration.inContext(() => run.abort());
+      leadership.addEventListener("abort", abort, { signal: run.signal });
       try {
         await this.#run(registration, run.signal);
         return;

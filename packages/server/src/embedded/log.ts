@@ -2,6 +2,7 @@
  * The log of an embedded node. It goes to the host program's logger. Without one, the lines that need
  * attention become process warnings: those whose field `warning` has a code, such as `RAFTARIUM_EXCEPTION`.
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
 import type { Log } from "../base/logger.ts";
 import type { NodeConfig } from "../config/load.ts";
@@ -22,12 +23,14 @@ export function createEmbeddedLog(
   { id, log }: Pick<NodeConfig, "id" | "log">,
 ): Log {
   const logger = given === undefined ? createWarningLogger(id) : checkLogger(given);
+  // A logger may take its fields from the async context, which must not be that of some request.
+  const inContext = AsyncLocalStorage.snapshot();
   const writer = (level: keyof Logger) => {
     if (LEVELS.indexOf(level) < LEVELS.indexOf(log.level)) return ignore;
     return (first: unknown, message = ""): void => {
       const [fields, text] = typeof first === "string" ? [{}, first] : [first as object, message];
       try {
-        logger[level]({ nodeId: id, ...fields }, text);
+        inContext(() => logger[level]({ nodeId: id, ...fields }, text));
       } catch {
         // A failure to log must not stop the node.
       }

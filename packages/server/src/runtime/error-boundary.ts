@@ -1,7 +1,11 @@
 /**
  * Keeps the errors of an embedded node from becoming uncaught exceptions of its host program. The
  * node runs only in callbacks of timers, sockets and the disk, and each of them is guarded.
+ *
+ * A callback also inherits the async context of whichever request has scheduled it, but serves all of
+ * them. The guard therefore restores the context in which the node was started.
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { Storage } from "@raftarium/node";
 
 export type CallbackGuard = <Args extends unknown[]>(
@@ -21,12 +25,13 @@ export interface ErrorBoundary {
  */
 export function createErrorBoundary(onError?: (error: unknown) => void): ErrorBoundary {
   let isHalted = false;
+  const inContext = AsyncLocalStorage.snapshot();
   const guard: CallbackGuard = (callback) => {
     if (onError === undefined) return callback;
     return (...args) => {
       if (isHalted) return;
       try {
-        callback(...args);
+        inContext(callback, ...args);
       } catch (error) {
         isHalted = true;
         onError(error);
