@@ -1,4 +1,8 @@
 /** Runs the embedding guide's job and its recipe for idempotency keys as they are written. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { json } from "node:stream/consumers";
 import { expect, test, vi } from "vitest";
 import {
   RaftError,
@@ -14,23 +18,48 @@ type Submit = (key: unknown, request: object) => Promise<unknown>;
 const timing = { requestTimeoutMs: 120_000 };
 const POLL = { timeout: 60_000, interval: 10 };
 
-test("the shop confirms an order after a failed send, and sends the others meanwhile", async () => {
+test("the shop's handler retries after a failure and a rate limit, and gives up on a refusal", async () => {
+  const statuses: Record<string, number[]> = { ann: [500], bob: [429], cy: [422], di: [] };
+  const requests: { to: string; key: unknown }[] = [];
+  await using mailer = createServer((request, response) => {
+    void json(request).then((body) => {
+      const { to } = body as { to: string };
+      requests.push({ to, key: request.headers["idempotency-key"] });
+      response.writeHead(statuses[to]!.shift() ?? 200, { "retry-after": "60" }).end('{"type":"x"}');
+    });
+  });
+  await once(mailer.listen(0, "127.0.0.1"), "listening");
   const stateMachine = await runExample<Definition>("job-machine", { defineStateMachine }, "shop");
   await using cluster = await startCluster({ nodes: 1, stateMachine, timing });
   const node = cluster.node(1);
-  await Promise.all(["ann", "bob"].map((to, id) => node.propose({ type: "order", id, to })));
-  const send = vi.fn().mockRejectedValueOnce(new Error("down"));
-  await runExample("job-handler", { node, send });
-  await expect.poll(() => node.timers(), POLL).toEqual([]);
-  expect(send.mock.calls.map(([to, { idempotencyKey }]) => `${to} ${idempotencyKey}`)).toEqual([
-    "ann confirm/0",
-    "bob confirm/1",
-    "ann confirm/0",
+  await Promise.all(Object.keys(statuses).map((to) => node.propose({ type: "order", id: to, to })));
+  const MAILER_URL = `http://127.0.0.1:${(mailer.address() as AddressInfo).port}`;
+  await runExample("job-handler", { node, MAILER_URL });
+  await expect
+    .poll(() => node.jobs(), POLL)
+    .toMatchObject([{ key: "confirm/bob", attempts: 1, error: "RetryAfter" }]);
+  const [limited] = await node.jobs();
+  expect(limited!.retryAtMs! - limited!.enqueuedMs).toBeGreaterThanOrEqual(60_000);
+  expect(requests.map(({ to }) => to).toSorted()).toEqual(["ann", "ann", "bob", "cy", "di"]);
+  expect(new Set(requests.map(({ key }) => key)).size).toBe(4);
+  const orders = (await node.query()) as Map<string, { mail: string }>;
+  expect(Array.from(orders.values(), ({ mail }) => mail)).toEqual([
+    "sent",
+    "pending",
+    "undeliverable",
+    "sent",
   ]);
-  expect([...((await node.query()) as Map<number, object>).values()]).toMatchObject([
-    { isConfirmed: true },
-    { isConfirmed: true },
-  ]);
+});
+
+test("the upgrade guide's migration converts the shop's jobs", async () => {
+  const shop = await runExample<Definition>("job-machine", { defineStateMachine }, "shop");
+  const migrate = await runExample<() => object>("job-migration", {}, "migrate");
+  const machine = testMachine(shop);
+  machine.propose({ type: "order", id: 1, to: "ann" });
+  const next = machine.upgrade(
+    defineStateMachine({ ...shop, version: 2, previous: shop, migrate }),
+  );
+  expect(next.jobs()).toMatchObject([{ key: "confirm/1", command: { recipients: ["ann"] } }]);
 });
 
 /** @param lose returns true for a proposal that is applied, but whose response is lost */
