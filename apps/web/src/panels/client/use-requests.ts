@@ -146,20 +146,25 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
 
-  /** Sends the form's input, unless it is `invalid` or the page cannot take another request. */
+  /**
+   * Sends the form's input, unless it is `invalid` or the page cannot take another request. Returns
+   * true if it was sent.
+   */
   const submit = (
     fields: Omit<RequestInput, keyof RequestSettings>,
     invalid: Refusal | null,
-  ): void => {
-    if (unavailable !== null) return refusalStore.set({ message: unavailable });
-    if (invalid !== null) return refusalStore.set(invalid);
-    const input = { ...fields, ...settings };
+  ): boolean => {
     const admission = admitRequest(pageRequests.get());
-    if (admission.kind === "refused") return refusalStore.set(admission);
-    refusalStore.set(null);
+    const refusal =
+      unavailable === null
+        ? (invalid ?? (admission.kind === "refused" ? admission : null))
+        : { message: unavailable };
+    refusalStore.set(refusal);
+    if (refusal !== null) return false;
     if (admission.kind === "giveUp")
       stopWaiting(admission.tracked.requestId, "a newer request took its place");
-    void send(input);
+    void send({ ...fields, ...settings });
+    return true;
   };
   return {
     settings,
