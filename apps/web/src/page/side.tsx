@@ -5,18 +5,20 @@
 import { customMachineOf, isAttached } from "@raftarium/observer";
 import { Activity } from "react";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
-import { useDirectedView } from "../state/direction.ts";
+import { useDirectedView, useIsDirected } from "../state/direction.ts";
 import { IS_IN_IFRAME, SMALL_FRAME_QUERY } from "../state/framed.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { useMediaQuery, useStore, useTimeline } from "../state/hooks.ts";
+import { useMediaQuery, useSelector, useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "../panels/client/client-panel.tsx";
 import { Result } from "../panels/client/client-result.tsx";
 import { useRequestsReset } from "../panels/client/use-requests.ts";
+import { Guide } from "../panels/guide/guide.tsx";
 import { LazyPendingEventsPanel } from "../panels/pending-events/lazy-panel.tsx";
 import { StoryPanel } from "../panels/what-happened/story-panel.tsx";
 import { Inspector } from "../panels/inspector/inspector.tsx";
 import { openPanelsStore } from "../state/open-panels.ts";
+import { uiStore } from "../state/ui.ts";
 import { Settings } from "./settings.tsx";
 
 const ConnectPanel = lazyComponent(() => import("../panels/connect/connect-panel.tsx"));
@@ -61,6 +63,10 @@ export function SidePanels() {
   const view = useDirectedView();
   const isSlide = useMediaQuery(SMALL_FRAME_QUERY) && IS_IN_IFRAME;
   const showsStory = view === null && list === "story" && !rulesOpen && !isSlide;
+  const hasGuide = useSelector(uiStore, (state) => state.hasGuide);
+  const isRecording = useServices().source.commands.unavailable !== null;
+  const isTaught = useIsDirected() || shown !== "nothing" || challenge.shown !== "nothing";
+  const showsGuide = hasGuide && !isRecording && !isTaught && !isSlide && !findingsOpen;
   // The client panel is hidden instead of unmounted, so that it keeps its input.
   const client = (
     <Activity mode={findingsOpen && view === null ? "hidden" : "visible"}>
@@ -78,6 +84,7 @@ export function SidePanels() {
     <>
       {shown !== "nothing" ? <Lessons /> : challenge.shown === "nothing" ? null : <Challenges />}
       {view === null ? opened : null}
+      {showsGuide ? <Guide /> : null}
       {client}
       {view === null ? (
         <>

@@ -4,7 +4,7 @@ import { directionStore } from "../state/direction.ts";
 import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
-import { chooseTheme, contrastQuery, openHelp, toggleHammer, uiStore } from "../state/ui.ts";
+import { chooseGuide, chooseTheme, contrastQuery, openHelp, toggleHammer, uiStore } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { IS_STATIC_BUILD } from "../ui/real-cluster-link.tsx";
@@ -53,7 +53,7 @@ function useStartOverItems(): readonly Item[] {
 
 export default function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const { timeline, simulation } = useServices();
-  const { theme, hammer } = useStore(uiStore);
+  const { theme, hammer, hasGuide } = useStore(uiStore);
   const { live, connection, view } = timeline.getState();
   const startOverItems = useStartOverItems();
   const clientId = view.clients?.at(-1)?.id;
@@ -70,6 +70,7 @@ export default function MoreItems({ anchor, onClose }: OpenMenuProps) {
     ...(openPanelsStore.get().isBrief
       ? [{ name: "Show all controls", hint: "", run: showAllControls }]
       : []),
+    ...(hasGuide ? [] : [{ name: "Show the guide", hint: "", run: () => chooseGuide(true) }]),
     ...(clientId === undefined
       ? []
       : [{ name: "Inspect a client", hint: "", run: () => inspectClient(clientId) }]),

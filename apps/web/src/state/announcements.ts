@@ -5,7 +5,7 @@
 import { createStore } from "../base/store.ts";
 
 /** The topics, in the order in which they are spoken. */
-const TOPICS = ["control", "cluster", "lesson step", "lesson task"] as const;
+const TOPICS = ["control", "cluster", "guide", "lesson step", "lesson task"] as const;
 type Topic = (typeof TOPICS)[number];
 
 /** The effects of one action may arrive in several batches, so speech waits for this much silence. */
