@@ -8,6 +8,7 @@ import {
   type NodeOutcome,
 } from "@raftarium/narration";
 import { hasProcess, type ClusterView } from "@raftarium/observer";
+import { useMemo } from "react";
 import { directionStore } from "../state/direction.ts";
 import { isJsonEqual, useServices, useThrottledTimeline } from "../state/hooks.ts";
 import { isThirdPartyCluster, nodeName } from "../state/node-names.ts";
@@ -29,10 +30,14 @@ export function outcomesOf(view: ClusterView, recording: UiRecording): readonly 
   return muteOldMarks(listOutcomes(view, findFollowedRead(view, recording)), view, recording);
 }
 
+const withoutElectionMark = (outcome: NodeOutcome): NodeOutcome =>
+  outcome.mark?.electionTerm === undefined ? outcome : { ...outcome, mark: null };
+
 /** Returns the outcomes of the displayed moment. Under load, only a new status appears at once. */
-export function useOutcomes(): readonly NodeOutcome[] {
+export function useOutcomes({ marksElections = true } = {}): readonly NodeOutcome[] {
   const { timeline } = useServices();
-  return useThrottledTimeline(({ view }) => outcomesOf(view, timeline.recording()), isJsonEqual);
+  const all = useThrottledTimeline(({ view }) => outcomesOf(view, timeline.recording()), isJsonEqual);
+  return useMemo(() => (marksElections ? all : all.map(withoutElectionMark)), [all, marksElections]);
 }
 
 export function descriptionElementId(nodeId: number): string {

@@ -27,7 +27,7 @@ import {
 } from "react";
 import { useSettingChange } from "../ui/use-setting-change.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { inspectClient } from "../state/open-panels.ts";
+import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { withoutSymbols } from "../state/direction.ts";
 import { uiStore } from "../state/ui.ts";
 import { useFrame, useMediaQuery, useSelector, isJsonEqual, useTimeline } from "../state/hooks.ts";
@@ -142,7 +142,8 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const palette = usePalette();
   const [stageFor] = useState(createStageComputer);
   const stage = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
-  const outcomes = useOutcomes();
+  const isBrief = useSelector(openPanelsStore, (state) => state.isBrief);
+  const outcomes = useOutcomes({ marksElections: !isBrief });
   const marks = directed === undefined ? withCaptions(stage, outcomes) : stage;
   const painter = usePainter(canvas, stageFor, size, marks.nodes, palette, directed?.hidden);
   const popup = usePopup();
