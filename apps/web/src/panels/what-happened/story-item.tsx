@@ -22,6 +22,8 @@ interface StoryItemProps {
   readonly title?: ReactNode;
   /** Figures that follow the steps. */
   readonly figures?: ReactNode;
+  /** Stands for the figures while the line shows only its title. */
+  readonly duration?: string | null;
   /** Controls that stay visible when the steps are collapsed. */
   readonly children?: ReactNode;
 }
@@ -30,7 +32,7 @@ interface StoryItemProps {
 const expandedIds = new WeakMap<Story, Set<string>>();
 
 export function StoryItem(props: StoryItemProps) {
-  const { line, detail, title, figures = null, children } = props;
+  const { line, detail, title, figures = null, duration = null, children } = props;
   const titleId = useId();
   const { story } = useServices().timeline.recording();
   const [wasExpanded] = useState(
@@ -44,6 +46,7 @@ export function StoryItem(props: StoryItemProps) {
   useEffect(() => {
     if (choice === true) item.current?.scrollIntoView({ block: "nearest" });
   }, [choice]);
+  const isExpandedByUser = choice ?? wasExpanded;
   const isOpen = choice ?? (wasExpanded || detail === "steps");
   const toggle = (): void => {
     const ids = expandedIds.get(story) ?? new Set();
@@ -64,6 +67,9 @@ export function StoryItem(props: StoryItemProps) {
     <li ref={item} className="story-line" data-topic={line.topic} tabIndex={-1} data-line={line.id}>
       <div className="story-title">
         <p id={titleId}>{title ?? <RichText spans={line.title} />}</p>
+        {isOpen || isSummarized || duration === null ? null : (
+          <span className="duration">{duration}</span>
+        )}
         {line.topic === "load" || line.topic === "omission" ? null : (
           // panels.css stretches this button over the title.
           <button
@@ -109,7 +115,7 @@ export function StoryItem(props: StoryItemProps) {
               {isOpening ? "Opening…" : "Replay"}
             </Button>
           )}{" "}
-          <span>{figures}</span> <MomentButton atUs={line.atUs} />
+          <span>{figures}</span> {isExpandedByUser ? <MomentButton atUs={line.atUs} /> : null}
         </p>
       ) : null}
     </li>
