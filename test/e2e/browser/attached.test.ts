@@ -8,7 +8,7 @@ import { CONTROL_TOKEN } from "../processes/elections.ts";
 import { playgroundOf } from "../processes/playground.ts";
 import { startChildProcess } from "../processes/spawn.ts";
 import { startStableCluster } from "../processes/stable-cluster.ts";
-import { button, page, resultWith, setCurrentPage, story } from "./current-page.ts";
+import { button, guide, page, resultWith, setCurrentPage } from "./current-page.ts";
 import { launchBrowser, openPage } from "./recorded-page.ts";
 
 test("the page marks a get on attached nodes, and invites no crash", async () => {
@@ -24,13 +24,12 @@ test("the page marks a get on attached nodes, and invites no crash", async () =>
   onTestFinished(() => browser.close());
   setCurrentPage((await openPage(browser, webUi.url, { width: 1440, height: 900 })).page);
 
-  await resultWith(/^Press Put/).waitFor();
+  await guide().filter({ hasText: "Press Put" }).waitFor();
   await button("Put").click();
   await resultWith(/^✓ Committed/).waitFor();
   await button("Get").click();
   await page.locator("text.outcome", { hasText: "read pear" }).waitFor();
-  await story().getByText("Loading earlier events").waitFor({ state: "detached" });
-  expect(await story().textContent()).not.toContain("crash");
+  await guide().filter({ hasText: "so it is committed. Continue with the lessons" }).waitFor();
 
   await page.getByRole("tab", { name: "Outages" }).click();
   await page.getByRole("heading", { name: "No outage has been observed." }).waitFor();

@@ -160,12 +160,12 @@ test("the editor keeps a title that is entered while a question is being added",
   expect(await title.inputValue()).toBe("Week 3");
 });
 
-test("a lesson shows no hint of the quick start, and dates its result in the past", async () => {
+test("a lesson shows no guide, and dates its result in the past", async () => {
   await open("?lesson=a-write");
   await button("All controls").click();
   const story = page.getByRole("region", { name: "What happened" });
   await story.waitFor();
-  expect(await page.locator(".invitation").count()).toBe(0);
+  expect(await page.locator(".guide").count()).toBe(0);
   await button("Put").click();
   await lesson().getByText("✓ Done").waitFor();
   const note = lesson().getByText("this describes a later moment");
@@ -175,7 +175,7 @@ test("a lesson shows no hint of the quick start, and dates its result in the pas
     .getByText(/committed/i)
     .first()
     .waitFor();
-  expect(await page.locator(".invitation").count()).toBe(0);
+  expect(await page.locator(".guide").count()).toBe(0);
   await page.getByRole("slider", { name: "Moment shown" }).press("Home");
   await note.waitFor();
 });

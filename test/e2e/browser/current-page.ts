@@ -31,6 +31,7 @@ export async function clickNodeMenuItem(id: string, ...items: readonly string[])
 export const button = (name: string | RegExp): Locator =>
   page.getByRole("button", { name, exact: true });
 export const story = (): Locator => page.getByRole("region", { name: "What happened" });
+export const guide = (): Locator => page.getByRole("region", { name: "Guide" });
 export const clientForm = (): Locator => page.getByRole("form", { name: "Client" });
 export const clientResult = (): Locator => page.getByRole("region", { name: "Result" });
 

@@ -1,10 +1,65 @@
 /** Tests how a newcomer moves between the playground and the lessons, on a simulated cluster. */
 import { expect, test } from "vitest";
-import { button, nodeButton, page, resultWith } from "./current-page.ts";
+import { isInView } from "./bounding-boxes.ts";
+import { button, clientForm, guide, nodeButton, page, resultWith, story } from "./current-page.ts";
 import { newcomerUrl } from "./newcomer-url.ts";
 import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
+import { advanceUntil, unfreezeAtLowestSpeed } from "./simulation-clock.ts";
 
 const open = useSimulatedPage();
+
+const guideWith = (hasText: string | RegExp) => guide().filter({ hasText });
+const valueField = () => clientForm().getByLabel("Value", { exact: true });
+
+/** Lists the words that a sighted visitor sees. */
+const LIST_VISIBLE_WORDS = `[...document.body.querySelectorAll(":not(option, .visually-hidden, .visually-hidden *)")]
+  .filter((element) => element.checkVisibility({ visibilityProperty: true }))
+  .flatMap(({ childNodes }) => [...childNodes].filter(({ nodeType }) => nodeType === Node.TEXT_NODE))
+  .flatMap(({ data }) => data.match(/\\S*\\w\\S*/g) ?? [])`;
+
+test("the first screen has one message, and a phone's guide can be hidden for good", async () => {
+  await open(newcomerUrl());
+  await page.getByText("the list of members").waitFor();
+  await guideWith(/^These servers/).waitFor();
+  const words = await page.evaluate<string[]>(LIST_VISIBLE_WORDS);
+  expect(words.join(" ")).not.toMatch(/voted|elected|won/);
+  expect(words.length).toBeLessThanOrEqual(150);
+  await page.getByRole("status").filter({ hasText: "These servers" }).waitFor();
+
+  await page.setViewportSize({ width: 390, height: 664 });
+  for (const part of [guide(), button("Put")]) await expect.poll(() => isInView(part)).toBe(true);
+  await button("Hide the guide").press("Enter");
+  expect(await page.evaluate("document.activeElement.textContent")).toBe("Put");
+  await page.reload();
+  await button("More").click();
+  expect(await guide().count()).toBe(0);
+  await page.getByRole("menuitem", { name: "Show the guide" }).click();
+  await guideWith(/^These servers/).waitFor();
+});
+
+test("a newcomer who types nothing sees one write survive and another get lost, and a typed value stays", async () => {
+  await open(frozenUrl(5), { viewport: { width: 1280, height: 720 } });
+  await unfreezeAtLowestSpeed(page);
+  const position = await button("Put").boundingBox();
+  for (const name of ["Put", "Crash the leader", "Get", "Partition", "Put", "Heal all"]) {
+    // The put must reach the leader that is cut off, so no time passes before it.
+    if (name === "Put") await guideWith("Press Put").waitFor();
+    else await advanceUntil(guideWith(`Press ${name}`));
+    expect(await button("Put").boundingBox(), name).toEqual(position);
+    await button(name).click();
+  }
+  await advanceUntil(guideWith(/fruit = plum was lost.*fruit = pear had one/));
+  await story().getByRole("listitem").filter({ hasText: "Overwritten fruit = plum" }).waitFor();
+  expect(await valueField().inputValue()).toBe("fig");
+
+  await valueField().fill("");
+  await valueField().fill("fig");
+  await button("Put").click();
+  await advanceUntil(resultWith("Committed fruit = fig"));
+  expect(await valueField().inputValue()).toBe("fig");
+  await button("Continue with the lessons").click();
+  await page.getByRole("link", { name: "Log replication" }).waitFor();
+});
 
 // The clock runs, because the autopilot and the throttling of the panels follow it.
 test("a crash appears in all panels at once, a drag cuts links, and the autopilot runs until it is stopped", async () => {

@@ -24,7 +24,7 @@ async function scrub(tab: Page, key: string): Promise<void> {
   await expect.poll(() => timelineOf(tab).getAttribute("aria-valuetext")).not.toBe(before);
 }
 
-/** Returns the entries of the event feed, including their timestamps. */
+/** Returns the entries of the event feed. */
 function feedOf(tab: Page): Promise<string[]> {
   return tab.getByRole("region", { name: "What happened" }).locator("li").allTextContents();
 }
@@ -36,7 +36,13 @@ function feedOf(tab: Page): Promise<string[]> {
 async function timeOf(tab: Page, text: string): Promise<number> {
   const feed = tab.getByRole("region", { name: "What happened" });
   const line = feed.getByRole("listitem").filter({ hasText: text });
-  return seconds(await line.first().locator("time").textContent());
+  // Only a line that the user has expanded shows its time.
+  const details = line.first().getByRole("button", { name: "Details" });
+  if ((await details.getAttribute("aria-expanded")) === "true") await details.click();
+  await details.click();
+  const time = await line.first().locator("time").textContent();
+  await details.click();
+  return seconds(time);
 }
 
 test("a reloaded page and a new visitor both see the complete history", async () => {

@@ -24,24 +24,25 @@ async function startWithPut(): Promise<void> {
   await expectReplayInView("Committed");
 }
 
-test("the invitation leads through a failover, and old requests make room for the next one", async () => {
+test("the guide leads through a failover, and old requests make room for the next one", async () => {
   await startWithPut();
-  await page.getByText(/^Now click node \d, the leader/).waitFor();
+  const guide = page.getByRole("region", { name: "Guide" });
+  await guide.filter({ hasText: "Press Crash the leader" }).waitFor();
   await press("Freeze");
   await press("Crash the leader");
-  await page.getByText(/^Watch the rings/).waitFor();
+  await guide.filter({ hasText: "There is no leader" }).waitFor();
   await press("Unfreeze");
-  await page.getByText(/^Now press Get/).waitFor();
+  await guide.filter({ hasText: "Press Get" }).waitFor();
   const list = page.getByRole("region", { name: "What happened" }).getByRole("listitem");
   expect(await list.allInnerTexts()).toEqual(
-    [/won term 2/, /crashed/, /^✓ Committed fruit = pear\s*$/, /won term 1/].map((text) =>
+    [/won term 2/, /crashed/, /^✓ Committed fruit = pear\s+\d+ ms$/, /won term 1/].map((text) =>
       expect.stringMatching(text),
     ),
   );
   const result = page.getByRole("form", { name: "Client" }).getByRole("region", { name: "Result" });
   expect(await result.innerText()).toMatch(/^✓ Committed fruit = pear.*Replay/s);
   await press("Get");
-  await page.getByText(/^Now press the election's Replay/).waitFor();
+  await guide.filter({ hasText: "Press Freeze" }).waitFor();
   await expectReplayInView("Read");
   await expectReplayInView("won term");
   const titles = await page.locator(".story-title").allInnerTexts();
@@ -50,7 +51,7 @@ test("the invitation leads through a failover, and old requests make room for th
   await line("without a majority").waitFor();
   await expect.poll(() => page.locator('[data-topic="election"]').count()).toBe(3);
   await expectReplayInView("won term");
-  expect(await page.locator(".invitation, .story-line .steps").count()).toBe(0);
+  expect(await page.locator(".story-line .steps").count()).toBe(0);
 });
 
 test("a write's line ignores a later node, and stays open once the user has expanded it", async () => {

@@ -43,7 +43,6 @@ describe("panels on a simulated cluster", () => {
 
   test("the client form takes a put by keyboard, shows the result of each request, and refuses invalid input", async () => {
     await open(frozenUrl(3));
-    await expectResult(/^Press Put/);
     const leaderId = await displayedLeaderId();
     const follower = leaderId === "1" ? "2" : "1";
     await chooseNode(follower);
@@ -59,7 +58,6 @@ describe("panels on a simulated cluster", () => {
         `^✓ Committed figs = plum Node ${follower} forwarded it to node ${leaderId}.*took`,
       ),
     );
-    await page.getByText(/^Now click node \d, the leader/).waitFor();
     await showAllEvents(page);
     await expect
       .poll(eventFeedText)

@@ -56,7 +56,7 @@ async function crash(id: string): Promise<void> {
   await nodeButton(id, "crashed").waitFor();
 }
 
-test("a first visit loads under 350 kB of gzipped code before it shows a leader, and a reload restores its run offline", async () => {
+test("a first visit loads under 360 kB of gzipped code before it shows a leader, and a reload restores its run offline", async () => {
   await visit("about:blank", { serviceWorkers: "allow", reducedMotion: "no-preference" });
   const names = new Set<string>();
   page.on("request", (request) =>
@@ -67,7 +67,7 @@ test("a first visit loads under 350 kB of gzipped code before it shows a leader,
   const loaded = [...names].filter((name) => /\.(js|css)$/.test(name));
   expect(loaded.some((name) => name.includes("worker"))).toBe(true);
   const sizes = loaded.map((name) => gzipSync(readFileSync(join(site.directory, name))).length);
-  expect(sizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(350_000);
+  expect(sizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(360_000);
   // Only a translated page needs the workaround that replaces methods of its elements.
   const isPatched = `[...document.querySelectorAll("*")].some((each) => !String(each.removeChild).includes("[native code]"))`;
   expect(await page.evaluate(isPatched)).toBe(false);

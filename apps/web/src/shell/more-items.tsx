@@ -4,7 +4,14 @@ import { directionStore } from "../state/direction.ts";
 import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
-import { chooseGuide, chooseTheme, contrastQuery, openHelp, toggleHammer, uiStore } from "../state/ui.ts";
+import {
+  chooseGuide,
+  chooseTheme,
+  contrastQuery,
+  openHelp,
+  toggleHammer,
+  uiStore,
+} from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { IS_STATIC_BUILD } from "../ui/real-cluster-link.tsx";

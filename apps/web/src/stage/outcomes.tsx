@@ -36,8 +36,14 @@ const withoutElectionMark = (outcome: NodeOutcome): NodeOutcome =>
 /** Returns the outcomes of the displayed moment. Under load, only a new status appears at once. */
 export function useOutcomes({ marksElections = true } = {}): readonly NodeOutcome[] {
   const { timeline } = useServices();
-  const all = useThrottledTimeline(({ view }) => outcomesOf(view, timeline.recording()), isJsonEqual);
-  return useMemo(() => (marksElections ? all : all.map(withoutElectionMark)), [all, marksElections]);
+  const all = useThrottledTimeline(
+    ({ view }) => outcomesOf(view, timeline.recording()),
+    isJsonEqual,
+  );
+  return useMemo(
+    () => (marksElections ? all : all.map(withoutElectionMark)),
+    [all, marksElections],
+  );
 }
 
 export function descriptionElementId(nodeId: number): string {

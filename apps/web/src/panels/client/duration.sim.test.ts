@@ -4,7 +4,11 @@ import { leaderOf } from "@raftarium/observer";
 import { SessionDriver } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { NO_RESPONSE, REQUEST_DEFAULTS } from "../../commands/types.ts";
-import { formatObservedDuration, formatResponseDetails } from "./client-model.ts";
+import {
+  formatClusterDuration,
+  formatObservedDuration,
+  formatResponseDetails,
+} from "./client-model.ts";
 
 /** Sends a put to the leader of three nodes, whose sites are 80 ms apart. */
 function startPut(speed: number, layout = [1, 1, 1]): SessionDriver {
@@ -57,7 +61,9 @@ test("a result is also in cluster time without sites", () => {
 test("a request that this tab did not send has the duration that its node measured", () => {
   const driver = startPut(0.05).wait(0.5);
   expect(formatObservedDuration(driver.view, "page-1")).toBeNull();
+  expect(formatClusterDuration(driver.view, "page-1", null)).toBeNull();
   expect(formatObservedDuration(driver.wait(3).view, "page-1")).toMatch(
     /^8\d ms \(1\.[67] s at 0\.05×\)$/,
   );
+  expect(formatClusterDuration(driver.view, "page-1", null)).toMatch(/^8\d ms$/);
 });

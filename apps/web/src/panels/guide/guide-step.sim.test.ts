@@ -1,0 +1,213 @@
+/** Tests the guide on simulated clusters, with users who follow it, lag behind it or ignore it. */
+import { EXTRA_DELAY_MS, type ClusterAction } from "@raftarium/faults";
+import { reportedAccountOf, requestLineOf, spansToText } from "@raftarium/narration";
+import {
+  AvailabilityHistory,
+  AvailabilityRecorder,
+  EMPTY_VIEW,
+  createFold,
+} from "@raftarium/observer";
+import { isDueForResend, type ClusterView } from "@raftarium/observer";
+import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/sim-cluster/testing";
+import { expect, test } from "vitest";
+import { splitWithLeaderInMinority } from "../../commands/partition.ts";
+import { resetAllActions } from "../../commands/reset-faults.ts";
+import { guideStepOf, type GuideStep } from "./guide-step.ts";
+
+const BUTTONS = ["Put", "Get", "Crash the leader", "Partition", "Heal all"];
+
+/** A page with the buttons that the guide names. Its puts write v1, v2 and so on. */
+class Page {
+  readonly sim: ObservedCluster;
+  readonly #history = new AvailabilityHistory();
+  readonly #recorder = new AvailabilityRecorder(EMPTY_VIEW, (event) => this.#history.take(event));
+  readonly #fold = createFold();
+  #settings: Pick<ClusterView, "speed" | "frozen">;
+  #putCount = 0;
+  #getCount = 0;
+
+  constructor({ seed = 1, nodeCount = 5, speed = 0.05 } = {}) {
+    this.sim = new ObservedCluster(seed, nodeCount, {}, { extraDelayMs: EXTRA_DELAY_MS }).run(2);
+    this.#settings = { speed, frozen: false };
+  }
+
+  step(change = (view: ClusterView) => view): GuideStep {
+    for (const observation of this.sim.observations.splice(0)) {
+      this.#fold.apply(observation);
+      this.#recorder.take(observation, () => this.#fold.glance());
+    }
+    const view = change({ ...this.sim.view, ...this.#settings });
+    const lines = [...view.requests.values()].map((each) =>
+      requestLineOf(view, reportedAccountOf(each)),
+    );
+    return guideStepOf(view, lines.toReversed(), this.#history.outages);
+  }
+
+  get text(): string {
+    return spansToText(this.step().text);
+  }
+
+  /** Lets cluster time pass. Like the page, it cancels a write instead of sending it again. */
+  wait(seconds: number): this {
+    for (let passed = 0; passed < seconds && !this.#settings.frozen; passed += 0.01) {
+      for (const { requestId } of [...this.sim.run(0.01).view.requests.values()].filter(
+        isDueForResend,
+      ))
+        this.#act({ kind: "cancel-request", requestId });
+    }
+    return this;
+  }
+
+  /** Presses a button, and returns false if it is disabled. */
+  press(name: string): boolean {
+    const { view, leaderId, cluster } = this.sim;
+    if (name === "Put") {
+      const value = `v${(this.#putCount += 1)}`;
+      cluster.ask({ ...PUT_REQUEST, value, requestId: `page-${value}` }, () => {});
+    } else if (name === "Get") {
+      cluster.ask(
+        { ...PUT_REQUEST, operation: "get", requestId: `page-${(this.#getCount += 1)}` },
+        () => {},
+      );
+    } else if (name === "Crash the leader") {
+      if (leaderId === 0) return false;
+      this.#act({ kind: "crash", nodeId: leaderId });
+    } else if (name === "Partition") {
+      this.#act({ kind: "partition", groups: splitWithLeaderInMinority(view) });
+    } else if (name === "Heal all") {
+      if (resetAllActions(view).length === 0) return false;
+      for (const action of resetAllActions(view)) this.#act(action);
+    } else if (name === "Add node") {
+      this.sim.act({ kind: "add-node" });
+    } else {
+      this.#settings = { ...this.#settings, frozen: name === "Freeze" };
+    }
+    this.sim.run(0.001);
+    return true;
+  }
+
+  /** Presses the first button that each step names, after a reaction time. Returns the steps' texts. */
+  follow(reactionSeconds: number): string[] {
+    const texts = [this.text];
+    for (let turn = 0; turn < 300 && this.step().isLast !== true; turn += 1) {
+      const name = this.step().text.find(({ strong }) => strong)?.text;
+      if (name !== undefined) expect(this.press(name), `${name} in "${texts.at(-1)}"`).toBe(true);
+      this.wait(reactionSeconds);
+      if (this.text !== texts.at(-1)) texts.push(this.text);
+    }
+    expect(this.step().isLast, texts.join("\n")).toBe(true);
+    return texts;
+  }
+
+  #act(action: ClusterAction): void {
+    this.sim.cluster.act(action, () => {});
+  }
+}
+
+const matching = (patterns: readonly RegExp[]): unknown[] =>
+  patterns.map((each) => expect.stringMatching(each));
+
+test("a quick user sees one write survive a crash, and another get lost in a partition", () => {
+  expect(new Page().follow(0.05)).toEqual(
+    matching([
+      /^These servers, or nodes, keep the same data.* Press Put/,
+      /^The leader can commit fruit = v1 once a majority has stored it/,
+      /^A majority, 3 of the 5 nodes, stored fruit = v1.* Press Crash the leader/,
+      /^There is no leader.* Watch the rings/,
+      /Did fruit = v1 survive\? Press Get/,
+      /Did fruit = v1 survive\? Watch the read/,
+      /^fruit = v1 survived.* Press Partition .* quickly Put/,
+      /still leads, but reaches no majority\. Press Put/,
+      /accepted fruit = v2, but cannot commit it/,
+      /never got fruit = v2\. Press Heal all/,
+      /never got fruit = v2\. Watch node \d's log/,
+      /^fruit = v2 was lost.* fruit = v1 had one/,
+    ]),
+  );
+});
+
+test("a slow reader's put is said to have reached the new leader, and the next try freezes time", () => {
+  const page = new Page();
+  for (const name of ["Put", "Partition", "Put"]) {
+    page.press(name);
+    page.wait(2);
+  }
+  const texts = page.follow(2);
+  expect([texts[0], texts[1], texts.at(-1)]).toEqual(
+    matching([
+      /^fruit = v2 reached the new leader, .* Press Heal all to try again/,
+      /press Freeze, then Partition, then Put/,
+      /^fruit = v3 was lost.* fruit = v2 had one/,
+    ]),
+  );
+});
+
+test("at real time, the guide freezes time before the first partition", () => {
+  const texts = new Page({ speed: 1 }).follow(2);
+  expect(texts.join()).not.toMatch(/quickly|try again/);
+  expect(texts.at(-1)).toMatch(/^fruit = v2 was lost/);
+});
+
+test("a write that is healed before the election is said to be committed", () => {
+  const page = new Page();
+  for (const name of ["Put", "Partition", "Put", "Heal all"]) {
+    page.press(name);
+    page.wait(0.1);
+  }
+  expect(page.wait(1).text).toMatch(
+    /stored fruit = v2, so it is committed\. To see a write get lost/,
+  );
+});
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
+  "after random clicks, the guide names only enabled buttons, and the logs confirm its end (seed %i)",
+  (seed) => {
+    const [page, rng] = [new Page({ seed, nodeCount: 1 + (seed % 6) }), createRng(seed)];
+    for (let click = 0; click < 6; click += 1) {
+      page.press(BUTTONS[rng.integer(0, BUTTONS.length - 1)]!);
+      page.wait(rng.integer(0, 8) / 10);
+    }
+    const [lost, kept] = page
+      .follow(seed % 2 === 0 ? 0.1 : 1)
+      .at(-1)!
+      .match(/v\d+/g)!;
+    page.press("Heal all");
+    const { sim } = page.wait(3);
+    const values = sim
+      .node(sim.leaderId)
+      .entries.map(({ description }) => description.split("=")[1]);
+    expect(values).not.toContain(lost);
+    if (kept !== undefined) expect(values).toContain(kept);
+  },
+);
+
+test("attached nodes get no invitation to a fault", () => {
+  const page = new Page();
+  page.press("Put");
+  const step = page.wait(1).step((view) => ({
+    ...view,
+    nodes: view.nodes.map((node) => ({ ...node, clockErrorUs: 0 })),
+  }));
+  expect([spansToText(step.text), step.isLast]).toEqual([
+    expect.stringMatching(/committed\.$/),
+    true,
+  ]);
+});
+
+test("a custom state machine gets a command instead of a put, and no get", () => {
+  const page = new Page();
+  const textOf = (): string => {
+    const stateMachine = { name: "counter", usesJson: false };
+    const { text } = page.step((view) => ({
+      ...view,
+      nodes: view.nodes.map((node) => ({ ...node, stateMachine })),
+    }));
+    return spansToText(text);
+  };
+  expect(textOf()).toMatch(/Type a command, and press Propose\.$/);
+  for (const name of ["Put", "Crash the leader"]) {
+    page.press(name);
+    page.wait(2);
+  }
+  expect(textOf()).toMatch(/survived.* Press Partition .* Propose\.$/);
+});
