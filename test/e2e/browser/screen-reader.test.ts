@@ -33,6 +33,7 @@ async function listen(page: Page, last: RegExp): Promise<string[]> {
 
 async function openFrozenCluster(): Promise<Page> {
   const page = await openPage();
+  await page.addInitScript('localStorage.setItem("raftarium.guide", "off")');
   await page.goto(FROZEN_CLUSTER);
   await buttonOf(page, /^Due: /).waitFor();
   await page.evaluate(RECORD_STATUS);
@@ -93,6 +94,21 @@ test("Step announces each event of a write, and the next one, also if it starts 
   expect((await listen(page, /Next: /)).at(-1)).toMatch(
     /^Node 2 learns that the log of node 3 matches/,
   );
+});
+
+test("the guide announces each step once, also if the run returns to it", async () => {
+  const page = await openPage();
+  await page.addInitScript(RECORD_STATUS);
+  await page.goto(FROZEN_CLUSTER);
+  const transcript = await listen(page, /These servers/);
+  await press(page, "Partition");
+  transcript.push(...(await listen(page, /Press Put now/)));
+  await press(page, "Heal all");
+  transcript.push(...(await listen(page, /healed/)));
+  await press(page, "Put");
+  transcript.push(...(await listen(page, /The leader can commit/)));
+  const steps = transcript.join().match(/These servers|Press Put now|The leader can commit/g);
+  expect(steps).toEqual(["These servers", "Press Put now", "The leader can commit"]);
 });
 
 test("a lesson announces each step once, with its task, question or result, and Escape does not end it", async () => {

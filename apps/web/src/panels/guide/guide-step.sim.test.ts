@@ -6,8 +6,9 @@ import {
   AvailabilityRecorder,
   EMPTY_VIEW,
   createFold,
+  isDueForResend,
+  type ClusterView,
 } from "@raftarium/observer";
-import { isDueForResend, type ClusterView } from "@raftarium/observer";
 import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
 import { splitWithLeaderInMinority } from "../../commands/partition.ts";
