@@ -314,7 +314,14 @@ export class Run {
         `${line.id} was committed, but is ${line.outcome} or was denied: ${line.note}`,
       );
     }
-    const titles = this.#story.linesAt(view).map(({ title }) => spansToText(title));
+    const titles = this.#story
+      .linesAt(view)
+      .map(({ title }) =>
+        spansToText(title).replace(
+          /nodes? [^:]* started term (\d+), and node (\d+) passed it on$/,
+          "node $2 had the higher term $1",
+        ),
+      );
     const counts = titles
       .filter((title) => title.endsWith("other clients"))
       .map((title) => parseInt(title, 10));

@@ -30,6 +30,13 @@ const STEP_DOWN_CLAIMS: SentenceChecks = [
     /^Node (\d+) stepped down: node (\d+) had the higher term (\d+)$/,
     fact("$1 was deposed by $2 in $3"),
   ],
+  [
+    /^Node (\d+) stepped down: nodes? (.*) started term (\d+), and node (\d+) passed it on$/,
+    ({ truth: { facts } }, _, [id, starters, term, sender]) =>
+      facts.has(`${id} was deposed by ${sender} in ${term}`) &&
+      !facts.has(`${sender} is candidate in ${term}`) &&
+      numbersIn(starters).every((starter) => facts.has(`${starter} is candidate in ${term}`)),
+  ],
   [/^Node (\d+) stepped down/, fact("$1 stepped down")],
   [/^Node (\d+) (?:had won|led) term (\d+)/, fact("$1 is leader in $2")],
   [/^Node (\d+) had raised its term to (\d+) by campaigning$/, fact("$1 is candidate in $2")],
