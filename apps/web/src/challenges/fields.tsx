@@ -1,6 +1,6 @@
 /** The form elements that the editors of exercises and of questions share. */
 import { useRef, type ReactNode } from "react";
-import { copyText } from "../share/clipboard.ts";
+import { LINK_CAVEAT, copyText } from "../share/clipboard.ts";
 import { Button } from "../ui/button.tsx";
 
 export function Field({
@@ -31,7 +31,9 @@ export function CreatedLink({ link }: { readonly link: string }) {
         {link}
       </code>
       <p className="action-row">
-        <Button onClick={() => void copyText(link, shown.current)}>Copy the link</Button>
+        <Button onClick={() => void copyText(link, shown.current, LINK_CAVEAT)}>
+          Copy the link
+        </Button>
         <a className="button" href={link} target="_blank" rel="noreferrer">
           Try it
         </a>

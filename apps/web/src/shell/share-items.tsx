@@ -1,4 +1,5 @@
 /** The items of the Share menu, which load when it is first opened. */
+import { useSentRequests, type SentRequests } from "../panels/client/client-result.tsx";
 import { copyLink } from "../share/link.ts";
 import { slideItemsOf, type ShareItem } from "../slides/menu-items.ts";
 import { useServices, type AppServices } from "../state/hooks.ts";
@@ -14,7 +15,7 @@ const moments = () => import("../slides/moments.ts");
  * Items load their code lazily, except 'Copy link': after a lazy load, Safari would no longer treat
  * the clipboard write as a user gesture.
  */
-const itemsOf = (services: AppServices): readonly ShareItem[] => [
+const itemsOf = (services: AppServices, requests: SentRequests): readonly ShareItem[] => [
   { name: "Copy link", hint: "to this moment", run: () => copyLink(services) },
   {
     name: "Save recording",
@@ -25,7 +26,7 @@ const itemsOf = (services: AppServices): readonly ShareItem[] => [
     async () => {
       // The cluster moves on while the code loads.
       const frame = services.timeline.frame(performance.now());
-      return (await moments()).slideOf(frame, services.timeline.recording());
+      return (await moments()).pictureOf(frame, services, requests);
     },
     async () => (await moments()).clipOf(services.timeline),
     "ten seconds from here",
@@ -45,11 +46,12 @@ const isOffered = ({ name }: ShareItem) => name !== "Save recording" || !isThird
 
 export default function ShareItems({ anchor, onClose }: OpenMenuProps) {
   const services = useServices();
+  const requests = useSentRequests();
   return (
     <Menu
       anchor={anchor}
       label="Share"
-      items={itemsOf(services).filter(isOffered)}
+      items={itemsOf(services, requests).filter(isOffered)}
       onClose={onClose}
       onChoose={(item) => {
         onClose();

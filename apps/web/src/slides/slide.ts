@@ -1,5 +1,4 @@
-/** Lays out a slide: the headline, notes such as the shared faults, the stage and the logs. */
-import type { StageMark } from "@raftarium/lessons";
+/** Lays out a slide: the headline, notes such as the shared faults, the stage, and the logs or a panel. */
 import { sharedBugOf } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
 import {
@@ -8,12 +7,30 @@ import {
   svgOf,
   type Palette,
   type Pen,
+  type Point,
   type Size,
 } from "@raftarium/scene";
 import { drawLogs, type SlideLogs } from "./logs.ts";
 import { drawText, formatMark } from "./text.ts";
 
-export interface Slide extends Omit<SlideLogs, "nodes"> {
+export type Box = Point & Size;
+
+/** A drawing that takes the place of the logs. */
+export interface SlidePanel {
+  readonly height: number;
+  /** The small print below it. */
+  readonly key: string;
+  readonly draw: (pen: Pen, area: Box, palette: Palette) => void;
+}
+
+/** The answers that the playground shows outside its stage. */
+export interface SlideAnswers {
+  /** The last request's result and duration. */
+  readonly result?: string | undefined;
+  readonly panel?: SlidePanel | undefined;
+}
+
+export interface Slide extends Omit<SlideLogs, "nodes">, SlideAnswers {
   readonly headline: string;
   /** True if the headline reports a violation. */
   readonly isBroken: boolean;
@@ -34,13 +51,13 @@ const ROW_HEIGHT = 27;
 const LOGS_HEIGHT_MAX = 190;
 const KEY = "Number and color: term. Solid: committed. Dashed: not known to be committed.";
 
-export function stageSizeOf({ nodes }: ClusterView): Size {
-  const logsHeight = Math.min(LOGS_HEIGHT_MAX, (nodes.length + 1) * ROW_HEIGHT);
+export function stageSizeOf({ nodes }: ClusterView, panel?: SlidePanel): Size {
+  const logsHeight = panel?.height ?? Math.min(LOGS_HEIGHT_MAX, (nodes.length + 1) * ROW_HEIGHT);
   return { ...SLIDE_SIZE, height: SLIDE_SIZE.height - STAGE_TOP - logsHeight - KEY_HEIGHT };
 }
 
 /** Returns the statements that belong to no single node or link. */
-function notesOf(view: ClusterView, marks: readonly StageMark[]): string {
+function notesOf({ view, marks, result }: Slide): string {
   const bug = sharedBugOf(view);
   const general = marks
     .filter((mark) => !("nodeId" in mark) && mark.text !== "")
@@ -50,15 +67,16 @@ function notesOf(view: ClusterView, marks: readonly StageMark[]): string {
     commonLinkFault(view),
     bug && `A rule is missing: ${bug}`,
     ...general,
+    result,
   ];
   return notes.filter(Boolean).join(" · ");
 }
 
 /** @param style a style sheet with the fonts. */
 export function slideToSvg(slide: Slide, palette: Palette, style: string): string {
-  const { view, headline, isBroken, marks } = slide;
+  const { view, headline, isBroken, panel } = slide;
   const { text, muted, broken, hairline } = palette;
-  const logsTop = STAGE_TOP + stageSizeOf(view).height;
+  const logsTop = STAGE_TOP + stageSizeOf(view, panel).height;
   const keyTop = SLIDE_SIZE.height - KEY_HEIGHT;
   const width = SLIDE_SIZE.width - 2 * MARGIN;
   const band = (y: number, bottom: number) => ({ x: MARGIN, y, width, height: bottom - y });
@@ -66,15 +84,17 @@ export function slideToSvg(slide: Slide, palette: Palette, style: string): strin
   const note = { family: "sans", size: 16, weight: 500, fill: text } as const;
   const draw: Parameters<typeof svgOf>[2] = (pen, group) => {
     drawText(pen, "headline", headline, band(8, HEADLINE_HEIGHT - 4), title);
-    drawText(pen, "notes", notesOf(view, marks), band(HEADLINE_HEIGHT + 2, STAGE_TOP), note);
+    drawText(pen, "notes", notesOf(slide), band(HEADLINE_HEIGHT + 2, STAGE_TOP), note);
     group(STAGE_TOP, () => {
       slide.drawStage(pen, palette);
       slide.drawMotion(pen, palette);
     });
     for (const y of [HEADLINE_HEIGHT, logsTop])
       pen.line("rule", { x: MARGIN, y }, { x: MARGIN + width, y }, { stroke: hairline });
-    drawLogs(pen, { ...slide, nodes: view.nodes }, band(logsTop + 5, keyTop), palette);
-    drawText(pen, "key", KEY, band(keyTop, SLIDE_SIZE.height - 6), {
+    const area = band(logsTop + 5, keyTop);
+    if (panel) panel.draw(pen, area, palette);
+    else drawLogs(pen, { ...slide, nodes: view.nodes }, area, palette);
+    drawText(pen, "key", panel?.key ?? KEY, band(keyTop, SLIDE_SIZE.height - 6), {
       ...note,
       size: 12,
       fill: muted,

@@ -2,6 +2,7 @@
 import { speedText } from "@raftarium/narration";
 import { customMachineOf } from "@raftarium/observer";
 import { Fragment, useEffect, useRef, useState } from "react";
+import { IS_ON_LOOPBACK } from "../../base/loopback.ts";
 import { copyText } from "../../share/clipboard.ts";
 import { CrashLeaderButton, useCanCrash } from "../../ui/crash-leader.tsx";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
@@ -88,7 +89,7 @@ function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
   const [chosen, setChosen] = useState<Snippet>(SNIPPETS[0] as Snippet);
   const text = chosen.text(addresses);
   const code = useRef<HTMLPreElement>(null);
-  const isRemoteHost = !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
+  const isRemoteHost = !IS_ON_LOOPBACK;
   return (
     <>
       <SnippetPicker title="Snippets" snippets={SNIPPETS} chosen={chosen} onChoose={setChosen} />

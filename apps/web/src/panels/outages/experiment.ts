@@ -33,7 +33,12 @@ export function stopExperiment(): void {
   experimentStore.change({ worker: null });
 }
 
-export function startExperiment(experiment: FailoverExperiment, source: ObservationSource): void {
+/** Runs the first experiment, and then the others, unless the user stops it. */
+export function startExperiments(
+  [experiment, ...later]: readonly FailoverExperiment[],
+  source: ObservationSource,
+): void {
+  if (experiment === undefined) return;
   stopExperiment();
   // The seeds are always the same, so equal settings would only draw the same curve twice.
   const others = experimentStore
@@ -50,6 +55,7 @@ export function startExperiment(experiment: FailoverExperiment, source: Observat
     if (trials.length < TRIAL_COUNT) return;
     stopExperiment();
     announce(spansToText(describeCurve({ experiment, trials })));
+    startExperiments(later, source);
   });
   const request: MessageToWorker = { kind: "failovers", experiment, count: TRIAL_COUNT };
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin

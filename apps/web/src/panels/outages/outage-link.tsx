@@ -7,7 +7,9 @@ import { openPanelsStore } from "../../state/open-panels.ts";
 import { TextButton } from "../../ui/button.tsx";
 
 /** The outage that the user chose. It is shown for as long as `newest` is the newest one. */
-export const outageChoice = createStore<Record<"chosen" | "newest", Outage["start"]> | null>(null);
+export type OutageChoice = Record<"chosen" | "newest", Outage["start"]>;
+
+export const outageChoice = createStore<OutageChoice | null>(null);
 
 export function OutageLink({ line }: { readonly line: StoryLine }) {
   const { timeline } = useServices();

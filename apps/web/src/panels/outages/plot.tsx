@@ -23,8 +23,8 @@ interface PlotProps {
 const MARGIN = { left: 48, right: 16, bottom: 19 };
 const PIXELS_PER_TICK = 80;
 
-const formatSeconds = (ms: number): string => `${ms / 1000} s`;
-const formatOffset = (ms: number): string =>
+export const formatSeconds = (ms: number): string => `${ms / 1000} s`;
+export const formatOffset = (ms: number): string =>
   `${ms > 0 ? "+" : ms < 0 ? "−" : ""}${formatSeconds(Math.abs(ms))}`;
 
 export function Plot(props: PlotProps) {
