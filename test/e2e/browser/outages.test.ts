@@ -1,4 +1,5 @@
 /** Tests the Outages tab on a simulated cluster, and the tutorial's order and the writer on real processes. */
+import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startPlayground } from "../processes/playground.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
@@ -19,23 +20,24 @@ import { advanceUntil } from "./simulation-clock.ts";
 const heading = (name: string | RegExp) => page.getByRole("heading", { name });
 
 /**
- * Simulates only the first of the 200 crashes, which take several CPU seconds, and reports each of
- * them `repeats` times. The seeds are fixed, so the results are the same on every host.
+ * Returns a script that simulates only the first of the 200 crashes, which take several CPU seconds,
+ * and reports each of them `repeats` times. The seeds are fixed, so every host gets the same results.
  */
+const shortenExperiments = (count: number, repeats: number): string => `{
+  const postMessage = (window.postToWorker ??= Worker.prototype.postMessage);
+  Worker.prototype.postMessage = function (message) {
+    if (message.kind !== "failovers") return postMessage.call(this, message);
+    this.addEventListener("message", ({ data, isTrusted }) => {
+      for (let sent = 1; isTrusted && sent < ${repeats}; sent += 1)
+        this.dispatchEvent(new MessageEvent("message", { data }));
+    });
+    postMessage.call(this, { ...message, count: Math.min(message.count / ${repeats}, ${count}) });
+  };
+  undefined;
+}`;
+
 async function simulateFirstCrashes(count: number, repeats = 1): Promise<void> {
-  await page.evaluate(`{
-    const { postMessage } = Worker.prototype;
-    Worker.prototype.postMessage = function (message) {
-      if (message.kind !== "failovers") return postMessage.call(this, message);
-      Worker.prototype.postMessage = postMessage;
-      this.addEventListener("message", ({ data, isTrusted }) => {
-        for (let sent = 1; isTrusted && sent < ${repeats}; sent += 1)
-          this.dispatchEvent(new MessageEvent("message", { data }));
-      });
-      this.postMessage({ ...message, count: Math.min(message.count / ${repeats}, ${count}) });
-    };
-    undefined;
-  }`);
+  await page.evaluate(shortenExperiments(count, repeats));
   await button("Simulate 200 leader crashes").click();
   await heading(` of ${count * repeats} runs recovered within`).waitFor();
   if (count * repeats < 200) await button("Stop simulating").click();
@@ -79,6 +81,49 @@ describe("a simulated cluster", () => {
     expect(findOverlaps(await boxesOf(page, parts))).toEqual([]);
     const overflows = `[...document.querySelectorAll(".outages, .sheet-bar")].map((each) => each.scrollWidth > 320)`;
     await expect.poll(() => page.evaluate(overflows)).toEqual([false, false]);
+  });
+
+  test("a picture and a link carry the last result and both curves, and a lost quorum links to the recovery", async () => {
+    await open(frozenUrl(3, [{ kind: "crash", nodeId: 2 }]), {
+      permissions: ["clipboard-read", "clipboard-write"],
+    });
+    const share = async (name: string): Promise<void> => {
+      await button("Share").click();
+      await page.getByRole("menuitem", { name }).click();
+    };
+    await button("Put").click();
+    await advanceUntil(clientResult().getByText("took"));
+    await button(/ without writes$/).click();
+    await simulateFirstCrashes(4);
+    await button("Faults and settings").click();
+    await page.getByRole("combobox", { name: "Random range" }).selectOption({ label: "600 ms" });
+    await page.getByText("A follower campaigns after 300 to 900 ms").waitFor();
+    await simulateFirstCrashes(8);
+    const sentences = await page.locator(".outages h2").allInnerTexts();
+    const [download] = await Promise.all([page.waitForEvent("download"), share("Save as SVG")]);
+    const svg = readFileSync(await download.path(), "utf8");
+    const text = svg.replaceAll(/<style>.*<\/style>|<[^>]*>/gs, "").replaceAll("\n", " ");
+    for (const part of [...sentences, "300–600 ms timeouts: median", "300–900 ms timeouts: median"])
+      expect(text).toContain(part);
+    expect(text).toMatch(/Last request: Committed fruit = pear, took \d/);
+    expect(svg.match(/class="curve"/g)).toHaveLength(2);
+
+    await share("Copy link");
+    await page.getByText("so its reader needs a running playground").waitFor();
+    const link = await page.evaluate<string>("navigator.clipboard.readText()");
+    await page.addInitScript(shortenExperiments(8, 25));
+    await page.goto(link);
+    await page.getByRole("rowheader", { name: "300–600 ms timeouts before" }).waitFor();
+    await heading(sentences[1]!.replace("of 8 runs", "of 200 runs")).waitFor();
+
+    await page.goto(link.replace(/curves=./, "curves="));
+    await page.getByText("The link's curves are damaged").waitFor();
+    await button("Crash the leader").click();
+    const recovery = page.getByRole("link", { name: "Recover from a permanent loss" });
+    const address = await recovery.getAttribute("href");
+    expect(await page.evaluate(async (url) => (await fetch(url)).text(), address!)).toContain(
+      "## Recover from the loss of a majority",
+    );
   });
 });
 

@@ -21,6 +21,8 @@ import { isStale } from "./stale.ts";
 
 /** The example programs whose source the web UI displays. */
 const PROGRAMS = "examples/your-own-program";
+/** The page of the manual to which the web UI links. */
+const RECOVERY_GUIDE = "docs/guides/backup.md";
 /** The source directories of the web UI. */
 const SOURCES = [WEB_UI_DIRECTORY, "packages", PROGRAMS];
 /** Vite's output directory, as set in apps/web/vite.config.ts. */
@@ -141,7 +143,7 @@ function copySourcesIfNeeded(root: string): string | null {
   const copy = mkdtempSync(join(tmpdir(), "raftarium-web-"));
   const settings = readdirSync(root).filter((name) => name.startsWith("tsconfig."));
   for (const name of settings) cpSync(join(root, name), join(copy, name));
-  for (const name of [WEB_UI_DIRECTORY, PROGRAMS]) {
+  for (const name of [WEB_UI_DIRECTORY, PROGRAMS, RECOVERY_GUIDE]) {
     cpSync(join(root, name), join(copy, name), { recursive: true, filter: isSource });
   }
   // Without this file, Vite uses the parent tsconfig.json, which references folders that were not

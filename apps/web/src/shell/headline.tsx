@@ -3,16 +3,36 @@
  * tap or focus.
  */
 import { spansToText } from "@raftarium/narration";
+import {
+  diagnoseLeaderlessCluster,
+  leaderOf,
+  mostUpToDateNode,
+  type ClusterView,
+} from "@raftarium/observer";
 import { useEffect, useRef, useState } from "react";
 import { directionStore } from "../state/direction.ts";
 import { pageHeadlineOf } from "../state/headline.ts";
 import { isJsonEqual, useServices, useStore, useTimeline } from "../state/hooks.ts";
+import { findLostMajority } from "../state/lost-data.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { showError } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
+import { lazyComponent } from "../ui/lazy-component.tsx";
 import { RichText } from "../ui/rich-text.tsx";
 
+const RecoveryLink = lazyComponent(() => import("./recovery-link.tsx"));
+
 const WHY_ID = "why";
+
+/** Returns true if a majority is down or has no data. Only the user knows whether it will be back. */
+function lacksQuorum(view: ClusterView): boolean {
+  if (view.nodes.length === 0 || leaderOf(view) !== undefined) return false;
+  return (
+    findLostMajority(view).length > 0 ||
+    diagnoseLeaderlessCluster(view, mostUpToDateNode(view) ?? view.nodes[0]!)?.kind ===
+      "few-running"
+  );
+}
 
 function WhyButton() {
   const { timeline } = useServices();
@@ -46,13 +66,13 @@ function LoadingProgress({ simulation }: { readonly simulation: Simulation }) {
 }
 
 export function Headline() {
-  const { simulation } = useServices();
+  const { simulation, timeline } = useServices();
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
   const direction = useStore(directionStore);
   const { spans, isBroken } = useTimeline(
-    ({ view }) => pageHeadlineOf(view, direction),
+    ({ view }) => pageHeadlineOf(view, direction, timeline.recording().availability),
     isJsonEqual,
   );
   // When a past moment is shown, the headline says so but omits the timestamp. The timeline already
@@ -64,6 +84,9 @@ export function Headline() {
   const mark =
     (isPast ? "Viewing the past. " : "") +
     (omitsHeartbeats ? "Idle heartbeats are omitted here. " : "");
+  const offersRecovery = useTimeline(
+    ({ view, live }) => live && direction.view === null && lost === "" && lacksQuorum(view),
+  );
   const line = useRef<HTMLParagraphElement>(null);
   const [whole, setWhole] = useState(false);
   /** Expands the headline if it is truncated. */
@@ -87,6 +110,7 @@ export function Headline() {
           {simulation === null ? null : <LoadingProgress simulation={simulation} />}
           {mark === "" ? null : <i className="past-mark">{mark}</i>}
           {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
+          {offersRecovery ? <RecoveryLink /> : null}
         </p>
         <p className="visually-hidden" role="status">
           {mark}

@@ -1,11 +1,16 @@
 /** Chooses the headline of a moment, for the page and for saved pictures. */
 import { clusterSummaryOf, headlineOf, richText, type TextSpan } from "@raftarium/narration";
-import { currentViolationOf, type ClusterView } from "@raftarium/observer";
+import {
+  currentViolationOf,
+  type AvailabilityHistory,
+  type ClusterView,
+} from "@raftarium/observer";
 import { withoutSymbols, type Direction } from "./direction.ts";
 
 export function pageHeadlineOf(
   view: ClusterView,
   direction: Direction,
+  history: AvailabilityHistory,
 ): { readonly spans: readonly TextSpan[]; readonly isBroken: boolean } {
   const { expectsViolations } = direction.view ?? {};
   const declared = direction.view?.headlineOf?.(view);
@@ -14,9 +19,13 @@ export function pageHeadlineOf(
     expectsViolations === true
       ? { ...view, violations: [] }
       : withoutSymbols(view, directed?.hidden);
-  const summaryOf = directed === null ? clusterSummaryOf : headlineOf;
+  // A lesson's outages are its own doing, even while it shows all controls.
+  const summarize = (): readonly TextSpan[] =>
+    directed === null
+      ? clusterSummaryOf(told, direction.view === null ? history : undefined)
+      : headlineOf(told);
   return {
-    spans: declared === undefined ? summaryOf(told) : richText`${declared}`,
+    spans: declared === undefined ? summarize() : richText`${declared}`,
     isBroken: currentViolationOf(told) !== undefined,
   };
 }

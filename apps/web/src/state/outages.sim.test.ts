@@ -1,11 +1,13 @@
 /** Compares the sentences about outages with the states of the simulated nodes' own Raft cores. */
-import { NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
+import { DEFAULT_TIMING, NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
 import {
   annotateOutage,
+  clusterSummaryOf,
   describeOpenOutage,
   describeOutage,
   describeWriterWait,
   divideOutage,
+  formatDuration,
   formatIncident,
   nodeOutcomesOf,
   spansToText,
@@ -303,4 +305,60 @@ test("an outage keeps its own hop delay after the settings have changed", () => 
       .availability.outages.slice(-2)
       .map(({ hopMs }) => hopMs),
   ).toEqual([15, 0]);
+});
+
+describe("repeated outages", () => {
+  const headlineOf = ({ recording }: Pick<Run, "recording">): string =>
+    spansToText(clusterSummaryOf(recording.view(), recording.availability));
+  const formatSum = (outages: readonly Outage[]): string =>
+    formatDuration(outages.reduce((sum, outage) => sum + measureOutage(outage)!, 0));
+
+  test("a node that lacks a link to the leader makes the cluster flap, and is named as the origin", () => {
+    const timing = { ...DEFAULT_TIMING, preVote: false, checkQuorum: false };
+    const recording = createUiRecording();
+    const cluster = new SimulatedCluster({
+      seed: 3,
+      nodeCount: 3,
+      onObservation: (each) => void recording.append(each),
+    });
+    const wait = (ms: number) => cluster.run(cluster.nowUs + ms * 1000);
+    wait(1000);
+    const [leaderId, cutId, relayId] = [0, 1, 2].map(
+      (at) => 1 + ((cluster.leaderId! + at - 1) % 3),
+    );
+    cluster.act({ kind: "timing", timing });
+    // The flapping would end if the node with both links won an election.
+    cluster.act({ kind: "clock", nodeId: relayId!, clock: { rate: 0.25 } });
+    const link = { ...NO_LINK_FAULT, cut: true };
+    const links = [
+      { ...link, source: leaderId!, target: cutId! },
+      { ...link, source: cutId!, target: leaderId! },
+    ];
+    cluster.act({ kind: "links", links });
+    const ended = () => recording.availability.outages.filter(({ end }) => end !== undefined);
+    for (let tenth = 0; tenth < 100 && ended().length < 3; tenth += 1) wait(100);
+    expect(headlineOf({ recording })).toContain(
+      `The cluster has been flapping: 3 outages, ${formatSum(ended())} in total.`,
+    );
+    expect(
+      recording.story.linesAt(recording.view()).map(({ title }) => spansToText(title)),
+    ).toContain(
+      `Node ${leaderId} stepped down: node ${cutId} started term 2, and node ${relayId} passed it on`,
+    );
+    cluster.act({ kind: "heal" });
+    wait(8000);
+    expect(headlineOf({ recording })).not.toContain("outages");
+  });
+
+  test("three crashes are summed, but are not called flapping", () => {
+    const run = new Run().wait(7000);
+    for (let count = 0; count < 3; count += 1) {
+      expect(headlineOf(run)).not.toContain("outages");
+      const nodeId = run.cluster.leaderId!;
+      run.act(crash(nodeId)).wait(2000).act({ kind: "restart", nodeId }).wait(500);
+    }
+    expect(headlineOf(run)).toContain(
+      `Writes have stopped repeatedly: 3 outages, ${formatSum(run.outages)} in total. Writes succeed`,
+    );
+  });
 });
