@@ -67,7 +67,7 @@ test("five nodes are accessible, a write survives a crash of the leader that acc
   // A refusal to act in the past ends with the return to the present.
   expect(await page.getByTitle("Show this moment").count()).toBe(0);
   const read = page.getByRole("region", { name: "What happened" }).getByRole("listitem").first();
-  await read.getByRole("button", { name: "Details" }).click();
+  await read.getByRole("button", { name: "Details" }).press("Enter");
   await read.getByTitle("Show this moment").click();
   await clientForm().getByLabel("Value", { exact: true }).press("Enter");
   await clientResult().getByText("This is the past").waitFor();

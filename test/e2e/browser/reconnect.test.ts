@@ -48,14 +48,14 @@ test("the web UI reports an unreachable playground, and reconnects to a new one 
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("Committed fruit = pear");
   await putAndCommit();
-  await expect.poll(() => feed.textContent()).toContain("Committed fruit = pear");
+  await expect.poll(() => feed.textContent()).toContain("Committed fruit = plum");
   // The browser logs each refused connection, so only exceptions count.
   expect(await page.pageErrors()).toEqual([]);
 
   // After a reload, a read keeps its value, and stays above the earlier write.
   await page.getByRole("button", { name: "Get", exact: true }).click();
-  await expect.poll(resultText).toContain("Read fruit = pear");
+  await expect.poll(resultText).toContain("Read fruit = plum");
   await page.reload();
-  await page.getByRole("listitem").filter({ hasText: "Read fruit = pear" }).waitFor();
+  await page.getByRole("listitem").filter({ hasText: "Read fruit = plum" }).waitFor();
   expect(await page.locator(".story-line").first().textContent()).toContain("Read");
 });

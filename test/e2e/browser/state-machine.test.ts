@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { clientForm, clientResult, page, resultWith, story } from "./current-page.ts";
+import { clientForm, clientResult, guide, page, resultWith, story } from "./current-page.ts";
 import { useLivePage } from "./live-page.ts";
 
 const file = join(mkdtempSync(join(tmpdir(), "stock-")), "stock.ts");
@@ -33,9 +33,7 @@ async function send(field: string, button: string, text: string): Promise<void> 
 
 test("the client form proposes and queries JSON, and the log and the table show the outcome", async () => {
   await visit();
-  await clientResult()
-    .getByText(/^Propose a command/)
-    .waitFor();
+  await guide().filter({ hasText: "Type a command, and press Propose." }).waitFor();
   await send("Command", "Propose", "{item: bolt}");
   await expect.poll(() => clientResult().innerText()).toContain("The command is not valid JSON");
   await send("Command", "Propose", '{"item": "bolt", "count": 41}');
