@@ -97,7 +97,8 @@ export class HashicorpLogParser {
     const from = nodeNameOf(values["from"]) ?? "";
     switch (message) {
       case "initial configuration":
-        return this.#members(node);
+        // The node has started again, and does not log the term that it has recovered.
+        return [...this.#members(node), { raft: "state", node, role: "follower", mayBeNew: true }];
       case "entering follower state": {
         const leader = nodeNameOf(values["leader-id"]);
         const state = { raft: "state", node, role: "follower" };

@@ -3,7 +3,10 @@ import { createFold, nodeById, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import type { Run } from "../run.ts";
+import { verdictOf } from "../verdict.ts";
 import { parseTimestamp } from "./timestamp.ts";
+
+const SEVERAL_CLUSTERS = { reason: expect.stringContaining("several clusters") as string };
 
 function read(...texts: readonly string[]): { readonly run: Run; readonly view: ClusterView } {
   const fold = createFold();
@@ -145,4 +148,35 @@ test("a hashicorp/raft node that is first known by its address is one node", () 
   );
   expect(run.nodes.map(({ name }) => name)).toEqual(["a", "b"]);
   expect(read(log(follower(1), follower(2))).run.skipped).toHaveLength(1);
+});
+
+test("a second etcd cluster in the same logs is inconclusive, but one node that loses its term is not", () => {
+  const start = (id: number) =>
+    `${id} became follower at term 0\nnewRaft ${id} [peers: [], term: 0]\n`;
+  const lead = (id: number) => `${id} became candidate at term 1\n${id} became leader at term 1\n`;
+  const follow = (id: number) => `${id} became follower at term 1\n`;
+  const first = [start(1) + lead(1), start(2) + follow(2)] as const;
+  const second = [start(1) + follow(1), start(2) + lead(2)] as const;
+  for (const texts of [
+    [first[0] + second[0], first[1] + second[1]],
+    [[...first, ...second].join("")],
+  ])
+    expect(read(...texts).run).toMatchObject({ findings: [], skipped: [SEVERAL_CLUSTERS] });
+  expect(verdictOf([read(first[0], first[1] + second[1]).run])).toBe("violation");
+});
+
+test("a second hashicorp/raft cluster in the same logs is inconclusive", () => {
+  const print = (id: "a" | "b", isLeader: boolean): string => {
+    const at = `"Node at h:${id === "a" ? 1 : 2} [Follower]"`;
+    const lines = [
+      `initial configuration: index=1 servers=${SERVERS}`,
+      `entering follower state: follower=${at}`,
+    ];
+    if (isLeader)
+      lines.push(`voting for self: term=2 id=${id}`, `entering leader state: leader=${at}`);
+    return lines.map((text) => `2026-12-24T08:08:41.010Z [INFO]  raft: ${text}\n`).join("");
+  };
+  const { run } = read(print("a", true) + print("a", false), print("b", false) + print("b", true));
+  expect(run).toMatchObject({ findings: [], skipped: [SEVERAL_CLUSTERS] });
+  expect(verdictOf([read(print("a", true), print("b", true)).run])).toBe("violation");
 });

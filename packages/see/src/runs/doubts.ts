@@ -1,6 +1,6 @@
 /** Collects the reasons to distrust all findings of a run, including those that came earlier. */
 import type { JsonObject } from "../events.ts";
-import { nodeNameOf } from "../fields.ts";
+import { integerOf, nodeNameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
 import { NODES_MAX } from "../node-names.ts";
 import { SKIP_REASONS, skipReasonOfWarning, type InputPosition } from "../skips.ts";
@@ -21,6 +21,10 @@ export class InstrumentationWarnings {
   readonly #sources = new Map<string | null, number>();
   /** Set if a node has events in several sources. */
   #split: Ambiguity | null = null;
+  /** The last term of each node of a library, whose log has no markers for a new cluster. */
+  readonly #terms = new Map<string | null, number>();
+  /** The first line at which each of those nodes may have begun again without its state. */
+  readonly #newStarts = new Map<string | null, InputPosition>();
   #hasMembershipChanges = false;
   #hasMessageToSelf = false;
 
@@ -32,6 +36,7 @@ export class InstrumentationWarnings {
   take(event: JsonObject, position: InputPosition): void {
     const { raft, node, peers, to, about, reason } = event;
     if (raft === "start" || raft === "state") this.#takeSource(nodeNameOf(node), position);
+    if (raft === "state" && event["library"] === true) this.#takeLibraryState(event, position);
     if (raft === "doubt") {
       const text = nodeNameOf(reason) ?? "the instrumentation doubts its own output";
       // Omit the excerpt of the line, because it would only repeat the reason.
@@ -56,6 +61,16 @@ export class InstrumentationWarnings {
       this.#split ??= { skip: SKIP_REASONS.splitNode, position };
   }
 
+  #takeLibraryState({ node, term: printed, mayBeNew }: JsonObject, position: InputPosition): void {
+    const name = nodeNameOf(node);
+    if (!this.#sources.has(name)) return;
+    const lastTerm = this.#terms.get(name) ?? 0;
+    const term = integerOf(printed) ?? lastTerm;
+    this.#terms.set(name, term);
+    if ((mayBeNew === true || term < lastTerm) && !this.#newStarts.has(name))
+      this.#newStarts.set(name, position);
+  }
+
   #takeStart(name: string, peers: unknown, position: InputPosition): void {
     const list = peerList(peers) ?? [];
     // Lists of addresses cannot be compared, because each node omits its own address.
@@ -77,6 +92,15 @@ export class InstrumentationWarnings {
     if (position !== null && this.#hasMessageToSelf)
       return { skip: SKIP_REASONS.peersIncludeSelf, position };
     if (!hasViolation) return null;
+    const [newStart] = this.#newStarts.values();
+    // Several files are counted instead of their nodes, each of which may have an address and an id.
+    const renewed = new Set(Array.from(this.#newStarts.values(), ({ source }) => source));
+    const isRenewed =
+      renewed.size > 1
+        ? renewed.size === new Set(this.#sources.values()).size
+        : this.#newStarts.size === this.#terms.size;
+    if (newStart !== undefined && isRenewed)
+      return { skip: SKIP_REASONS.libraryRestart, position: newStart };
     if (position === null) return this.#lock ?? this.#split;
     return { skip: SKIP_REASONS.peersDisagree, position };
   }
