@@ -275,3 +275,108 @@ test("the printed parts are not called in order while a violation is suspected",
   const runs = [readFiles(split(cluster, SHARED))];
   expect([listSuspicions(runs), formatCheckedParts(runs)]).toEqual([["linearizability"], null]);
 });
+
+/** Returns a cluster in which `leader` commits an entry in term 1. */
+function playRun(leader: number): PrintedCluster {
+  const cluster = new PrintedCluster();
+  const others = [0, 1, 2].filter((node) => node !== leader);
+  cluster.elect(leader, 1, others);
+  cluster.replicate(leader, [[1, `x=${leader}`]], others);
+  return cluster;
+}
+
+function readRuns(texts: readonly string[]): readonly Run[] {
+  const reader = createReader({ sources: texts.length });
+  feed(reader, texts);
+  return reader.runs();
+}
+
+/** Appends the files of a second run to those of the first, with a line before each run. */
+function splitTwoRuns(shiftsUs: readonly number[], before: string): string[] {
+  const [first, second] = [split(playRun(0), shiftsUs), split(playRun(1), shiftsUs)];
+  return first.map((text, node) => `${before}${text}${before}${second[node]}`);
+}
+
+test.each([[SHARED], [LATE], [ABSENT]])(
+  "files with two runs are checked run by run if they have markers, under the clocks %j",
+  (shiftsUs) => {
+    const marked = readRuns(splitTwoRuns(shiftsUs, '{"raft":"run"}\n'));
+    expect([verdictOf(marked), marked.length]).toEqual(["no violation", 2]);
+    expect(readRuns(splitTwoRuns(shiftsUs, ""))).toMatchObject([
+      { findings: [], skipped: [{ reason: expect.stringMatching("a new cluster starts") }] },
+    ]);
+  },
+);
+
+test.each([
+  { nodes: [1], shiftsUs: SHARED },
+  { nodes: [1], shiftsUs: ABSENT },
+  { nodes: [1, 0, 2], shiftsUs: SHARED },
+  { nodes: [1, 0, 2], shiftsUs: ABSENT },
+])("nodes that lose their term in one cluster are found: %j", ({ nodes, shiftsUs }) => {
+  const cluster = playRun(0);
+  for (const [at, node] of nodes.entries()) {
+    cluster.start(node);
+    // Its messages show that the other nodes still have their old state.
+    cluster.elect(node, 2 + at, [(node + 1) % 3, (node + 2) % 3]);
+  }
+  expect(findingsOf(cluster, shiftsUs)).toContain("promise: persist before promise");
+});
+
+test("a file that has only timed markers separates the runs of the others", () => {
+  const files = [0, 1_000_000].map((us, node) => split(playRun(node), [us, us, us]));
+  const markers = [
+    { name: "a", us: 0 },
+    { name: "a", outcome: "passed", us: 900_000 },
+    { name: "b", us: 1_000_000 },
+    { name: "b", outcome: "failed", us: 1_900_000 },
+  ].map((fields) => `${JSON.stringify({ raft: "run", ...fields })}\n`);
+  const texts = [...files[0]!.map((text, node) => text + files[1]![node]), markers.join("")];
+  expect(readRuns(texts)).toMatchObject([
+    { name: "a", outcome: "passed", isChecked: true, skipped: [] },
+    { name: "b", outcome: "failed", isChecked: true, skipped: [] },
+  ]);
+});
+
+test("a file of clients without markers proves no stale read in several runs", () => {
+  const operations = (value: number | null) => [
+    { raft: "call", op: "get", key: "x" },
+    { raft: "return", value },
+    { raft: "call", op: "put", key: "x", value: 1 },
+    { raft: "return" },
+  ];
+  const clients = [...operations(null), ...operations(null)]
+    .map((event, at) => `${JSON.stringify({ ...event, client: "a", us: 2000 + at })}\n`)
+    .join("");
+  const runs = readRuns([...splitTwoRuns(SHARED, '{"raft":"run"}\n'), clients]);
+  expect(verdictOf(runs)).toBe("inconclusive");
+  expect(runs[0]!.skipped).toMatchObject([{ source: 3 }]);
+  expect(verdictOf(readRuns([...split(playRun(0), SHARED), clients]))).toBe("violation");
+});
+
+test("a printed line stands beside the event of its handler", () => {
+  const state = (us: number, term: number) => ({ raft: "state", role: "follower", term, us });
+  const message = { Term: 2, CandidateId: 1, LastLogIndex: 0, LastLogTerm: 0 };
+  const print = (node: number, ...lines: (object | string)[]): string =>
+    lines
+      .map((line) => (typeof line === "string" ? line : JSON.stringify({ ...line, node })))
+      .join("\n");
+  const times: unknown[] = [];
+  const reader = createReader({
+    sources: 2,
+    onPrinted: ({ text, atUs }) => times.push([text, atUs]),
+  });
+  feed(reader, [
+    print(0, state(100, 0), "timeout", state(500, 1), "done", {
+      raft: "got",
+      from: 1,
+      message,
+      us: 900,
+    }),
+    print(1, state(100, 0), state(300, 0), state(700, 0)),
+  ]);
+  expect(times).toEqual([
+    ["timeout", 500],
+    ["done", 500],
+  ]);
+});

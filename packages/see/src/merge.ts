@@ -1,7 +1,8 @@
 /**
  * Merges the lines of several sources, usually one per node, into one sequence. Lines are ordered
  * by timestamp, corrected by causality: a message is never received before it was sent. That
- * sequence is only one of those that the files allow, so each line also gets a vector clock.
+ * sequence is only one of those that the files allow, so each line also gets a vector clock. The
+ * sources pass the boundaries between runs together.
  */
 import { dropOldest } from "@raftarium/observer";
 import { clockOffsets, type LinkTimestamp } from "./clock-skew.ts";
@@ -13,6 +14,8 @@ import { LIBRARY_LINE_LENGTH_MAX } from "./libraries/library-logs.ts";
 import { isAddress } from "./membership.ts";
 import { formatValues } from "./rpc/in-flight.ts";
 import { parseMessage } from "./rpc/messages.ts";
+import { RunBoundaries } from "./runs/run-boundaries.ts";
+import type { TestMarker } from "./runs/test-markers.ts";
 import type { InputPosition } from "./skips.ts";
 import type { ProgramVocabulary } from "./vocabulary.ts";
 
@@ -23,13 +26,24 @@ export interface MergedLine extends Pick<InputPosition, "past"> {
   readonly number: number;
   /** Offset to add to the source's timestamps. */
   readonly shiftUs: number;
+  /** For a line of text without a timestamp: the time of the event that it introduces, if any. */
+  readonly eventUs?: number;
 }
 
 interface BufferedLine {
   readonly line: string;
   readonly number: number;
   readonly us: number;
+  /** False if `us` is that of an earlier line. */
+  readonly hasTime: boolean;
   readonly events: readonly JsonObject[];
+  readonly marker: TestMarker | null;
+  /** The lines of text that were printed with this line's event, before it. */
+  readonly introduction: readonly BufferedLine[];
+  /** True while the line waits at a boundary. It is set when the line is next in its source. */
+  isHeld?: boolean;
+  /** The links on which the source sends from this held line on. */
+  laterLinks?: ReadonlySet<string>;
   /** Parsed when the line is next in its source, because earlier lines may define its names. */
   messages?: readonly LineMessage[];
 }
@@ -48,6 +62,7 @@ interface Link {
 
 interface Source {
   readonly waiting: BufferedLine[];
+  readonly boundaries: RunBoundaries;
   /** Number of lines at the start of `waiting` that were already emitted. */
   from: number;
   count: number;
@@ -59,8 +74,11 @@ interface Source {
 
 const LINKS_MAX = 100_000;
 const NAMES_MAX = 10_000;
-/** Number of lines buffered from each source to estimate clock skew before merging starts. */
-const SKEW_SAMPLE_LINES = 5000;
+/** Number of lines buffered from each source, to estimate clock skew and to recognize a new cluster. */
+const LOOKAHEAD_LINES = 5000;
+const INTRODUCTION_LINES_MAX = 100;
+/** A handler prints these events at its end, so the text before them is its own. */
+const RESULT_KINDS: ReadonlySet<unknown> = new Set(["state", "send", "applied"]);
 
 export class LineMerger {
   readonly #onLine: (merged: MergedLine) => void;
@@ -74,38 +92,48 @@ export class LineMerger {
   /** The nodes that have printed an event, by name and by address. */
   readonly #nodes = new Map<string, string>();
   #nowUs = -Infinity;
-  /** False while lines are still being buffered to estimate clock skew. */
-  #isMerging = false;
+  /** True from the marker that begins a run until the start of its cluster. */
+  #isAnnounced = false;
 
   constructor(count: number, vocabulary: ProgramVocabulary, onLine: (merged: MergedLine) => void) {
     this.#vocabulary = vocabulary;
     const past = Array.from({ length: count }, () => 0);
     this.#onLine = onLine;
     const blank = { from: 0, count: 0, lastUs: 0, shiftUs: 0, isOver: false, past };
-    this.#sources = Array.from({ length: count }, () => ({ ...blank, waiting: [] }));
+    this.#sources = Array.from({ length: count }, () => ({
+      ...blank,
+      waiting: [],
+      boundaries: new RunBoundaries(vocabulary),
+    }));
   }
 
   /** Returns the index of the source to read next, or null if all sources have ended. */
   wants(): number | null {
-    const needed = this.#isMerging ? 1 : SKEW_SAMPLE_LINES;
-    const at = this.#sources.findIndex(
-      (source) => !source.isOver && bufferedCount(source) < needed,
-    );
+    const at = this.#sources.findIndex(lacksLines);
     const any = at === -1 ? this.#sources.findIndex(({ isOver }) => !isOver) : at;
     return any === -1 ? null : any;
+  }
+
+  /** Returns a source with operations of clients that cannot be assigned to runs, or null. */
+  findUnassignedCalls(): number | null {
+    const at = this.#sources.findIndex(({ boundaries }) => boundaries.hasUnassignedCalls);
+    return at === -1 ? null : at;
   }
 
   add(at: number, line: string): void {
     const source = this.#sources[at];
     if (source === undefined || source.isOver) return;
     source.count += 1;
-    const own = splitLine(line).events;
+    const { events: own, rest } = splitLine(line);
     const events =
       own.length > 0 ? own : (readEtcdLine(line.slice(0, LIBRARY_LINE_LENGTH_MAX)) ?? []);
     for (const event of own) this.#learnNames(this.#vocabulary.event(event));
     const printedUs = parseMicroseconds(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
     source.lastUs = printedUs ?? source.lastUs;
-    source.waiting.push({ line, number: source.count, us: source.lastUs, events });
+    const { waiting, count: number, lastUs: us } = source;
+    const marker = source.boundaries.read(events, rest);
+    const introduction = RESULT_KINDS.has(own[0]?.["raft"]) ? removeLastText(source) : [];
+    waiting.push({ line, number, us, hasTime: printedUs !== null, events, marker, introduction });
     this.#drain();
   }
 
@@ -152,20 +180,20 @@ export class LineMerger {
   }
 
   #drain(): void {
-    if (!this.#isMerging) {
-      if (
-        this.#sources.some((source) => !source.isOver && bufferedCount(source) < SKEW_SAMPLE_LINES)
-      )
-        return;
-      this.#isMerging = true;
-      const shifts = clockOffsets(
-        this.#sources.map(({ waiting }) => waiting.flatMap((line) => this.#parseMessages(line))),
-      );
-      for (const [at, source] of this.#sources.entries()) source.shiftUs = shifts[at] ?? 0;
-    }
-    while (this.#sources.every((source) => source.isOver || !isEmpty(source))) {
-      const ready = this.#sources.filter((source) => !isEmpty(source));
-      if (ready.length === 0) return;
+    while (!this.#sources.some(lacksLines)) {
+      const sources = this.#sources.filter((source) => !isEmpty(source));
+      if (sources.length === 0) return;
+      const held = sources.filter(isHeld);
+      const ready = sources.filter((source) => !held.includes(source));
+      if (held.length > 0 && !ready.some(({ boundaries }) => boundaries.isDivisible)) {
+        this.#passBoundary(held);
+        continue;
+      }
+      const awaited = held.find((source) => ready.some((other) => this.#awaits(other, source)));
+      if (awaited !== undefined) {
+        headOf(awaited).isHeld = false;
+        continue;
+      }
       const delays = ready.map((source) => this.#delayOf(source));
       const next = ready
         .filter((_, at) => delays[at] === Math.min(...delays))
@@ -177,6 +205,53 @@ export class LineMerger {
         next.shiftUs = this.#nowUs - headOf(next).us;
       }
       this.#emit(next);
+    }
+  }
+
+  /** Returns true if a message that `source` sends after its boundary shows that the run continues. */
+  #awaits(receiver: Source, source: Source): boolean {
+    const head = headOf(source);
+    if (head.marker !== null && receiver.boundaries.hasMarkers) return false;
+    return this.#nextMessages(receiver).some(({ link, isSent }) => {
+      if (isSent || this.#links.has(link)) return false;
+      const sent = (): LineMessage[] => this.#sampleMessages(source).filter((each) => each.isSent);
+      return (head.laterLinks ??= new Set(sent().map((each) => each.link))).has(link);
+    });
+  }
+
+  #sampleMessages(source: Source): LineMessage[] {
+    const lines = source.boundaries.takeCluster(upcomingLines(source));
+    return lines.flatMap((line) => this.#parseMessages(line));
+  }
+
+  /** Emits one marker for all sources that have it, or else lets the waiting nodes start. */
+  #passBoundary(held: readonly Source[]): void {
+    const starting = held.filter((source) => headOf(source).marker === null);
+    // A file that has only markers would otherwise end a run before its nodes have started.
+    const isEarly = ({ hasTime, us }: BufferedLine): boolean =>
+      this.#isAnnounced && hasTime && starting.some((source) => headOf(source).us <= us);
+    const marked = held.filter((source) => !starting.includes(source) && !isEarly(headOf(source)));
+    const first = marked.find((source) => headOf(source).marker!.does !== "begin") ?? marked[0];
+    if (first === undefined) return this.#startNodes(starting);
+    const text = JSON.stringify(headOf(first).marker);
+    for (const source of marked) {
+      const { marker, events } = headOf(source);
+      const isCopy = JSON.stringify(marker) === text && events.every(({ raft }) => raft === "run");
+      if (source !== first && isCopy) source.from += 1;
+    }
+    this.#emit(first);
+  }
+
+  #startNodes(starting: readonly Source[]): void {
+    for (const source of starting) headOf(source).isHeld = false;
+    // One node that restarts after the other files have ended is no new cluster.
+    if (starting.length === 1 && !starting[0]!.boundaries.isAnnounced) return;
+    [this.#nowUs, this.#isAnnounced] = [-Infinity, false];
+    this.#links.clear();
+    const shifts = clockOffsets(this.#sources.map((source) => this.#sampleMessages(source)));
+    for (const [at, source] of this.#sources.entries()) {
+      source.shiftUs = shifts[at] ?? 0;
+      source.boundaries.beginCluster();
     }
   }
 
@@ -193,8 +268,19 @@ export class LineMerger {
   }
 
   #emit(source: Source): void {
-    const { line, number, us } = headOf(source);
+    const head = headOf(source);
+    const { line, number, us } = head;
+    const { shiftUs } = source;
     const at = this.#sources.indexOf(source);
+    for (const text of head.introduction) {
+      const position = { source: at, number: text.number, past: source.past };
+      this.#onLine({ ...position, line: text.line, shiftUs, eventUs: us + shiftUs });
+    }
+    source.boundaries.take(head);
+    if (head.marker?.does === "begin") {
+      this.#isAnnounced = true;
+      for (const { boundaries } of this.#sources) boundaries.isAnnounced = true;
+    }
     source.past = source.past.with(at, number);
     for (const message of this.#nextMessages(source)) this.#trackMessage(message, source);
     this.#nowUs = Math.max(this.#nowUs, us + source.shiftUs);
@@ -203,7 +289,7 @@ export class LineMerger {
       source.waiting.splice(0, source.from);
       source.from = 0;
     }
-    this.#onLine({ line, source: at, number, shiftUs: source.shiftUs, past: source.past });
+    this.#onLine({ line, source: at, number, shiftUs, past: source.past });
   }
 
   #trackMessage({ link: key, isSent, sender, receiver }: LineMessage, source: Source): void {
@@ -223,6 +309,33 @@ export class LineMerger {
 
 function bufferedCount({ waiting, from }: Source): number {
   return waiting.length - from;
+}
+
+function lacksLines(source: Source): boolean {
+  return !source.isOver && bufferedCount(source) < LOOKAHEAD_LINES;
+}
+
+/** Yields the same lines however the source was divided into chunks. */
+function* upcomingLines({ waiting, from }: Source): Generator<BufferedLine> {
+  const end = Math.min(waiting.length, from + LOOKAHEAD_LINES - INTRODUCTION_LINES_MAX);
+  for (let at = from; at < end; at += 1) yield waiting[at]!;
+}
+
+function isHeld(source: Source): boolean {
+  const head = headOf(source);
+  return (head.isHeld ??= source.boundaries.isBoundary(head, () => upcomingLines(source)));
+}
+
+/** Removes the last lines that have only text, and returns them. */
+function removeLastText({ waiting, from }: Source): BufferedLine[] {
+  const last = waiting.findLastIndex(
+    ({ hasTime, events, marker }, at) =>
+      hasTime ||
+      events.length > 0 ||
+      marker !== null ||
+      at < waiting.length - INTRODUCTION_LINES_MAX,
+  );
+  return waiting.splice(Math.max(from, last + 1));
 }
 
 function isEmpty(source: Source): boolean {

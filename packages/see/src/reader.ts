@@ -7,6 +7,7 @@
 import { dropOldest, type Observation } from "@raftarium/observer";
 import { splitLine, type JsonObject } from "./events.ts";
 import { nodeNameOf, parseMicroseconds } from "./fields.ts";
+import { JoinedRuns } from "./runs/joined-logs.ts";
 import { instanceKey } from "./runs/run-separation.ts";
 import { SKIP_REASONS, withSkippedLine, type InputPosition, type SkipReason } from "./skips.ts";
 import { ProgramVocabulary, type NameMappings } from "./vocabulary.ts";
@@ -16,6 +17,7 @@ import { LineSplitter } from "./line-splitter.ts";
 import {
   endsSeveralTests,
   isSameTest,
+  markerOfRunEvent,
   parseTestMarker,
   parseTimeoutUs,
   type TestMarker,
@@ -102,6 +104,7 @@ class TextReader implements RaftLogReader {
   readonly #runByInstance = new Map<string, RunBuilder>();
   /** The run for each value of the `run` field. */
   readonly #runByLabel = new Map<string, RunBuilder>();
+  readonly #joinedRuns = new JoinedRuns();
   readonly #vocabulary = new ProgramVocabulary();
   /** The test whose start was announced last, until it ends. */
   #announced: string | null = null;
@@ -114,6 +117,8 @@ class TextReader implements RaftLogReader {
   #unassigned: readonly SkippedLines[] = [];
   #position: InputPosition = { order: 0, line: 0, source: 0, text: "", past: [] };
   #shiftUs = 0;
+  /** See `MergedLine.eventUs`. */
+  #eventUs = 0;
   #hasFailedTest = false;
 
   constructor(options: Partial<ReaderOptions>) {
@@ -160,15 +165,17 @@ class TextReader implements RaftLogReader {
     this.#open = [];
   }
 
-  #takeMerged({ line, source, number, shiftUs, past }: MergedLine): void {
+  #takeMerged({ line, source, number, shiftUs, past, eventUs = 0 }: MergedLine): void {
     this.#position = { order: this.#position.order + 1, line: number, source, text: line, past };
-    this.#shiftUs = shiftUs;
+    [this.#shiftUs, this.#eventUs] = [shiftUs, eventUs];
     if (!this.#goTestJson.consume(line)) this.#takeLine(line);
   }
 
   runs(): readonly Run[] {
     const parallelFrom = this.#runs.find((run) => run.parallelFrom !== null)?.parallelFrom ?? null;
     if (parallelFrom !== null) for (const run of this.#runs) run.distrust(parallelFrom);
+    const source = this.#runs.length > 1 ? this.#merger.findUnassignedCalls() : null;
+    if (source !== null) for (const run of this.#runs) run.distrustClients(source);
     return this.#runs.map((run) => run.run());
   }
 
@@ -261,6 +268,8 @@ class TextReader implements RaftLogReader {
       this.#runByInstance.set(key, run);
       dropOldest(this.#runByInstance, INSTANCES_MAX);
     }
+    if (run.isNamed && this.#joinedRuns.isSeam(run, event))
+      run.recordSkipped(SKIP_REASONS.joinedLogs, this.#position);
     run.takeEvent(event, this.#position, parseMicroseconds(us), this.#shiftUs);
   }
 
@@ -377,7 +386,8 @@ class TextReader implements RaftLogReader {
     const open = this.#open.at(-1);
     (this.#justFailed ?? open)?.readPanic(text, this.#position);
     if (open === undefined) return;
-    const { id, nowUs: atUs } = open;
+    const { id } = open;
+    const atUs = Math.max(open.nowUs, this.#eventUs);
     const nodeId = open.takePrinted(text, this.#position);
     if (this.#isWanted(id)) {
       const { line, source } = this.#position;
@@ -425,14 +435,4 @@ class TextReader implements RaftLogReader {
   #isWanted(runId: number): boolean {
     return this.#options.only === undefined || this.#options.only === runId;
   }
-}
-
-/**
- * Converts a `run` event to a marker. `{"raft":"run","name":"split votes"}` starts a run, and an
- * event with an outcome ends it.
- */
-function markerOfRunEvent({ name, outcome }: JsonObject): TestMarker {
-  const runName = nodeNameOf(name) ?? "";
-  if (outcome !== "passed" && outcome !== "failed") return { does: "begin", name: runName };
-  return { does: "end", name: runName === "" ? null : runName, outcome };
 }

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { createReader, mainFinding, type Finding } from "@raftarium/see";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { skipIfMissing } from "../../support/requirements.ts";
+import { expectLayoutsOfCorrectRuns } from "./layouts.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const example = join(root, "examples/your-own-raft");
@@ -110,6 +111,12 @@ describe("in Go", () => {
 
   test("the checker reports nothing for the correct Go implementation", async () => {
     expect(await firstFinding(runs(RUN_COUNT, ""))).toBeNull();
+  });
+
+  test("the correct Go implementation is not accused in any layout of its files", () => {
+    const { command, args, env } = runs(5, "");
+    const { stdout } = spawnSync(command, args, { env, encoding: "utf8", maxBuffer: 2 ** 26 });
+    expectLayoutsOfCorrectRuns(stdout, 5);
   });
 
   test.each(BUGS)(

@@ -1,5 +1,8 @@
 /** Detects a file that holds the logs of several nodes one after another, as `cat` joins them. */
+import { dropOldest } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
+import type { JsonObject } from "../events.ts";
+import { nodeNameOf } from "../fields.ts";
 import type { InputPosition } from "../skips.ts";
 import type { NodeStep } from "../step.ts";
 
@@ -36,5 +39,26 @@ export class JoinedLogs {
       }
     }
     return null;
+  }
+}
+
+const KEYS_MAX = 10_000;
+
+/** Detects joined logs that have the markers of their runs, so that each run appears once for each node. */
+export class JoinedRuns {
+  /** By the name of a run, the first run in which each node has started, or has been heard. */
+  readonly #runIds = new Map<string, number>();
+
+  /** Returns true at a node's start in the repetition of a run in which others only heard from it. */
+  isSeam(run: { readonly id: number; readonly name: string }, event: JsonObject): boolean {
+    const { raft, node, from } = event;
+    if (raft !== "start" && raft !== "got") return false;
+    const keyOf = (kind: string, name: unknown): string =>
+      `${kind} ${nodeNameOf(name)} ${run.name}`;
+    const key = keyOf(raft, raft === "start" ? node : from);
+    if (this.#runIds.has(key)) return false;
+    this.#runIds.set(key, run.id);
+    dropOldest(this.#runIds, KEYS_MAX);
+    return raft === "start" && (this.#runIds.get(keyOf("got", node)) ?? run.id) !== run.id;
   }
 }

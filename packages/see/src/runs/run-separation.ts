@@ -18,11 +18,14 @@ export interface Ambiguity {
   readonly position: InputPosition;
 }
 
-/** One incarnation of a node. It is retired when the node starts again or the run ends. */
-interface Instance {
-  readonly life: string | null;
+export interface TermAndVote {
   term: number;
   vote: string | null;
+}
+
+/** One incarnation of a node. It is retired when the node starts again or the run ends. */
+interface Instance extends TermAndVote {
+  readonly life: string | null;
   /** The term in which the instance was last a candidate or the leader. */
   campaignTerm: number;
   /**
@@ -247,7 +250,11 @@ export class RunSeparation {
 }
 
 /** Returns true if an instance's first state could be that of a node in a new cluster. */
-function isBlank({ term, vote }: Instance, old: Instance | null, event: JsonObject): boolean {
+export function isBlank(
+  { term, vote }: TermAndVote,
+  old: TermAndVote | null,
+  event: JsonObject,
+): boolean {
   if (term <= 0) return "term" in event;
   const hasLog = Array.isArray(event["log"]) && event["log"].length > 0;
   return term === 1 && !hasLog && (old === null || old.term !== 1 || old.vote !== vote);

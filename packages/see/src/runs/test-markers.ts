@@ -2,6 +2,8 @@
  * Recognizes the lines with which test runners report the start and outcome of a test: go test,
  * pytest, cargo, JUnit, googletest and others.
  */
+import type { JsonObject } from "../events.ts";
+import { nodeNameOf } from "../fields.ts";
 import type { Run } from "../run.ts";
 
 type Outcome = Run["outcome"];
@@ -135,4 +137,14 @@ export function isSameTest(one: string, other: string): boolean {
 /** Converts `test_raft.py::TestVotes::test_split` to `TestVotes.test_split`. */
 function shortTestName(name: string): string {
   return name.replace(/^\S+\.py::/, "").replaceAll("::", ".");
+}
+
+/**
+ * Converts a `run` event to a marker. `{"raft":"run","name":"split votes"}` starts a run, and an
+ * event with an outcome ends it.
+ */
+export function markerOfRunEvent({ name, outcome }: JsonObject): TestMarker {
+  const runName = nodeNameOf(name) ?? "";
+  if (outcome !== "passed" && outcome !== "failed") return { does: "begin", name: runName };
+  return { does: "end", name: runName === "" ? null : runName, outcome };
 }
