@@ -7,10 +7,10 @@ import { spansToText } from "@raftarium/narration";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";
 import { findingTitle, formatRunTime } from "./format.ts";
-import { hasViolation } from "./output-controller.ts";
+import { hasViolation, type OutputController } from "./output-controller.ts";
 
 export function OutputHeadline() {
-  const [{ runs, runId, isReading, problem, finding: selected }] = useOutput();
+  const [{ runs, runId, isReading, problem, finding: selected }, output] = useOutput();
   const run = runId === null ? undefined : runs[runId - 1];
   const finding = run === undefined ? null : (selected ?? mainFinding(run));
   const isPass = run?.isChecked === true && run.skipped.length === 0 && !hasViolation(run);
@@ -18,7 +18,7 @@ export function OutputHeadline() {
   if (run === undefined || finding === null) {
     return (
       <p className="output-sentence" role="status">
-        {problem ?? headlineWithoutFinding(runs.length, isReading, run)} {note}
+        {problem ?? headlineWithoutFinding(output, runs.length, isReading, run)} {note}
       </p>
     );
   }
@@ -33,7 +33,12 @@ export function OutputHeadline() {
   );
 }
 
-function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run): string {
+function headlineWithoutFinding(
+  output: OutputController,
+  runCount: number,
+  isReading: boolean,
+  run?: Run,
+): string {
   if (runCount === 0) {
     return isReading ? "Reading what was printed…" : "See your own Raft, in any language.";
   }
@@ -41,7 +46,8 @@ function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run)
   const [skipped] = run?.skipped ?? [];
   if (skipped !== undefined) {
     const wait = run?.outcome === "failed" && run.isLeaderWaiting === true ? ` ${run.ending}` : "";
-    return `Inconclusive${where}.${wait} Line ${skipped.firstLine}: ${skipped.reason}. ${skipped.advice}`;
+    const line = output.formatLine(skipped.firstLine, skipped.source);
+    return `Inconclusive${where}.${wait} Line ${line}: ${skipped.reason}. ${skipped.advice}`;
   }
   if (run?.isChecked === false && !isReading) {
     return `Inconclusive${where}. No node printed a state event, so nothing was checked.`;

@@ -23,7 +23,7 @@ test.each([
       return copy;
     };
     const controller = new OutputController(
-      { name: "", addresses: ["/output"], names: {}, parts: [open] },
+      { name: "", addresses: ["/output"], partNames: [], names: {}, parts: [open] },
       { runId: null, atSeconds: null },
       createTimeline(),
     );
@@ -53,7 +53,13 @@ async function openRun(events: readonly object[], selection: Omit<InitialSelecti
   const lines = events.map((event, at) => `${JSON.stringify({ ...event, us: 1 + at * 1e6 })}\n`);
   const timeline = createTimeline();
   const controller = new OutputController(
-    { name: "", addresses: [], names: {}, parts: [async () => new Blob(lines).stream()] },
+    {
+      name: "",
+      addresses: [],
+      partNames: [],
+      names: {},
+      parts: [async () => new Blob(lines).stream()],
+    },
     { runId: 1, ...selection },
     timeline,
   );
@@ -101,4 +107,8 @@ test.each([
   const applied = { raft: "applied", node: 1, index: 1 };
   const events = [state(1, "leader", 1), state(2, "leader", 1), applied, applied];
   expect((await openRun(events, selection)).finding?.name).toBe(name);
+});
+
+test("a run without a duration is not slowed down", async () => {
+  expect((await openRun([start(1)], { atSeconds: null })).rate).toBe(1);
 });

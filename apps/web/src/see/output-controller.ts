@@ -92,7 +92,9 @@ function initialMoment(run: Run, initial: number | null, trace: RunTrace): numbe
  * within a few minutes.
  */
 function playbackRate({ firstUs, lastUs }: Run, flightUs: number): number {
-  return Math.min(1, Math.max(flightUs / VISIBLE_FLIGHT_US, (lastUs - firstUs) / PLAYBACK_US_MAX));
+  const rate = Math.max(flightUs / VISIBLE_FLIGHT_US, (lastUs - firstUs) / PLAYBACK_US_MAX);
+  // A run without a duration has nothing to slow down.
+  return rate === 0 ? 1 : Math.min(1, rate);
 }
 
 /** Returns a function that yields to the event loop once the current time slice is used up. */
@@ -138,6 +140,12 @@ export class OutputController {
     this.#lifetime.abort();
     this.#reading.abort();
     setNodeNames(null);
+  }
+
+  /** Returns the number of a line, with its file if there are several. */
+  formatLine(line: number, source: number): string {
+    const { partNames } = this.#output;
+    return partNames.length > 1 ? `${line} of ${partNames[source]}` : String(line);
   }
 
   /** Opens the run that the user selected. */

@@ -22,21 +22,21 @@ import { lazyComponent } from "../ui/lazy-component.tsx";
 import { Tabs } from "../ui/tabs.tsx";
 
 function Caption() {
-  const [{ opened, rate }] = useOutput();
+  const [{ opened, rate }, output] = useOutput();
   const skipped = opened?.run.skipped ?? [];
   return (
     <p className="output-caption">
       <strong>Your own Raft</strong>, from what it printed
       {rate > 0.7 ? null : ` · played ${Math.round(1 / rate)} times slower`}
-      {skipped.map(({ reason, count, firstLine }) => (
-        <span key={reason}>
-          {" · "}
-          {count === 1
-            ? `line ${firstLine}`
-            : `${count} lines, the first ${firstLine},`} skipped:{" "}
-          {reason}
-        </span>
-      ))}
+      {skipped.map(({ reason, count, firstLine, source }) => {
+        const line = output.formatLine(firstLine, source);
+        return (
+          <span key={reason}>
+            {" · "}
+            {count === 1 ? `line ${line}` : `${count} lines, the first ${line},`} skipped: {reason}
+          </span>
+        );
+      })}
     </p>
   );
 }

@@ -8,6 +8,7 @@ import { TextButton } from "../ui/button.tsx";
 import { nodeName } from "../state/node-names.ts";
 import { uiStore } from "../state/ui.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { useOutput } from "./context.ts";
 import { lowerBound } from "./related-lines.ts";
 import type { RunDetails } from "./run-collector.ts";
 import { formatRunTime } from "./format.ts";
@@ -16,6 +17,7 @@ const PAGE_SIZE = 300;
 
 export function PrintedLinesPanel({ opened }: { readonly opened: RunDetails }) {
   const { timeline } = useServices();
+  const [, output] = useOutput();
   const selected = useSelector(uiStore, ({ selectedNodeId }) => selectedNodeId);
   const shownUs = useTimeline(({ seekUs, nowUs }) => seekUs ?? nowUs);
   const [query, setQuery] = useState("");
@@ -66,7 +68,7 @@ export function PrintedLinesPanel({ opened }: { readonly opened: RunDetails }) {
           >
             <button
               type="button"
-              title={`Line ${printed.line}`}
+              title={`Line ${output.formatLine(printed.line, printed.source)}`}
               onClick={() => timeline.seek(printed.atUs)}
             >
               <time>{formatRunTime(printed.atUs - opened.run.firstUs)}</time>

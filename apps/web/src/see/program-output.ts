@@ -11,6 +11,8 @@ export interface ProgramOutput {
   readonly name: string;
   /** The URLs of the output. Empty for a local file. */
   readonly addresses: readonly string[];
+  /** The name of each part's file. That of a URL is known once the part has been opened. */
+  readonly partNames: readonly string[];
   /** The program's own names for fields and roles, from the `--map` option. */
   readonly names: NameMappings;
   /**
@@ -24,15 +26,21 @@ export function outputFromFiles(files: readonly File[]): ProgramOutput {
   // The order of a drop depends on which file the user has dragged.
   const sorted = files.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const parts = sorted.map((file) => () => decompressedStream(file));
-  return { name: sorted.map(({ name }) => name).join(", "), addresses: [], names: {}, parts };
+  const partNames = sorted.map(({ name }) => name);
+  return { name: partNames.join(", "), addresses: [], partNames, names: {}, parts };
 }
 
 async function fetchStream(
   address: string,
   signal: AbortSignal,
+  onName: (name: string) => void,
 ): Promise<ReadableStream<Uint8Array>> {
   const response = await fetch(address, { signal }).catch(() => null);
   signal.throwIfAborted();
+  const disposition = response?.headers.get("content-disposition") ?? "";
+  // Unlike `decodeURIComponent`, this parser accepts any text.
+  const name = new URLSearchParams(disposition.split("filename*=UTF-8''")[1]).keys().next().value;
+  if (name !== undefined) onName(name);
   if (response?.ok === true && response.body !== null) return response.body;
   throw new Error(
     `expected what a program printed at ${address}, got ${response ? `status ${response.status}` : "no answer"}: ` +
@@ -41,8 +49,28 @@ async function fetchStream(
 }
 
 export function outputFromUrls(addresses: readonly string[], names: NameMappings): ProgramOutput {
-  const parts = addresses.map((address) => (signal: AbortSignal) => fetchStream(address, signal));
-  return { name: "", addresses, names, parts };
+  const partNames = [...addresses];
+  const parts = addresses.map(
+    (address, at) => (signal: AbortSignal) =>
+      fetchStream(address, signal, (name) => (partNames[at] = name)),
+  );
+  return { name: "", addresses, partNames, names, parts };
+}
+
+function explainInterruption({ addresses, name }: ProgramOutput): string {
+  return addresses.length > 0
+    ? "the connection broke before the output was complete: has 'raftarium see' ended?"
+    : `Cannot read ${name} to the end: a file is cut off or damaged; copy or download it again.`;
+}
+
+/** Rejects if a part cannot be read to its end. */
+export async function checkComplete(output: ProgramOutput): Promise<void> {
+  const { signal } = new AbortController();
+  try {
+    for (const open of output.parts) await (await open(signal)).pipeTo(new WritableStream());
+  } catch (cause) {
+    throw new Error(explainInterruption(output), { cause });
+  }
 }
 
 /**
@@ -79,10 +107,7 @@ export async function readOutput(
   signal: AbortSignal,
   onChunk: () => Promise<void> | void,
 ): Promise<void> {
-  const problem =
-    output.addresses.length > 0
-      ? "the connection broke before the output was complete: has 'raftarium see' ended?"
-      : `Cannot read ${output.name} to the end: a file is cut off or damaged; copy or download it again.`;
+  const problem = explainInterruption(output);
   const texts = output.parts.map((part) => createChunkReader(part, signal, problem));
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
     const chunk = await texts[source]?.();

@@ -30,7 +30,7 @@ export function linesNear(
   return (own.length > 0 ? own : near.filter((line) => line.nodeId === null))
     .toSorted((a, b) => distanceOf(a) - distanceOf(b))
     .slice(0, NEAR_MAX)
-    .toSorted((a, b) => a.line - b.line);
+    .toSorted((a, b) => a.atUs - b.atUs || a.line - b.line);
 }
 
 /**
