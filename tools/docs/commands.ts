@@ -50,30 +50,39 @@ function parameterRows(command: Command): Row[] {
   ];
 }
 
-/** Returns a row for each subcommand, and one below it for each of its options. */
-function subcommandRows(command: Command, prefix: string): string[][] {
+/**
+ * Returns a row for each subcommand, and one below it for each of its options.
+ *
+ * @param described maps each option's text to the first subcommand that has it, to which later ones refer
+ */
+function subcommandRows(
+  command: Command,
+  prefix: string,
+  described: Map<string, string>,
+): string[][] {
   const name = `${prefix}${command.name()}`;
   if (command.commands.length > 0) {
-    return command.commands.flatMap((each) => subcommandRows(each, `${name} `));
+    return command.commands.flatMap((each) => subcommandRows(each, `${name} `, described));
   }
   const usage = code(`${name} ${command.usage().replace("[options]", "").trim()}`.trim());
   if (SHORTCUTS.has(name)) return [];
   const help = command.createHelp();
   return [
     [usage, "", prose(command.description())],
-    ...ownOptions(command).map((each) => [
-      "",
-      code(each.flags),
-      prose(help.optionDescription(each)),
-    ]),
+    ...ownOptions(command).map((each) => {
+      const meaning = prose(help.optionDescription(each));
+      const first = described.getOrInsert(`${each.flags} ${meaning}`, name);
+      return ["", code(each.flags), first === name ? meaning : `as for ${code(first)}`];
+    }),
   ];
 }
 
 function subcommandSections(command: Command): string[] {
   const groups = new Map<string, string[][]>();
+  const described = new Map<string, string>();
   for (const each of command.createHelp().visibleCommands(command)) {
     const title = each.helpGroup().replace(/:$/, "") || "Subcommands";
-    groups.getOrInsert(title, []).push(...subcommandRows(each, ""));
+    groups.getOrInsert(title, []).push(...subcommandRows(each, "", described));
   }
   return [...groups].flatMap(([title, rows]) => [
     `### ${title}`,
