@@ -19,7 +19,14 @@ import { proxyService } from "./node-proxy.ts";
 
 const DOUBT = "may or may not have taken effect";
 
-async function callThroughProxy(ending: Ending, method: "put" | "range", timeoutMs = 60_000) {
+const SILENCE: Ending = { name: "silence", step: "response", act: () => undefined };
+
+async function callThroughProxy(
+  ending: Ending,
+  method: "put" | "range",
+  timeoutMs = 60_000,
+  time: Partial<Pick<ClusterController, "speed" | "frozen">> = {},
+) {
   const node = await serveBrokenCall(ending);
   const link = openNodeLink(3, node.address, () => undefined, { isObserved: false });
   onTestFinished(() => link.close());
@@ -30,6 +37,7 @@ async function callThroughProxy(ending: Ending, method: "put" | "range", timeout
     speed: () => (node.processedCount === 0 ? 0.001 : 10_000 / timeoutMs),
     frozen: () => false,
     reportCanceled: (requestId: string) => canceledIds.push(requestId),
+    ...time,
   };
   const handlers = proxyService(KV, cluster as unknown as ClusterController);
   const proxy = createServer(
@@ -45,7 +53,7 @@ async function callThroughProxy(ending: Ending, method: "put" | "range", timeout
   );
   const error = ConnectError.from(await call.catch((reason: unknown) => reason));
   expect(error.metadata.get(NODE_ID_HEADER)).toBe("3");
-  expect(canceledIds).toEqual(ending.name === "silence" ? ["page-1"] : []);
+  expect(canceledIds).toEqual(ending === SILENCE ? ["page-1"] : []);
   const { processedCount } = node;
   return { outcome: outcomeOf(error), message: error.rawMessage, processedCount };
 }
@@ -75,14 +83,21 @@ test.each([
   "after a reset or a timeout, the message of a %s doubts its effect: %s",
   async (method, doubts) => {
     const reset = ENDINGS_AFTER_PROCESSING.find(({ name }) => name === "RST_STREAM with code 2")!;
-    const silence: Ending = { name: "silence", step: "response", act: () => undefined };
     const suffix = doubts ? `; the request ${DOUBT}` : "";
     expect(await callThroughProxy(reset, method)).toMatchObject({
       message: `node 3 exited before it responded${suffix}`,
     });
-    expect(await callThroughProxy(silence, method, 1)).toMatchObject({
+    expect(await callThroughProxy(SILENCE, method, 1)).toMatchObject({
       outcome: "unknown",
       message: `node 3 did not respond in time${suffix}`,
     });
   },
 );
+
+test("a proxied write outlasts its timeout while time is frozen, and times out afterward", async () => {
+  let checkCount = 0;
+  // At this speed, the timeout of 10 s takes 1 ms. The proxy checks it four times a second.
+  const time = { speed: () => 10_000, frozen: () => (checkCount += 1) <= 2 };
+  const { message } = await callThroughProxy(SILENCE, "put", 1, time);
+  expect([checkCount, message]).toEqual([3, expect.stringContaining("did not respond in time")]);
+});
