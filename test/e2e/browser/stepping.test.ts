@@ -112,7 +112,7 @@ test("dropping the winning vote of an election lets another node lead, and 'What
   await page.getByText("Real processes").waitFor();
 });
 
-test("neither requests nor election timers time out while time is frozen", async () => {
+test("a freeze that outlasts the election timeout deposes no leader, and a put commits after it", async () => {
   await visit();
   await button("Freeze").click();
   await page.getByLabel("Run until").waitFor();
