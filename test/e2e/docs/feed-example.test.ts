@@ -193,7 +193,8 @@ test("the page reconnects with its cursor after 30 s without a heartbeat or a re
     signal!.addEventListener("abort", () => bodies[0]!.error(signal!.reason));
     return new Response(new ReadableStream({ start: (body) => void bodies.push(body) }));
   });
-  await import("../../../examples/feed/browser.mts");
+  // The compiler would follow a literal path, and give all tests this file's library for browsers.
+  await import(new URL("../../../examples/feed/browser.mts", import.meta.url).href);
   const event = `id: 7\ndata: ${encodeEvent({ isComplete: false, accounts: [] })}\n\n`;
   for (const text of [event, ":\n\n", ":\n\n"]) {
     bodies[0]!.enqueue(Buffer.from(text));
