@@ -204,6 +204,52 @@ test("a sequence completes jobs, and reduces a failure to the job that causes it
   ]);
 });
 
+test("a sequence tries the outcomes of generateOutcome, and says so if there is none", () => {
+  const spec: Parameters<typeof adapt>[0] = {
+    ...holdsFor(0),
+    apply(state, { type, id }, { enqueue }) {
+      if (type === "hold") enqueue(`${id}`, { type: "expire", id });
+      if (type === "wait") state.expiredCount += 1;
+    },
+    invariant: ({ expiredCount }) => expiredCount === 0,
+  };
+  const { violation, unchecked } = generateSequence(adapt(spec), 1, 50, false);
+  expect([violation, Object.keys(unchecked)]).toEqual([
+    null,
+    [expect.stringContaining("generateOutcome")],
+  ]);
+  const machine = adapt({
+    ...spec,
+    generateOutcome: ({ id }, random) => (random.happens(0.2) ? { type: "wait", id } : undefined),
+  });
+  const { steps } = reduceFailure(machine, firstFailure(inSequence(machine)));
+  expect(steps.map(({ description }) => description)).toEqual([
+    expect.stringContaining('"hold"'),
+    expect.stringMatching(/^job "\d": {type: "wait"/),
+  ]);
+  const invalid = adapt({ ...spec, generateOutcome: () => ({ id: 1 }) as never });
+  expect(() => generateSequence(invalid, 1, 50, false)).toThrow(
+    /generateOutcome fails .* its type/,
+  );
+});
+
+test("an invariant sees the timers and the jobs", () => {
+  const adaptForgetting = (forgottenId: number) =>
+    adapt({
+      ...holdsFor(0),
+      apply(_state, { type, id }, { enqueue, schedule, cancel }) {
+        if (type === "expire") cancel(`timer ${id}`);
+        if (type !== "hold") return;
+        schedule(`timer ${id}`, Number.MAX_SAFE_INTEGER, { type: "wait", id });
+        if (id !== forgottenId) enqueue(`job ${id}`, { type: "expire", id });
+      },
+      invariant: (_state, { timers, jobs }) => timers().length === jobs({ prefix: "job" }).length,
+    });
+  const findViolation = (id: number) =>
+    generateSequence(adaptForgetting(id), 1, 100, false).violation;
+  expect([findViolation(-1), findViolation(1)?.invariant]).toEqual([null, "application invariant"]);
+});
+
 test("a sequence fails if a job that is still pending at its end has a command that throws", () => {
   const machine = adapt({
     ...holdsFor(0),

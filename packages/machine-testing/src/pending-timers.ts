@@ -37,10 +37,11 @@ export class TimerTrial {
     const timers = this.#replica.timers!;
     const limitMs = this.#last.timeMs + TIMER_JUMP_MS_MAX;
     for (let left = FIRINGS_PER_TIMER * timers.size + FURTHER_FIRINGS; left > 0; left -= 1) {
-      const timer = timers.earliest(timers.failingCount + 1).find((each) => each.failure === null);
-      const next = timer !== undefined && timer.atMs <= limitMs ? [timer] : timers.find(isJob, 1);
-      if (next.length === 0) break;
-      this.#fire(next);
+      const next = timers
+        .earliest(timers.failingCount + 1)
+        .find((each) => isJob(each) || (each.failure === null && each.atMs <= limitMs));
+      if (next === undefined) break;
+      this.#fire([next]);
     }
     this.#last = { ...this.#last, timeMs: this.#last.timeMs + PATIENCE_MS };
     // The success of one timer may be what another one waits for.

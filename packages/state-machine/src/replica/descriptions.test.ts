@@ -8,12 +8,12 @@ import {
   loggedCommand,
   type CommandContext,
 } from "@raftarium/node";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { defineStateMachine, encodeValue } from "../index.ts";
-import { BatchWriter, toCommandNumber } from "./base/batch-format.ts";
+import { BatchWriter, readBatchPart, toCommandNumber } from "./base/batch-format.ts";
 import { versionSwitchEntry } from "./base/entries.ts";
 import { Replica } from "./replica.ts";
-import { createTimerDescriber, describeBatchCommand } from "./batches/views.ts";
+import { createTimerDescriber, describeBatch, describeBatchCommand } from "./batches/views.ts";
 import { CLOCK_TOLERANCE_MS } from "./switches/clock.ts";
 import { createReplica } from "../machine/defined-replica.ts";
 
@@ -189,9 +189,47 @@ test("a job is described without its reserved time, and its completion is known 
   });
   completed.replica.replicated.apply(completed.entries[0]!, 2, new EntryContext(2, 1));
   expect(areJobs).toEqual([true, false]);
+});
 
-  const last = runBatch(["enqueue"], ["j"]);
-  last.replica.replicated.apply(last.entries[0]!, 2, new EntryContext(2, 1));
+test("a failed attempt is no rejected command, and its job is listed beside any number of timers", () => {
+  const { replica, entries } = runBatch(["enqueue"]);
+  replica.replicated.apply(entries[0]!, 2, new EntryContext(2, 1));
+  const [tip, writer] = [runSteps(replica.copyTip(1, () => {})), new BatchWriter()];
+  const firstNumber = toCommandNumber(tip.lastNumber + 1);
+  tip.failAttempt(writer, replica.timers!.get("j")!, { error: "Error: EDOWN", delayMs: 5000 });
+  const [entry] = writer.finish({ term: 1, serial: 2, firstNumber, freesSpace: false }, tip.timeMs);
+  expect(describeBatch(readBatchPart(entry!), replica.defined!)).toEqual({
+    commands: [
+      {
+        description: 'attempt 1 of the job "j"',
+        error: "Error: EDOWN",
+        changes: [],
+        isFailedAttempt: true,
+      },
+    ],
+    count: 1,
+    rejectedCount: 0,
+    skippedCount: 0,
+    timerCount: 0,
+    failedAttemptCount: 1,
+  });
+  using addBatch = vi.spyOn(replica.history, "addBatch");
+  replica.replicated.apply(entry!, 3, new EntryContext(3, 1));
+  expect(addBatch, "the feed retains nothing of it").toHaveBeenCalledExactlyOnceWith(
+    3,
+    new Uint8Array(),
+  );
+  for (let at = 0; at < 30; at += 1)
+    replica.defined!.replaceTimer({
+      key: `t${at}`,
+      atMs: at,
+      command: "0",
+      setMs: 1,
+      failure: null,
+    });
+  const { earliest, ...counts } = createTimerDescriber(replica.defined!)();
+  expect(counts).toEqual({ count: 31, failingCount: 0, jobCount: 1, failingJobCount: 1 });
+  expect(earliest.slice(20)).toMatchObject([{ key: '"j"', attempts: 1, dueMs: tip.timeMs + 5000 }]);
 });
 
 test("a timer that was set later than the clocks' tolerance allows is mistimed, but a job is not", () => {
@@ -204,7 +242,7 @@ test("a timer that was set later than the clocks' tolerance allows is mistimed, 
 });
 
 test("the view of the timers follows the counts of those that it does not list", () => {
-  const counts = { size: 100, failingCount: 0, jobCount: 0 };
+  const counts = { size: 100, failingCount: 0, jobCount: 0, failingJobCount: 0 };
   const machine = { timers: () => ({ ...counts, earliest: () => [] }) };
   const describeTimers = createTimerDescriber(machine as never);
   expect(describeTimers().count).toBe(100);
@@ -212,4 +250,6 @@ test("the view of the timers follows the counts of those that it does not list",
   expect(describeTimers().failingCount).toBe(1);
   counts.jobCount = 1;
   expect(describeTimers().jobCount).toBe(1);
+  counts.failingJobCount = 1;
+  expect(describeTimers().failingJobCount).toBe(1);
 });

@@ -2,7 +2,7 @@
  * The outcomes of a job's attempts. The log stores a failure as it stores a timer's: as a rejected command
  * whose effects rewrite the row. Raftarium 0.20.0 therefore applies it, and keeps it in its snapshots.
  */
-import { toUtf8, encodeValue } from "../values/encoding.ts";
+import { encodeValue, fromUtf8, toUtf8 } from "../values/encoding.ts";
 import { rejectionOf } from "../values/rejections.ts";
 import { isSameJob, readJobType, toStoredRetryTime } from "./jobs.ts";
 import { countFailures, type Timer } from "./timers.ts";
@@ -50,6 +50,11 @@ export function encodeFailedAttempt(job: Timer): { bytes: Uint8Array; result: Ui
   const { attempts: attempt, error: message } = job.failure!;
   const result = toUtf8(JSON.stringify({ $error: { attempt, name: "FailedAttempt", message } }));
   return { bytes: encodeValue({ type: readJobType(job) }), result };
+}
+
+/** Returns the number of the attempt and its error, given a result for which `isFailedAttempt` is true. */
+export function decodeFailedAttempt(result: Uint8Array): { attempt: number; message: string } {
+  return (JSON.parse(fromUtf8(result)) as { $error: { attempt: number; message: string } }).$error;
 }
 
 export function isFailedAttempt(result: Uint8Array): boolean {

@@ -22,7 +22,8 @@ import {
 /** Encodes an entry of cluster version 4, which this release only applies. */
 const timerEntry = (timeMs: number, command: Uint8Array): Uint8Array =>
   timestampedEntry(timeMs, command).with(1, 11);
-import { TimerTable, type Timer } from "./timers.ts";
+import { TimerTable } from "./timer-table.ts";
+import { type Timer } from "./timers.ts";
 
 const WITH_TIMERS: number = CLUSTER_VERSION.deterministicGlobals;
 

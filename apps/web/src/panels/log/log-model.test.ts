@@ -267,6 +267,26 @@ describe("the log of a definition", () => {
     expect(describeEntry(view, 1, index).join(" ")).toContain(outcome);
   });
 
+  test("a job's failed attempt is told from a rejected command", () => {
+    const attempt = {
+      description: 'attempt 2 of the job "j"',
+      error: "Error",
+      changes: [],
+      isFailedAttempt: true,
+    };
+    const alone = batchAt(1, { commands: [attempt], failedAttemptCount: 1 });
+    expect(cellText(alone, 40)).toBe('failed attempt 2 of the job "j"');
+    expect(describeEntry(clusterOf([{ entries: [alone] }]), 1, 1).join(" ")).toContain(
+      "It ended in the handler with Error. No command ran, and the job stays pending.",
+    );
+    const [mixed, several] = [3, 2].map((count) => batchAt(1, { count, failedAttemptCount: 2 }));
+    expect([cellText(mixed!, 40), cellText(mixed!, 20), cellText(several!, 40)]).toEqual([
+      "1 command; 2 failed job attempts",
+      "3 items",
+      "2 failed job attempts",
+    ]);
+  });
+
   test.each([
     [0, 0, "2 commands", ""],
     [1, 0, "2 commands: 1 rejected", ""],

@@ -19,7 +19,14 @@ export function formatDue(
   timeMs: number | undefined,
   { speed, frozen }: Pick<ClusterView, "speed" | "frozen">,
 ): string {
-  if (isJob === true) return "a job: waits for a handler";
+  if (isJob === true) {
+    if (attempts === 0) return "a job: waits for a handler";
+    const when =
+      timeMs !== undefined && dueMs > timeMs
+        ? `is due in ${formatDelay(dueMs - timeMs)}`
+        : "is next";
+    return `a job: attempt ${attempts + 1} ${when}`;
+  }
   const after = attempts === 0 ? "after it was set" : `after attempt ${attempts}`;
   if (timeMs === undefined) {
     if (setMs === 0) return `at timeMs ${dueMs}`;

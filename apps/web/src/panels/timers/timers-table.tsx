@@ -6,6 +6,16 @@ import { useThrottledView } from "../../state/hooks.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { formatDue } from "./format-due.ts";
 
+function formatCounts(
+  noun: string,
+  count: number,
+  failingCount: number,
+  listedCount: number,
+): string {
+  const failing = failingCount === 0 ? "" : `, ${failingCount} failing`;
+  return `${pluralize(count, noun)}${failing}${count > listedCount ? `; the first ${listedCount} are listed` : ""}`;
+}
+
 export default function TimersTable() {
   const { view } = useThrottledView();
   const nodes = view.nodes.filter(({ pendingTimers }) => pendingTimers !== undefined);
@@ -13,7 +23,7 @@ export default function TimersTable() {
   const node = nodeWithHighest({ ...view, nodes }, "appliedIndex");
   // A node that is starting, or has lost its data, cannot tell which timers are pending.
   if (node.appliedIndex === 0) return <NoClusterData />;
-  const { earliest, count, failingCount, jobCount = 0 } = node.pendingTimers!;
+  const { earliest, count, failingCount, jobCount = 0, failingJobCount = 0 } = node.pendingTimers!;
   const timeMs = leaderOf(view)?.pendingTimers?.timeMs;
   if (count === 0)
     return (
@@ -21,13 +31,12 @@ export default function TimersTable() {
         No timer or job is pending. A command sets one with context.schedule or context.enqueue.
       </p>
     );
+  const listedJobCount = earliest.filter(({ isJob }) => isJob).length;
   return (
     <>
       <p className="store-find">
-        {pluralize(count - jobCount, "timer")}
-        {failingCount === 0 ? "" : `, ${failingCount} failing`}
-        {jobCount === 0 ? "" : `, ${pluralize(jobCount, "job")}`}
-        {count > earliest.length ? `; the first ${earliest.length} are listed` : ""}
+        {formatCounts("timer", count - jobCount, failingCount, earliest.length - listedJobCount)}
+        {jobCount > 0 && ` · ${formatCounts("job", jobCount, failingJobCount, listedJobCount)}`}
       </p>
       <div className="store-scroll scrolls" role="region" aria-label="Pending timers" tabIndex={0}>
         {jobCount === 0 || isAttached(node) ? null : (

@@ -5,8 +5,9 @@ import type { BatchCommandView, BatchView, PendingTimersView } from "@raftarium/
 import { describeEffects } from "../../effects/describe.ts";
 import type { DefinedReplica } from "../../machine/defined-replica.ts";
 import type { VersionedMachine } from "../../machine/versions.ts";
+import { decodeFailedAttempt, isFailedAttempt } from "../../timers/attempts.ts";
 import { isJob } from "../../timers/jobs.ts";
-import { dueTime, encodeTimerCommand, type Timer } from "../../timers/timers.ts";
+import { dueTime, encodeTimerCommand, retryTime, type Timer } from "../../timers/timers.ts";
 import { formatRejection, formatValue, shortenError } from "../../values/display.ts";
 import { isRejection } from "../../values/encoding.ts";
 import { parseEffects, readBatchBody, readBatchPart } from "../base/batch-format.ts";
@@ -35,12 +36,15 @@ export function describeBatch(part: BatchPart, machine: Describer): BatchView | 
   if (commands.length === 0 && isComplete) return null;
   const count = (matches: (command: BatchCommand) => boolean): number =>
     commands.filter(matches).length;
+  const failedAttemptCount = count(({ result }) => result !== null && isFailedAttempt(result));
   return {
     commands: describeCommands(commands.slice(0, COMMANDS_MAX), body, isComplete, machine),
     count: commands.length,
-    rejectedCount: count(({ result }) => result !== null && isRejection(result)),
+    rejectedCount:
+      count(({ result }) => result !== null && isRejection(result)) - failedAttemptCount,
     skippedCount: count(({ result }) => result === null),
-    timerCount: count(({ timerKey }) => timerKey !== null),
+    timerCount: count(({ timerKey }) => timerKey !== null) - failedAttemptCount,
+    ...(failedAttemptCount > 0 && { failedAttemptCount }),
   };
 }
 
@@ -67,6 +71,11 @@ function describeCommands(
     const { result, timerKey } = logged;
     const command = commandOf(logged);
     if (command === null) return { description: "a session entry", returned: "", changes: [] };
+    if (result !== null && isFailedAttempt(result)) {
+      const { attempt, message } = decodeFailedAttempt(result);
+      const description = `attempt ${attempt} of the job ${formatValue(timerKey)}`;
+      return { description, error: message, changes: [], isFailedAttempt: true };
+    }
     const description = machine.describe(command);
     if (result === null) return { description, changes: [] };
     const error = formatRejection(result);
@@ -87,19 +96,22 @@ export function createTimerDescriber(machine: VersionedMachine): () => PendingTi
   let view: PendingTimersView = { earliest: [], count: 0, failingCount: 0 };
   return () => {
     const timers = machine.timers();
-    const { size: count, failingCount, jobCount } = timers;
+    const { size: count, failingCount, jobCount, failingJobCount } = timers;
     const earliest = timers.earliest(TIMERS_MAX);
     const hasSameCounts =
       count === view.count &&
       failingCount === view.failingCount &&
-      jobCount === (view.jobCount ?? 0);
+      jobCount === (view.jobCount ?? 0) &&
+      failingJobCount === (view.failingJobCount ?? 0);
     if (hasSameCounts && earliest.every((timer, at) => timer === listed[at])) return view;
     const described = earliest.map(
       (timer) =>
         view.earliest[listed.indexOf(timer)] ?? {
           key: formatValue(timer.key),
           command: machine.describe(encodeTimerCommand(timer)),
-          ...(isJob(timer) ? { dueMs: 0, isJob: true } : { dueMs: dueTime(timer) }),
+          ...(isJob(timer)
+            ? { dueMs: retryTime(timer) ?? 0, isJob: true }
+            : { dueMs: dueTime(timer) }),
           setMs: timer.setMs,
           attempts: timer.failure?.attempts ?? 0,
           error: shortenError(timer.failure?.error ?? ""),
@@ -107,7 +119,13 @@ export function createTimerDescriber(machine: VersionedMachine): () => PendingTi
     );
     [listed, view] = [
       earliest,
-      { earliest: described, count, failingCount, ...(jobCount > 0 && { jobCount }) },
+      {
+        earliest: described,
+        count,
+        failingCount,
+        ...(jobCount > 0 && { jobCount }),
+        ...(failingJobCount > 0 && { failingJobCount }),
+      },
     ];
     return view;
   };
