@@ -116,6 +116,7 @@ test.each<[string, ActionsBySecond, boolean]>([
 ])("a replay of a run with %s keeps its story, outages and final view", (_, actions, omits) => {
   const { all, shown } = replay(actions);
   expect(shown.length < all.length).toBe(omits);
+  expect(listOmittedSeconds(shown).filter((second) => second in actions)).toEqual([]);
   expect(summarize(shown)).toEqual(summarize(all));
 });
 
