@@ -2,7 +2,7 @@
 import { EXERCISE_LIMITS } from "@raftarium/lessons/challenges";
 import { useEffect, useMemo, useState } from "react";
 import { readLocalStorage, writeLocalStorage } from "../base/browser-storage.ts";
-import { writeClipboard } from "../share/clipboard.ts";
+import { LINK_CAVEAT, writeClipboard } from "../share/clipboard.ts";
 import { showError, showNotice } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";
 import type { ChallengeController, ChallengeState } from "./controller.ts";
@@ -45,7 +45,7 @@ export function HandIn({ controller, state }: Props) {
     );
     // Safari allows clipboard writes only during the event handler.
     if (await writeClipboard(link))
-      showNotice("The link is copied. It has your name and your solution.");
+      showNotice(`The link is copied. It has your name and your solution.${LINK_CAVEAT}`);
     else showLink(await link);
   };
   const forget = () => {
