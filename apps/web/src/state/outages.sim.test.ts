@@ -350,15 +350,16 @@ describe("repeated outages", () => {
     expect(headlineOf({ recording })).not.toContain("outages");
   });
 
-  test("three crashes are summed, but are not called flapping", () => {
+  test("planned transfers start no series, and three crashes are summed but not called flapping", () => {
     const run = new Run().wait(7000);
+    for (const nodeId of [2, 3, 4]) run.act({ kind: "transfer-leadership", nodeId }).wait(300);
     for (let count = 0; count < 3; count += 1) {
       expect(headlineOf(run)).not.toContain("outages");
       const nodeId = run.cluster.leaderId!;
       run.act(crash(nodeId)).wait(2000).act({ kind: "restart", nodeId }).wait(500);
     }
     expect(headlineOf(run)).toContain(
-      `Writes have stopped repeatedly: 3 outages, ${formatSum(run.outages)} in total. Writes succeed`,
+      `Writes have stopped repeatedly: 6 outages, ${formatSum(run.outages)} in total. Writes succeed`,
     );
   });
 });
