@@ -168,6 +168,7 @@ test("a lesson shows no guide, and dates its result in the past", async () => {
   expect(await page.locator(".guide").count()).toBe(0);
   await button("Put").click();
   await lesson().getByText("✓ Done").waitFor();
+  expect(await page.getByLabel("Value", { exact: true }).inputValue()).toBe("pear");
   const note = lesson().getByText("this describes a later moment");
   expect(await note.count()).toBe(0);
   await button("Unfreeze").click();
