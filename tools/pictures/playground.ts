@@ -166,8 +166,6 @@ async function withPlayground(
 /** Takes the tutorial's screenshot, after its first write. */
 export function takeTutorialPicture(browser: Browser): Promise<void> {
   return withPlayground(browser, async (_playground, page) => {
-    await page.getByLabel("Key", { exact: true }).fill("fruit");
-    await page.getByLabel("Value", { exact: true }).fill("pear");
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await page
       .getByRole("region", { name: "Result" })
