@@ -7,6 +7,7 @@ import { isThirdPartyCluster } from "../state/node-names.ts";
 import { showError } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu } from "../ui/menu.tsx";
+import { addTabToLink } from "./tab-link.ts";
 
 const files = () => import("../share/files.ts");
 const moments = () => import("../slides/moments.ts");
@@ -16,7 +17,7 @@ const moments = () => import("../slides/moments.ts");
  * the clipboard write as a user gesture.
  */
 const itemsOf = (services: AppServices, requests: SentRequests): readonly ShareItem[] => [
-  { name: "Copy link", hint: "to this moment", run: () => copyLink(services) },
+  { name: "Copy link", hint: "to this moment", run: () => copyLink(services, addTabToLink) },
   {
     name: "Save recording",
     hint: "all of it, as a file",
