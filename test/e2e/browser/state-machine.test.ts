@@ -80,7 +80,9 @@ test("What happened reports a timer that fires, and the error of one that fails"
     await fired.getByRole("button", { name: "Details" }).click();
   await fired.getByRole("button", { name: "Replay" }).click();
   const walkthrough = page.getByRole("region", { name: "Walkthrough" });
-  await walkthrough.getByText('Its changes: stock.nut = 2; remove the timer "nut".').waitFor();
+  await walkthrough
+    .getByText('Its changes: stock.nut = 2; no timer or job "nut" is pending.')
+    .waitFor();
   expect(await walkthrough.getByRole("list", { name: "Steps" }).innerText()).toMatch(
     /runs apply for the due timer's command.*appends the outcome.*commits.*applies/s,
   );

@@ -9,6 +9,7 @@ import { SnapshotWriter } from "../machine/snapshots.ts";
 import { deepCopy, isObject } from "../values/values.ts";
 import type { VersionedMachine } from "../machine/versions.ts";
 import { describeEffects } from "./describe.ts";
+import { applyDescription } from "./testing/apply-description.ts";
 import { EFFECTS_BYTES_MAX } from "./encode.ts";
 
 const TIME_MS = 2e12;
@@ -177,6 +178,21 @@ const changeAnything: Program<object> = (state, { below, pick }) => {
 
 const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
+const list = (length: number): unknown[] => range(length).map((at) => (at % 3 ? { at } : at));
+const createAnyState = (): object => ({ a: new Map(), b: list(20), c: list(4), d: new Set() });
+
+/** Returns the first levels of a value as a tree, which shows the order of its keys and has no cycles. */
+function unfold(value: unknown, depth = 4): unknown {
+  // The text shows -0 as 0.
+  if (!isContainer(value)) return value === 0 ? 0 : value;
+  const isKeyed = value instanceof Map || value instanceof Set;
+  const contents = depth === 0 ? [] : isKeyed ? [...value.entries()] : Object.entries(value);
+  return [
+    Object.prototype.toString.call(value),
+    contents.flat().map((each) => unfold(each, depth - 1)),
+  ];
+}
+
 const createShop = () => ({
   left: range(120).map((id) => ({ id })),
   right: range(120).map((id) => ({ id: 120 + id })),
@@ -258,9 +274,28 @@ describe.for([
   ["a copy of the whole state", (state: object): void => void savedClone(state), 2000],
 ] as const)("random commands on %s act as on plain objects", ([, prepare, bytesMax]) => {
   test("for a state of any shape", () => {
-    const list = (length: number): unknown[] => range(length).map((at) => (at % 3 ? { at } : at));
-    const initial = (): object => ({ a: new Map(), b: list(20), c: list(4), d: new Set() });
-    expect(compareWithPlain(initial, changeAnything, 40, prepare)).toBeGreaterThan(0);
+    expect(compareWithPlain(createAnyState, changeAnything, 40, prepare)).toBeGreaterThan(0);
+  });
+
+  test("and their descriptions turn the old state into the new one", () => {
+    let checkedCount = 0;
+    for (let seed = 0; seed < 150; seed += 1) {
+      const pair = new Pair(createAnyState);
+      for (let step = 0; step < 8; step += 1) {
+        const before = pair.state;
+        pair.run((state) => {
+          prepare(state);
+          changeAnything(state, createChoices(100 * seed + step));
+        });
+        // A node describes an entry before or after it has applied it.
+        const changes = describeEffects(JSON.parse(pair.effects), seed % 2 ? before : pair.state);
+        if (changes.some((text) => text.includes("…"))) continue;
+        checkedCount += 1;
+        applyDescription(before, changes);
+        expect(unfold(before), changes.join("; ")).toEqual(unfold(pair.state));
+      }
+    }
+    expect(checkedCount).toBeGreaterThan(600);
   });
 
   test("for small changes of large collections, which have small effects", () => {

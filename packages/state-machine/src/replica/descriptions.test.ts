@@ -71,7 +71,7 @@ test("an entry's view has each command's outcome and changes, even if describe t
       {
         description: '"rotate"',
         returned: "2",
-        changes: ["shift 1 item from queue", "push 11 onto queue, leaving 2 items"],
+        changes: ["queue now holds [the former queue[1], 11]"],
       },
       { description: '"schedule"', returned: "", changes: ['set the timer "t"'] },
     ],
@@ -87,29 +87,39 @@ test("an entry's view has each command's outcome and changes, even if describe t
 });
 
 test.each<[Action, ...string[]]>([
-  [({ users }) => users[0]!.tags.add("vip"), 'add "vip" to users[0].tags'],
-  [({ users }) => users[0]!.tags.delete("a"), 'remove "a" from users[0].tags'],
-  [({ users }) => users[1]!.tags.delete("a"), "remove each remaining item from users[1].tags"],
+  [({ users }) => users[0]!.tags.add("vip"), 'users[0].tags contains "vip"'],
+  [({ users }) => users[0]!.tags.delete("a"), 'users[0].tags lacks "a"'],
+  [({ users }) => users[1]!.tags.delete("a"), "users[1].tags is empty"],
   [({ counts }) => counts.set("vip", 0), "counts.vip = 0"],
-  [({ queue }) => queue.push(3, 4), "push 3, 4 onto queue, leaving 4 items"],
-  [({ queue }) => queue.pop(), "pop from queue, leaving 1 item"],
-  [({ queue }) => queue.shift(), "shift 1 item from queue, leaving 1 item"],
-  [({ queue }) => queue.unshift(0), "queue = [0, 1, 2]"],
-  [({ long }) => long.push(...long), "push 0, 1, 2, 3, … onto long, leaving 40 items"],
-  [({ long }) => ([long[10], long[2]] = [0, 0]), "long[2] = 0", "long[10] = 0, leaving 20 items"],
+  [({ queue }) => queue.push(3, 4), "queue now holds [the former queue[0 to 1], 3, 4]"],
+  [({ queue }) => queue.pop(), "queue now holds [the former queue[0]]"],
+  [({ queue }) => queue.splice(0), "queue now holds []"],
+  [({ queue }) => queue.unshift(0), "queue now holds [0, 1, 2]"],
   [
-    ({ long }) => (long[5] = long.shift()!),
-    "shift 1 item from long",
-    "long[5] = 0, leaving 19 items",
+    ({ long }) => long.push(...long),
+    "long now holds [the former long[0 to 19], 0, 1, 2, 3, … 16 more]",
   ],
-  [({ queue }) => queue.splice(0, 2, 5, 6, 7), "queue = [5, 6, 7]"],
-  [({ long }) => long.unshift(7, 8), "unshift 7, 8 onto long, leaving 22 items"],
   [
-    ({ users }) => users.unshift({ tags: new Set() }),
-    "unshift {tags: Set {}} onto users, leaving 3 items",
+    ({ long }) => long.push(long.pop()! + long.pop()!),
+    "long now holds [the former long[0 to 17], 37]",
   ],
-  [({ long }) => long.splice(1, 0, 7), "move items of long", "long[1] = 7, leaving 21 items"],
-  [({ long }) => long.push((long[0] = 9)), "long[0] = 9", "long[20] = 9, leaving 21 items"],
+  [({ long }) => [long.shift(), long.pop()], "long now holds [the former long[1 to 18]]"],
+  [
+    ({ long }) => ([long[10], long[2]] = [0, 0]),
+    "long[2] = 0",
+    "long[10] = 0",
+    "long has 20 items",
+  ],
+  [
+    ({ long }) => long.splice(1, 0, 7),
+    "long now holds [the former long[0], 7, the former long[1 to 19]]",
+  ],
+  [
+    ({ users }) => users.shift() && users[0]!.tags.delete("a"),
+    "users[1].tags is empty",
+    "users now holds [the former users[1]]",
+  ],
+  [(_, context) => context.cancel("never set"), 'no timer or job "never set" is pending'],
 ])("%s is described as %j", (action, ...expected) => {
   ACTIONS["change"] = action;
   const { replica, entries } = runBatch(["change"]);
@@ -121,9 +131,9 @@ test("a 0 in a container that the state lacks is described as either of its mean
   ACTIONS["change"] = ({ seats }) => void (seats.get("s") as Set<string>).add("vip");
   const { replica, entries } = runBatch(["create", "change"]);
   const describe = () => describeBatchCommand(entries, 1, replica.defined!).changes;
-  expect(describe()).toEqual(['add "vip" to seats.s if it is a Set, or else seats.s.vip = 0']);
+  expect(describe()).toEqual(['seats.s contains "vip" if it is a Set, or else seats.s.vip = 0']);
   replica.replicated.apply(entries[0]!, 2, new EntryContext(2, 1));
-  expect(describe()).toEqual(['add "vip" to seats.s']);
+  expect(describe()).toEqual(['seats.s contains "vip"']);
 });
 
 test("each part of a large batch has a view, wherever the batch is divided", () => {
