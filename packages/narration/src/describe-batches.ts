@@ -12,7 +12,8 @@ export function formatCommandOutcome({
   isFailedAttempt,
 }: Pick<BatchCommandView, "returned" | "error" | "isFailedAttempt">): string {
   if (isFailedAttempt === true) return `ended in the handler with ${sanitizeForDisplay(error!)}`;
-  if (error !== undefined) return `threw ${sanitizeForDisplay(error)}`;
+  // The error may also be the library's, such as one for a command that it cannot decode.
+  if (error !== undefined) return `was rejected with ${sanitizeForDisplay(error)}`;
   if (returned !== undefined) return `returned ${sanitizeForDisplay(returned) || "nothing"}`;
   return "was skipped, because it is a duplicate or its session has expired";
 }

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { WalkthroughBuilder } from "./builder.ts";
 
 const SUCCEEDED = { description: "{}", timerKey: '"t"', returned: "1", changes: ["a = 1"] };
-const THREW = "The command threw Error: no. The recording lacks its changes.";
+const REJECTED = "The command was rejected with Error: no. The recording lacks its changes.";
 
 /** @param error the error in the leader's report of the timer, or null if there is no report */
 function findFirstStep(commands: BatchCommandView[], error: string | null, isJob = false) {
@@ -25,8 +25,8 @@ function findFirstStep(commands: BatchCommandView[], error: string | null, isJob
 
 test.each<[string, BatchCommandView[], string | null, string]>([
   ["lists it", [SUCCEEDED], "", "The command returned 1. Its changes: a = 1."],
-  ["does not list it", [], "Error: no", THREW],
-  ["lists only its earlier run", [SUCCEEDED], "Error: no", THREW],
+  ["does not list it", [], "Error: no", REJECTED],
+  ["lists only its earlier run", [SUCCEEDED], "Error: no", REJECTED],
   [
     "does not list it, and no report follows",
     [],
@@ -38,25 +38,26 @@ test.each<[string, BatchCommandView[], string | null, string]>([
 });
 
 test("the completion of a job is named as one", () => {
-  const { title, note } = findFirstStep(
-    [{ ...SUCCEEDED, changes: ['remove the timer "t"'] }],
-    "",
-    true,
-  );
+  const { title, note } = findFirstStep([SUCCEEDED], "", true);
   expect([title, note]).toEqual([
     "Node 1 runs apply for the command that completes the job.",
-    'The command returned 1. Its changes: remove the job "t".',
+    "The command returned 1. Its changes: a = 1.",
   ]);
 });
 
 test.each([
   [SUCCEEDED, "", "Node 1 runs apply for the due timer's command."],
-  [SUCCEEDED, "Error: no", "Node 1 runs apply for the due timer's command, which throws."],
+  [
+    { ...SUCCEEDED, error: "Error", isFailedAttempt: true },
+    "Error",
+    "Node 1 records a failed attempt of a job.",
+  ],
+  [SUCCEEDED, "Error: no", "Node 1 rejects the due timer's command."],
   [
     { description: "{}", timerKey: '"t"', changes: [] },
     null,
     "Node 1 does not run the due timer's command.",
   ],
-])("the title says whether a command ran or threw: %#", (command, error, title) => {
+])("the title says whether a command ran or was rejected: %#", (command, error, title) => {
   expect(findFirstStep([command], error).title).toBe(title);
 });

@@ -38,13 +38,25 @@ function describeRun(name: string, command: CommandOutcome | undefined): Decisio
       mark: mark("skipped it"),
     };
   }
-  const hasThrown = command.error !== undefined;
+  if (isListed && command.isFailedAttempt === true) {
+    const note = sentences(`The attempt ${formatCommandOutcome(command)}`, formatChanges(command));
+    return {
+      action: "records a failed attempt of a job",
+      reason: ", and does not run its command",
+      note: note.join(" "),
+      mark: mark("attempt failed", "no"),
+    };
+  }
+  const isRejected = command.error !== undefined;
   const changes = isListed ? formatChanges(command) : "The recording lacks its changes";
   return {
-    action: `${action}${hasThrown ? ", which throws" : ""}`,
-    reason,
+    // The entry does not say whether apply has run, or whether the error is its own.
+    action: isRejected ? `rejects ${name}` : action,
+    reason: isRejected
+      ? ". The leader tries it on its own copy of the state, before it appends the outcome"
+      : reason,
     note: sentences(`The command ${formatCommandOutcome(command)}`, changes).join(" "),
-    mark: hasThrown ? mark("rejected it", "no") : mark("ran it"),
+    mark: isRejected ? mark("rejected it", "no") : mark("ran it"),
   };
 }
 
@@ -124,13 +136,7 @@ export function timerSelector(subject: Extract<ReplaySubject, { kind: "timer" }>
       const { body, before } = moment;
       if (body.kind === "timer-fired" && body.index === index && body.key === key) {
         fired = body.error === "" ? { returned: body.returned } : { error: body.error };
-        if (body.isJob === true) {
-          name = "the command that completes the job";
-          // The log stores the end of a job like that of a timer.
-          const rename = (text: string): string =>
-            text === `remove the timer ${key}` ? `remove the job ${key}` : text;
-          listed &&= { ...listed, changes: listed.changes.map(rename) };
-        }
+        if (body.isJob === true) name = "the command that completes the job";
       }
       if (entry === null) {
         const isLeader = before.role === "leader" && before.term === term;

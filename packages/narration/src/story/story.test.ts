@@ -325,8 +325,9 @@ test("a timer's line names the leader that ran it, and says when it is tried aga
     [2, { kind: "timer-fired", ...timer, isLastReported: false, retryInMs: 2000 }],
   );
   expect(story.linesAt(view).find(({ topic }) => topic === "timer")).toMatchObject({
-    steps: ["Node 1 ran {} for entry 1, which threw Error: no."],
-    caveat: "Its command threw Error: no. The timer is kept, and is tried again after 2.0 s.",
+    steps: ["Node 1 ran {} for entry 1, which was rejected with Error: no."],
+    caveat:
+      "Its command was rejected with Error: no. The timer is kept, and is tried again after 2.0 s.",
     replay: { kind: "timer", index: 1, term: 1 },
   });
 });

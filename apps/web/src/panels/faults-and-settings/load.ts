@@ -25,7 +25,7 @@ export function describeLoad(view: ClusterView): string {
   const rejections =
     rejected === undefined
       ? ""
-      : ` The state machine rejects ${rejected.perSecond} a second, which change nothing. The last one threw ${sanitizeForDisplay(rejected.lastError)}`;
+      : ` The state machine rejects ${rejected.perSecond} a second, which change nothing. The last error was ${sanitizeForDisplay(rejected.lastError)}`;
   if (answeredPerSecond === 0)
     return `${rejected ? "No command succeeds" : "Waiting for a write to commit"}${failures}.${rejections}`;
   const latency = `half within ${formatDuration(clusterLatencyMs)}`;

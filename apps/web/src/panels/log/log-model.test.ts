@@ -257,11 +257,15 @@ describe("the log of a definition", () => {
 
   test.each([
     [1, "{add: 2}", "It returned 2. Its changes: total = 2."],
-    [3, "✗ {add: -5}", "It threw RangeError: negative. It changed nothing."],
+    [3, "✗ {add: -5}", "It was rejected with RangeError: negative. It changed nothing."],
     [4, "skipped {add: 2}", "It was skipped, because it is a duplicate"],
     [5, "ignored {add: 2}", "Ignored, because"],
     [6, 'timer "t": {add: 2}', "It returned 2."],
-    [7, "95 commands, 12 ✗", "{add: -5} threw RangeError: negative. The entry has 93 more."],
+    [
+      7,
+      "95 commands, 12 ✗",
+      "{add: -5} was rejected with RangeError: negative. The entry has 93 more.",
+    ],
   ])("entry %i reads %s, and its tooltip has the outcome", (index, text, outcome) => {
     expect(cellText(log[index - 1]!, 20)).toBe(text);
     expect(describeEntry(view, 1, index).join(" ")).toContain(outcome);
