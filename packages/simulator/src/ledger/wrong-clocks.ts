@@ -41,14 +41,14 @@ export class WrongClocks {
     const leadMsOf = (id: number): number => this.wallMs(id) - timeMs;
     const countEqual = (id: number): number =>
       ids.filter((other) => leadMsOf(other) === leadMsOf(id)).length;
-    if (countEqual(nodeId) >= voters.majority) return;
+    const hasMajority = (id: number): boolean => countEqual(id) >= voters.majority;
     const isBehind = leadMsOf(nodeId) < -MARGIN_MS;
     const isContradicted = ids.length - countEqual(nodeId) >= voters.majority;
-    const betterId = ids.find(
-      (id) =>
-        countEqual(id) >= voters.majority ||
-        (isBehind && leadMsOf(id) >= 0) ||
-        (isContradicted && leadMsOf(nodeId) > MARGIN_MS && Math.abs(leadMsOf(id)) < 1000),
+    const isAhead = isContradicted && leadMsOf(nodeId) > MARGIN_MS;
+    const betterId = ids.find((id) =>
+      leadMsOf(id) < 0
+        ? isBehind && isContradicted && hasMajority(id)
+        : isBehind || (isContradicted && hasMajority(id)) || (isAhead && leadMsOf(id) < 1000),
     );
     if (betterId === undefined) return;
     voters.fail(

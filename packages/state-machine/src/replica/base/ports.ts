@@ -53,6 +53,7 @@ export interface Report {
   readonly isAheadOfLog: boolean;
   readonly roomBytes?: number | undefined;
   readonly ledTerm: Term;
+  readonly avoidsLeadership: boolean;
 }
 
 export interface StateRequest {

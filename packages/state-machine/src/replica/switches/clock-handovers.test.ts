@@ -16,33 +16,55 @@ function setUp() {
     for (const listener of listeners) listener.onCommand();
     return handovers.isClockWrong;
   };
-  /** Hands over to node 2 in term 5 if it may be tried. */
-  const start = (ledTerm = 0): boolean => {
+  /** Hands over to node 2 in term 5 if its turn has come. Returns that turn. */
+  const start = (ledTerm = 0, avoidsLeadership = false): string => {
     handovers.isClockWrong = true;
-    const mayTry = handovers.mayTry(2, ledTerm);
-    if (mayTry) handovers.recordAttempt(2, 5);
-    return mayTry;
+    const turn = handovers.findTurn(2, { ledTerm, avoidsLeadership });
+    if (turn === "now") handovers.recordAttempt(2, 5);
+    return turn;
   };
   return { node, apply, start };
 }
 
-test("a voter is tried again after a delay that doubles from a minute to an hour", () => {
+test("a voter's delay grows from a second to an hour, and commands wait only for the first two", () => {
   const { node, start } = setUp();
-  const minutes: number[] = [];
-  for (; node.clusterMs < 200 * MINUTE_MS; node.clusterMs += MINUTE_MS) {
-    if (start()) minutes.push(node.clusterMs / MINUTE_MS);
-  }
-  expect(minutes).toEqual([0, 1, 3, 7, 15, 31, 63, 123, 183]);
+  const seconds: Record<string, number[]> = { now: [], soon: [], later: [] };
+  for (; node.clusterMs < 150 * MINUTE_MS; node.clusterMs += 1000)
+    seconds[start()]!.push(node.clusterMs / 1000);
+  expect(seconds["now"]).toEqual([0, 1, 5, 21, 85, 341, 1365, 4965, 8565]);
+  expect(seconds["soon"]).toEqual([2, 3, 4]);
 });
 
-test("a voter is tried again at once after another leader has run a command", () => {
+test("a voter that has handed back is not awaited, and is tried again after a minute", () => {
+  const { node, start } = setUp();
+  expect([start(), start(0, true)]).toEqual(["now", "later"]);
+  node.clusterMs = MINUTE_MS - 1;
+  expect(start()).toBe("later");
+  node.clusterMs = MINUTE_MS;
+  expect(start()).toBe("now");
+});
+
+test("an attempt is forgotten after a calm minute, or at another leader's command after a minute", () => {
   const { node, apply, start } = setUp();
-  const results = [true, true, false, true].map((isLeading) => {
-    node.isLeading = isLeading;
-    apply(MINUTE_MS);
+  const startAt = (seconds: number, isLeading?: boolean): string => {
+    [node.clusterMs, node.isLeading] = [1000 * seconds, isLeading ?? true];
+    if (isLeading !== undefined) apply(MINUTE_MS);
     return start();
-  });
-  expect(results).toEqual([true, false, true, false]);
+  };
+  expect([0, 1, 5, 6, 81, 81].map((seconds) => startAt(seconds))).toEqual([
+    "now",
+    "now",
+    "now",
+    "later",
+    "now",
+    "soon",
+  ]);
+  for (const seconds of [82, 86, 102]) startAt(seconds);
+  expect([startAt(161, false), startAt(162, true), startAt(162, false)]).toEqual([
+    "later",
+    "later",
+    "now",
+  ]);
 });
 
 test("a clock is wrong from a handover until a command agrees with it within half the tolerance", () => {
@@ -54,10 +76,14 @@ test("a clock is wrong from a handover until a command agrees with it within hal
 });
 
 test("a voter is tried again at once, with the shortest delay, if it has led since the last attempt", () => {
-  const { node, start } = setUp();
-  expect([0, 5, 6, 6, 0].map(start)).toEqual([true, false, true, true, false]);
-  node.clusterMs = MINUTE_MS;
-  expect(start()).toBe(true);
+  const { start } = setUp();
+  expect([0, 5, 6, 6, 0].map((ledTerm) => start(ledTerm))).toEqual([
+    "now",
+    "soon",
+    "now",
+    "now",
+    "soon",
+  ]);
 });
 
 const [NEAR, FAR] = [CLOCK_TOLERANCE_MS, 100 * CLOCK_TOLERANCE_MS];
@@ -73,8 +99,18 @@ test.each([
   ["it has the fastest of three clocks", 3, [-2 * FAR, -FAR], -FAR, [3]],
   ["it has the median", 3, [FAR, -FAR], 0, []],
   ["only the fastest clock has reached the log's time", 3, [3 * FAR, -FAR], FAR, [2]],
-  ["a majority agrees behind the log", 3, [-FAR, -FAR - NEAR - 10], 0, [2, 3]],
-  ["clocks behind the log disagree beyond a round trip", 3, [-FAR, -FAR - NEAR - 11], 0, []],
+  ["a majority agrees with the time", 3, [-FAR, -FAR - NEAR - 10], -FAR, [2, 3]],
+  ["a majority agrees behind the log", 3, [-FAR, -FAR], 0, []],
+  ["its majority is behind the log, unlike a third clock", 3, [0, FAR], FAR, [3]],
+  ["its majority is only just behind the log", 3, [0, FAR], 2 * NEAR, []],
+  [
+    "all clocks are behind the log, and a majority agrees",
+    3,
+    [-FAR, -FAR - NEAR - 10],
+    FAR,
+    [2, 3],
+  ],
+  ["all clocks are behind the log, and disagree", 3, [-FAR, -FAR - NEAR - 11], FAR, []],
   ["only a minority contradicts it", 5, [-FAR, -FAR], -FAR, []],
   ["another voter shares its slow clock", 5, [0, FAR, FAR], FAR, [3, 4]],
 ])("a leader's successors if %s", (_name, voterCount, othersMs, timeOffsetMs, expected) => {
