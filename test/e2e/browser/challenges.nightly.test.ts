@@ -148,8 +148,8 @@ test("a correct 'impossible' is handed in outside a set", async () => {
   await page.goto(`${site.url}?simulate&editor`);
   await page.getByLabel("Title").fill("Elect");
   await page.getByRole("textbox", { name: "Logs" }).fill("1\n1 2\n1 2");
-  await page.getByRole("checkbox", { name: /only the next election/i }).check();
-  await page.getByRole("checkbox", { name: /impossible/i }).check();
+  await page.locator("select:has([value=next])").selectOption("next");
+  await page.getByLabel("Students answer with").selectOption("either");
   await button("Create the link").click();
   await page.goto((await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!);
   await button("This is impossible").click();
