@@ -1,5 +1,10 @@
 /** Compares what the headline says about elections with what the simulated cluster then does. */
-import { DEFAULT_TIMING, NO_LINK_FAULT, type ClusterAction } from "@raftarium/faults";
+import {
+  DEFAULT_TIMING,
+  NO_DISK_FAULT,
+  NO_LINK_FAULT,
+  type ClusterAction,
+} from "@raftarium/faults";
 import { clusterSummaryOf, spansToText } from "@raftarium/narration";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
@@ -82,4 +87,26 @@ test("the headline knows that a simulation started without CheckQuorum", () => {
   expect(summaryOf(driver.wait(5).view)).toBe(
     `Node ${nodeId} still leads term ${term}, but cannot commit without a majority. No other node can win an election.`,
   );
+});
+
+test("with slow disks, the headline says that a node requests votes only once it has sent a request", () => {
+  const sim = new ObservedCluster(1, 3).run(1);
+  const disk = { ...NO_DISK_FAULT, delayMs: 100 };
+  for (const nodeId of [1, 2, 3]) sim.act({ kind: "disk", nodeId, disk });
+  sim.act({ kind: "crash", nodeId: sim.leaderId });
+  sim.observations.length = 0;
+  const hasAsked = (): boolean =>
+    sim.observations.some(
+      ({ body }) => body.kind === "message-sent" && body.message.kind === "vote",
+    );
+  const summaries = new Set<string>();
+  while (!hasAsked()) {
+    summaries.add(summaryOf(sim.view).replaceAll(/\d/g, "N"));
+    sim.run(0.005);
+  }
+  expect(summaries).toContain(
+    "No leader. Node N waits for its disk before requesting votes. Slow disks delay the election.",
+  );
+  expect([...summaries].join()).not.toContain("is requesting votes");
+  expect(summaryOf(sim.view)).toContain("is requesting votes");
 });

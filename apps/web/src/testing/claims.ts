@@ -308,10 +308,14 @@ export const SUMMARY_CLAIMS: SentenceChecks = [
       }),
   ],
   [
-    /^No leader$|^Writes must wait$|^The first election timeout/,
+    /^No leader$|^Writes must wait$|^Slow disks delay the election$|^The first election timeout/,
     (world) => leadersOf(world).length === 0,
   ],
   [/^Nodes? (.*) running a PreVote$/, (world, _, [ids]) => haveRole(world, ids, "pre-candidate")],
+  [
+    /^Nodes? (.*) for (?:its disk|their disks) before requesting votes$/,
+    (world, _, [ids]) => haveRole(world, ids, "candidate"),
+  ],
   [
     /^Nodes? (.*) requesting votes in term (\d+)$/,
     (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
