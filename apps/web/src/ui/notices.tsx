@@ -1,7 +1,13 @@
 /** Transient notices, mainly for rejected commands, and announcements for screen readers. */
 import { useEffect, useRef } from "react";
 import type { CommandResult } from "../commands/types.ts";
-import { dismissNotice, showMomentNotice, uiStore } from "../state/ui.ts";
+import {
+  dismissMomentNotices,
+  dismissNotice,
+  showError,
+  showMomentNotice,
+  uiStore,
+} from "../state/ui.ts";
 import { announcementStore } from "../state/announcements.ts";
 import { useSelector, useStore } from "../state/hooks.ts";
 import { TextButton } from "./button.tsx";
@@ -14,8 +20,9 @@ import { TextButton } from "./button.tsx";
 export function reportResult(pending: Promise<CommandResult>, successNotice = ""): void {
   // Commands never reject, so no catch handler is needed.
   void pending.then((result) => {
-    if (!result.ok) showMomentNotice(result.message);
-    else if (successNotice !== "") showMomentNotice(successNotice);
+    if (!result.ok) return showError(result.message);
+    dismissMomentNotices();
+    if (successNotice !== "") showMomentNotice(successNotice);
   });
 }
 
