@@ -83,6 +83,18 @@ describe("a simulated cluster", () => {
     await expect.poll(() => page.evaluate(overflows)).toEqual([false, false]);
   });
 
+  test("the newest outage can be chosen after the plot has scrolled past it", async () => {
+    const writes = { kind: "steady-writes", running: true } as const;
+    await open(frozenUrl(3, [writes, { kind: "crash", nodeId: 2 }], { speed: "0.1", at: "10" }));
+    await button(/ without writes$/).click();
+    const band = page.locator('rect[data-part="timer"]');
+    await band.waitFor();
+    await button("Show the latest puts").click();
+    await band.waitFor({ state: "detached" });
+    await button("Show the outage").press("Enter");
+    await band.waitFor();
+  });
+
   test("a picture and a link carry the last result and both curves, and a lost quorum links to the recovery", async () => {
     await open(frozenUrl(3, [{ kind: "crash", nodeId: 2 }]), {
       permissions: ["clipboard-read", "clipboard-write"],

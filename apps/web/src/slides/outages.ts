@@ -122,9 +122,9 @@ export function captureOutages({
 }: AppServices): SlidePanel | undefined {
   const [state, recording] = [timeline.getState(), timeline.recording()];
   const history = recording.availability;
-  const { now, outages, newest, shown, note } = selectOutage(history, state, outageChoice.get());
+  const { now, outages, chosen, shown, note } = selectOutage(history, state, outageChoice.get());
   const pastMs = state.live ? null : now.clusterMs;
-  const writes = selectWrites(recording, shown === newest ? pastMs : shown!.start.clusterMs);
+  const writes = selectWrites(recording, chosen?.start.clusterMs ?? pastMs);
   const { curves } = experimentStore.get();
   const own = distribution.listOwnCrashes(outages, source);
 

@@ -31,7 +31,14 @@ export function selectOutage(
   );
   const shown = chosen ?? newest;
   const notes = shown ? [annotateOutage(shown), describeWriterWait(shown, history, now.atUs)] : [];
-  return { now, outages, newest, shown, note: notes.filter((note) => note !== null).join(" ") };
+  return {
+    now,
+    outages,
+    newest,
+    chosen,
+    shown,
+    note: notes.filter((note) => note !== null).join(" "),
+  };
 }
 
 /** Returns the newest period in which something happened, or an earlier one that has `focusMs`. */
