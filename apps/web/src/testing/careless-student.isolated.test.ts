@@ -82,7 +82,7 @@ interface Habit {
   readonly isAhead?: true;
   /** Selects the tasks that the student leaves out. */
   readonly skips?: (task: Task) => boolean;
-  /** What the student does while a request is pending: at once, or only in the next step. */
+  /** The student's reaction to a pending request. "Later" means at the start of the next step. */
   readonly whilePending?: "slows down" | "stops waiting" | "stops waiting later";
 }
 
