@@ -67,8 +67,9 @@ test("an old browser gets a warning, and a put that throws there does not keep w
     .waitFor();
   await buttonOf(page, "Continue anyway").click();
   await leaderOf(page).waitFor();
+  await page.evaluate("delete window.AbortController");
   await buttonOf(page, "Put").click();
-  await page.getByText(/AbortSignal\.any.*try another browser/).waitFor();
+  await page.getByText(/AbortController.*try another browser/).waitFor();
   await resultOf(page).getByText("Unknown").first().waitFor();
 });
 
