@@ -1,4 +1,4 @@
-/** Tests that the server of `see` sends a log only as fast as its browser reads it. */
+/** Tests that the server of `see` names a log, and sends it only as fast as its browser reads it. */
 import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { ServerResponse, get, type IncomingMessage } from "node:http";
@@ -23,6 +23,14 @@ async function createPiped(log: Buffer): Promise<LogSource> {
   buffer.end();
   return buffer;
 }
+
+test("the response with a file names it, for the web UI's reports", async () => {
+  const file = createFile(Buffer.from("a line\n")) as string;
+  const server = await startSeeServer(0, [file], {}, { handle() {}, close: async () => {} });
+  onTestFinished(() => server.close());
+  const { headers } = await fetch(new URL("/output/0", server.address), { method: "HEAD" });
+  expect(headers.get("content-disposition")).toContain(`UTF-8''${encodeURIComponent(file)}`);
+});
 
 test.each([
   ["a file", createFile],
