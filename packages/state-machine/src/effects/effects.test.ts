@@ -10,7 +10,7 @@ import { deepCopy, isObject } from "../values/values.ts";
 import type { VersionedMachine } from "../machine/versions.ts";
 import { describeEffects } from "./describe.ts";
 import { applyDescription } from "./testing/apply-description.ts";
-import { EFFECTS_BYTES_MAX } from "./encode.ts";
+import { EFFECTS_BYTES_MAX } from "../rules.ts";
 
 const TIME_MS = 2e12;
 const savedClone = structuredClone;
