@@ -41,14 +41,24 @@ test("a newcomer who types nothing sees one write survive and another get lost, 
   await open(frozenUrl(5), { viewport: { width: 1280, height: 720 } });
   await unfreezeAtLowestSpeed(page);
   const position = await button("Put").boundingBox();
-  for (const name of ["Put", "Crash the leader", "Get", "Partition", "Put", "Heal all"]) {
-    // The put must reach the leader that is cut off, so no time passes before it.
-    if (name === "Put") await guideWith("Press Put").waitFor();
-    else await advanceUntil(guideWith(`Press ${name}`));
+  for (const name of [
+    "Put",
+    "Crash the leader",
+    "Get",
+    "Freeze",
+    "Partition",
+    "Put",
+    "Unfreeze",
+    "Heal all",
+  ]) {
+    // The put must reach the leader that is cut off, so no time passes in the frozen steps.
+    if (["Crash the leader", "Get", "Freeze", "Heal all"].includes(name))
+      await advanceUntil(guideWith(`press ${name}`));
+    await button(name).and(page.locator("[data-suggested]")).waitFor();
     expect(await button("Put").boundingBox(), name).toEqual(position);
     await button(name).click();
   }
-  await advanceUntil(guideWith(/fruit = plum was lost.*fruit = pear had one/));
+  await advanceUntil(guideWith(/fruit = plum is lost.*fruit = pear is safe/));
   await story().getByRole("listitem").filter({ hasText: "Overwritten fruit = plum" }).waitFor();
   expect(await valueField().inputValue()).toBe("fig");
 

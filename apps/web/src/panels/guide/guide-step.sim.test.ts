@@ -23,13 +23,12 @@ class Page {
   readonly #history = new AvailabilityHistory();
   readonly #recorder = new AvailabilityRecorder(EMPTY_VIEW, (event) => this.#history.take(event));
   readonly #fold = createFold();
-  #settings: Pick<ClusterView, "speed" | "frozen">;
+  #isFrozen = false;
   #putCount = 0;
   #getCount = 0;
 
-  constructor({ seed = 1, nodeCount = 5, speed = 0.05 } = {}) {
+  constructor({ seed = 1, nodeCount = 5 } = {}) {
     this.sim = new ObservedCluster(seed, nodeCount, {}, { extraDelayMs: EXTRA_DELAY_MS }).run(2);
-    this.#settings = { speed, frozen: false };
   }
 
   step(change = (view: ClusterView) => view): GuideStep {
@@ -37,7 +36,7 @@ class Page {
       this.#fold.apply(observation);
       this.#recorder.take(observation, () => this.#fold.glance());
     }
-    const view = change({ ...this.sim.view, ...this.#settings });
+    const view = change({ ...this.sim.view, frozen: this.#isFrozen });
     const lines = [...view.requests.values()].map((each) =>
       requestLineOf(view, reportedAccountOf(each)),
     );
@@ -50,7 +49,7 @@ class Page {
 
   /** Lets cluster time pass. Like the page, it cancels a write instead of sending it again. */
   wait(seconds: number): this {
-    for (let passed = 0; passed < seconds && !this.#settings.frozen; passed += 0.01) {
+    for (let passed = 0; passed < seconds && !this.#isFrozen; passed += 0.01) {
       for (const { requestId } of [...this.sim.run(0.01).view.requests.values()].filter(
         isDueForResend,
       ))
@@ -81,7 +80,7 @@ class Page {
     } else if (name === "Add node") {
       this.sim.act({ kind: "add-node" });
     } else {
-      this.#settings = { ...this.#settings, frozen: name === "Freeze" };
+      this.#isFrozen = name === "Freeze";
     }
     this.sim.run(0.001);
     return true;
@@ -108,21 +107,23 @@ class Page {
 const matching = (patterns: readonly RegExp[]): unknown[] =>
   patterns.map((each) => expect.stringMatching(each));
 
-test("a quick user sees one write survive a crash, and another get lost in a partition", () => {
+test("a user sees one write survive a crash, and another get lost in a partition", () => {
   expect(new Page().follow(0.05)).toEqual(
     matching([
       /^These servers, or nodes, keep the same data.* Press Put/,
       /^The leader can commit fruit = v1 once a majority has stored it/,
-      /^A majority, 3 of the 5 nodes, stored fruit = v1.* Press Crash the leader/,
+      /^The leader copied fruit = v1 to a majority, at least 3 of 5,.* Press Crash the leader/,
       /^There is no leader.* Watch the rings/,
       /Did fruit = v1 survive\? Press Get/,
       /Did fruit = v1 survive\? Watch the read/,
-      /^fruit = v1 survived.* Press Partition .* quickly Put/,
+      /^fruit = v1 survived.* press Freeze/,
+      /^fruit = v1 survived.* Press Partition/,
       /still leads, but reaches no majority\. Press Put/,
-      /accepted fruit = v2, but cannot commit it/,
+      /accepted fruit = v2, but cannot commit it.* Press Unfreeze/,
+      /accepted fruit = v2, but cannot commit it.* Watch/,
       /never got fruit = v2\. Press Heal all/,
       /never got fruit = v2\. Watch node \d's log/,
-      /^fruit = v2 was lost.* fruit = v1 had one/,
+      /^fruit = v2 is lost.* fruit = v1 is safe/,
     ]),
   );
 });
@@ -137,16 +138,16 @@ test("a slow reader's put is said to have reached the new leader, and the next t
   expect([texts[0], texts[1], texts.at(-1)]).toEqual(
     matching([
       /^fruit = v2 reached the new leader, .* Press Heal all to try again/,
-      /press Freeze, then Partition, then Put/,
-      /^fruit = v3 was lost.* fruit = v2 had one/,
+      /press Freeze/,
+      /^fruit = v3 is lost.* fruit = v2 is safe/,
     ]),
   );
 });
 
-test("at real time, the guide freezes time before the first partition", () => {
-  const texts = new Page({ speed: 1 }).follow(2);
-  expect(texts.join()).not.toMatch(/quickly|try again/);
-  expect(texts.at(-1)).toMatch(/^fruit = v2 was lost/);
+test("a user who crashes the leader before any write still sees one survive", () => {
+  const page = new Page();
+  page.press("Crash the leader");
+  expect(page.follow(2)).toContainEqual(expect.stringMatching(/^fruit = v1 survived/));
 });
 
 test("a write that is healed before the election is said to be committed", () => {
@@ -156,7 +157,7 @@ test("a write that is healed before the election is said to be committed", () =>
     page.wait(0.1);
   }
   expect(page.wait(1).text).toMatch(
-    /stored fruit = v2, so it is committed\. To see a write get lost/,
+    /fruit = v2 to a majority.* so it is committed\. To see a write get lost/,
   );
 });
 
@@ -210,5 +211,7 @@ test("a custom state machine gets a command instead of a put, and no get", () =>
     page.press(name);
     page.wait(2);
   }
-  expect(textOf()).toMatch(/survived.* Press Partition .* Propose\.$/);
+  expect(textOf()).toMatch(/survived.* press Freeze\.$/);
+  page.press("Partition");
+  expect(textOf()).toContain("Press Propose now");
 });

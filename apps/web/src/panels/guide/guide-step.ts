@@ -32,12 +32,8 @@ export interface GuideStep {
   readonly isLast?: boolean;
 }
 
-/** Above this speed, a cut-off leader is replaced before a person can send it a write. */
-const REACTION_SPEED_MAX = 0.1;
-
 const press = (name: string): Text => richText`Press ${strong(name)}`;
 const hasCutLink = ({ links }: ClusterView): boolean => [...links.values()].some(({ cut }) => cut);
-const writeButtonOf = (view: ClusterView): string => (customMachineOf(view) ? "Propose" : "Put");
 
 function quote({ subject }: RequestLine): TextSpan & { readonly code: true } {
   return { text: subject, term: null, code: true };
@@ -79,8 +75,8 @@ function introduce(view: ClusterView): Text {
 function explainCommit(view: ClusterView, write: RequestLine): Text {
   const request = view.requests.get(write.id);
   const voters = (request && committedProposalOf(request)?.commit?.voters) ?? [];
-  const size = voters.length < 2 ? "" : `, ${majorityOf(voters)} of the ${voters.length} nodes,`;
-  return richText`A majority${size} stored ${quote(write)}, so it is committed.`;
+  const size = voters.length < 2 ? "" : `, at least ${majorityOf(voters)} of ${voters.length},`;
+  return richText`The leader copied ${quote(write)} to a majority${size || ","} so it is committed.`;
 }
 
 function explainElection(view: ClusterView): Text {
@@ -98,7 +94,9 @@ function followOpenWrite(view: ClusterView, write: RequestLine): Text | null {
   const [author, leader] = [nodeById(view, leaderId), leaderOf(view)];
   const isStranded = author === undefined || !reachesMajority(view, author);
   if (isReplaced) {
-    const next = isStranded ? heal(view, "to see its fate") : watch(view, `node ${leaderId}'s log`);
+    const next = isStranded
+      ? heal(view, "to see it overwritten")
+      : watch(view, `node ${leaderId}'s log`);
     return richText`A majority has elected a new leader, which never got ${quote(write)}. ${next}`;
   }
   if (!isStranded && leader?.term === term)
@@ -109,12 +107,11 @@ function followOpenWrite(view: ClusterView, write: RequestLine): Text | null {
   return richText`Node ${leaderId} accepted ${quote(write)}, but cannot commit it without a majority. ${next}`;
 }
 
-function invitePartition(view: ClusterView, isRetry: boolean): Text {
-  if (!canLoseLeader(view)) return heal(view, isRetry ? "to try again" : "to continue");
-  const write = strong(writeButtonOf(view));
-  if (!view.frozen && (isRetry || view.speed > REACTION_SPEED_MAX))
-    return richText`To see a write get lost, press ${strong("Freeze")}, then ${strong("Partition")}, then ${write}.`;
-  return richText`${press("Partition")} to cut off the leader, and then ${view.frozen ? "" : "quickly "}${write}.`;
+/** Time stops first, because a cut-off leader is replaced before most people have sent it a write. */
+function invitePartition(view: ClusterView, purpose: string): Text {
+  if (!canLoseLeader(view)) return heal(view, purpose);
+  if (view.frozen) return richText`${press("Partition")} to cut off the leader.`;
+  return richText`To see a write get lost, first press ${strong("Freeze")}.`;
 }
 
 /** Leads from a committed write through a crash to a partition, while a leader has a majority. */
@@ -127,31 +124,37 @@ function inviteFault(
   const { nodeId, term } = leaderOf(view)!;
   const cut = outages.findLast(({ cause }) => cause.kind === "cut-off" || cause.kind === "links");
   if (cut !== undefined) {
-    const next = invitePartition(view, true);
+    const next = invitePartition(view, "to try again");
     const proposal = lastProposalOf(view, committed);
+    if (!hasCutLink(view) && committed.atUs < cut.start.atUs)
+      return richText`All nodes are connected again. ${next}`;
     if (!hasCutLink(view) || term === cut.term)
       return richText`${explainCommit(view, committed)} ${next}`;
     if (proposal !== undefined && proposal.term > cut.term)
       return richText`${quote(committed)} reached the new leader, node ${proposal.leaderId}, which had a majority and committed it. ${next}`;
-    return richText`The majority has already elected node ${nodeId}, which can commit writes. ${next}`;
+    return richText`The majority has already elected node ${nodeId}, so a write would now be committed. ${next}`;
   }
   const crash = outages.findLast(
     ({ cause, leaderId }) => cause.kind === "crashed" && cause.nodeId === leaderId,
   );
-  if (crash === undefined) {
+  const hasSurvivor = requests.some(
+    ({ outcome, atUs }) =>
+      outcome === "committed" && crash !== undefined && atUs < crash.start.atUs,
+  );
+  if (crash === undefined || !hasSurvivor) {
     const next = canLoseLeader(view)
       ? richText`Will it survive a failure? ${press("Crash the leader")}.`
       : heal(view, "to continue");
     return richText`${explainCommit(view, committed)} ${next}`;
   }
-  const next = invitePartition(view, false);
+  const next = invitePartition(view, "to continue");
   if (committed.atUs > crash.start.atUs) return richText`${explainCommit(view, committed)} ${next}`;
   const read = requests.find(({ write, atUs }) => !write && atUs > crash.start.atUs);
   // Only the author of a state machine knows which query would show the command's effect.
   if (read?.outcome === "read" || customMachineOf(view))
-    return richText`${quote(committed)} survived, because every majority has a node that stored it. ${next}`;
+    return richText`${quote(committed)} survived: the majority that stored it overlaps the one that voted. ${next}`;
   const get = read?.outcome === "waiting" ? watch(view, "the read") : richText`${press("Get")}.`;
-  return richText`A majority elected node ${nodeId}, which leads a new term. Did ${quote(committed)} survive? ${get}`;
+  return richText`A majority elected node ${nodeId}. Each election begins a numbered term. Did ${quote(committed)} survive? ${get}`;
 }
 
 /**
@@ -173,8 +176,8 @@ export function guideStepOf(
   }
   const lost = writes.find(({ outcome }) => outcome === "overwritten");
   if (lost !== undefined) {
-    const loss = richText`${quote(lost)} was lost, because its leader had no majority.`;
-    const text = committed ? richText`${loss} ${quote(committed)} had one, and is safe.` : loss;
+    const loss = richText`${quote(lost)} is lost: its leader had no majority, so it was overwritten.`;
+    const text = committed ? richText`${loss} ${quote(committed)} is safe.` : loss;
     return { text, isLast: true };
   }
   const [latest] = writes;
@@ -185,7 +188,7 @@ export function guideStepOf(
   if (writes.length === 0 && outages.length === 0) return { text: introduce(view) };
   if (leader === undefined) return { text: explainElection(view) };
   if (!reachesMajority(view, leader)) {
-    const next = press(writeButtonOf(view));
+    const next = press(customMachineOf(view) ? "Propose" : "Put");
     return {
       text: richText`Node ${leader.nodeId} still leads, but reaches no majority. ${next} now: can it commit the write?`,
     };

@@ -2,9 +2,10 @@
 import { richText, spansToText } from "@raftarium/narration";
 import { useEffect, useRef, useState } from "react";
 import { announce } from "../../state/announcements.ts";
-import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
+import { useCommands, useSelector, useServices, useStore, useTimeline } from "../../state/hooks.ts";
 import { toggleLessons } from "../../state/lesson-navigation.ts";
 import { findLostMajority } from "../../state/lost-data.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 import { chooseGuide } from "../../state/ui.ts";
 import { TextButton } from "../../ui/button.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
@@ -21,12 +22,14 @@ function useGuideStep(): GuideStep | null {
   const { view } = shown;
   const { unavailable } = useCommands();
   const isLive = useTimeline((state) => state.live);
-  const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
+  // The history that a reload fetches may have a write, unless the logs show that nothing has happened.
+  const isBrief = useSelector(openPanelsStore, (state) => state.isBrief);
+  const isLoadingHistory = useTimeline((state) => state.isLoadingHistory) && !isBrief;
   // Raft's guarantees do not hold for altered code, or after a majority has lost its data.
   const isAltered = view.violations.length > 0 || view.nodes.some(({ bug }) => bug !== undefined);
   if (isAltered || findLostMajority(view).length > 0) return null;
   if (!isLive) return { text: richText`This is the past. The guide continues when you go live.` };
-  // An empty step keeps the form in place. The history that a reload fetches may have a write.
+  // An empty step keeps the form in place.
   if (unavailable !== null || isLoadingHistory || view.nodes.length === 0) return { text: [] };
   return guideStepOf(view, requestLinesOf(story, shown, true), availability.outages);
 }
@@ -46,6 +49,12 @@ export function Guide() {
     }, "guide");
     return () => announce("", "guide");
   }, [spoken, announced]);
+  const buttonName = step?.text.find(({ strong }) => strong)?.text;
+  useEffect(() => {
+    const button = buttonName ? document.querySelector(`[data-control="${buttonName}"]`) : null;
+    button?.toggleAttribute("data-suggested", true);
+    return () => void button?.toggleAttribute("data-suggested", false);
+  }, [buttonName]);
   if (step === null) return null;
   const dismiss = (): void => {
     // The focus would otherwise leave with the button.
