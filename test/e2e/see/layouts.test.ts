@@ -10,7 +10,7 @@ const PROGRAM = join(import.meta.dirname, "../../../examples/your-own-raft/types
 const runExample = (...args: string[]): string =>
   execFileSync(process.execPath, [PROGRAM, ...args], { encoding: "utf8", maxBuffer: 2 ** 26 });
 
-test("the correct example is not accused in any layout of its files", () => {
+test("the correct example has no violation in any layout of its files", () => {
   expectLayoutsOfCorrectRuns(runExample("--runs", "3"), 3);
 });
 

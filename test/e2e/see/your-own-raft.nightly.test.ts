@@ -113,7 +113,7 @@ describe("in Go", () => {
     expect(await firstFinding(runs(RUN_COUNT, ""))).toBeNull();
   });
 
-  test("the correct Go implementation is not accused in any layout of its files", () => {
+  test("the correct Go implementation has no violation in any layout of its files", () => {
     const { command, args, env } = runs(5, "");
     const { stdout } = spawnSync(command, args, { env, encoding: "utf8", maxBuffer: 2 ** 26 });
     expectLayoutsOfCorrectRuns(stdout, 5);

@@ -11,7 +11,7 @@ import type { HealedVoters } from "./healed-voters.ts";
 const SKEWS_MS = [0, 0, -300_000, 300_000, -600_000];
 /** A leader has learned the voters' clocks after this long, also if one of them is silent. */
 const POLLING_US = 2_000_000;
-const PATIENCE_US = 30_000_000;
+const TIMEOUT_US = 30_000_000;
 /** No client's command has an id from this one. */
 const FIRST_ID = 3_000_000;
 /** A clock that differs from `timeMs` by less than this follows it. */
@@ -90,7 +90,7 @@ export class WrongClocks {
     if (!voters.wait(POLLING_US)) return;
     stopped?.pause();
     const findLeader = () => running.find((each) => each.isLeader());
-    if (!voters.expect("a leader", () => findLeader() !== undefined, PATIENCE_US)) return;
+    if (!voters.expect("a leader", () => findLeader() !== undefined, TIMEOUT_US)) return;
     // That report no longer counts once a poll has timed out.
     if (!voters.wait(4 * POLLING_US)) return;
     this.#compared = { voters, ids: running.map((each) => each.nodeId) };
@@ -122,8 +122,8 @@ export class WrongClocks {
 
   #expectCommit(voters: HealedVoters, process: VirtualProcess): boolean {
     let isAnswered = false;
-    voters.propose(this.#nextId, process, PATIENCE_US, () => (isAnswered = true));
+    voters.propose(this.#nextId, process, TIMEOUT_US, () => (isAnswered = true));
     this.#nextId += 1;
-    return voters.expect("a command to commit", () => isAnswered, PATIENCE_US);
+    return voters.expect("a command to commit", () => isAnswered, TIMEOUT_US);
   }
 }
