@@ -42,6 +42,11 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
     from: "this.#isYielding = this.#seekRightClock();",
     to: "",
   }),
+  mutant("a leader whose clock is behind the time runs commands unless a majority contradicts it", {
+    file: "replica/switches/clock.ts",
+    from: "!isBehind(0) && ",
+    to: "",
+  }),
   mutant("a batch is applied although its tip belongs to an earlier term", {
     file: "replica/batches/batch-applier.ts",
     from: "term !== entryTerm || ",
