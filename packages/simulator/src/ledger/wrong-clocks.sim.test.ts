@@ -153,6 +153,10 @@ test("a slow clock runs no command if the only other voter restarts during the h
       }),
     );
     transferTo(1);
+    voters.expect("node 2 to exit", () => right.running === null, 0);
+    voters.expect("node 2 to return", () => right.running !== null, 3 * SECOND_US);
+    // Node 2 must not win the next election by itself.
+    slow.inside(({ node }) => node.campaign());
     voters.wait(10 * SECOND_US);
     voters.propose(3_100_000, slow, 5 * SECOND_US);
     voters.wait(5 * SECOND_US);
