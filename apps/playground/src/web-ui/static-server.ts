@@ -58,8 +58,8 @@ export function staticWebUi(dist: string): WebUi {
       if (path.startsWith("/assets/")) {
         response.setHeader("cache-control", "public, max-age=31536000, immutable");
       }
-      // Some browsers download Markdown instead of showing it.
-      if (path.endsWith(".md")) response.setHeader("content-type", "text/plain; charset=utf-8");
+      // The server's own type for text names no encoding.
+      if (path.endsWith(".txt")) response.setHeader("content-type", "text/plain; charset=utf-8");
       response.setHeader("referrer-policy", "no-referrer");
       response.setHeader("vary", "Accept-Encoding");
     },
