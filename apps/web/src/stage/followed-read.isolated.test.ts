@@ -149,9 +149,12 @@ test("a stale node says that it asked nobody, although it campaigns in vain", ()
   expect(page.send({ key: "nut" }).run(0.1).markOf(1)).toBe("found no key");
 });
 
-test("a pending write outranks a read", () => {
-  const page = new Page(5).act(MINORITY).send({ operation: "put", value: "plum" }).run(0.05);
-  expect(page.send().run(0.05).markOf(1)).toMatch(/^plum in log/);
+test("a pending write outranks an earlier read, but not a later one", () => {
+  const page = new Page(5).act(MINORITY).send().run(0.02);
+  expect(page.send({ operation: "put", value: "plum" }).run(0.02).markOf(1)).toMatch(
+    /^plum in log/,
+  );
+  expect(page.send().run(0.05).markOf(1)).toMatch(/^read confirmed by/);
 });
 
 test("a running election outranks a read", () => {
