@@ -81,11 +81,15 @@ export const EFFECTS_MUTANTS: readonly Mutant[] = [
     from: " && verifiedIndex >= this.baseIndex",
     to: "",
   }),
-  mutant("a leader keeps its tip after a refused batch", {
-    file: "replica/batches/batch-proposer.ts",
-    from: "if (!isApplied && tip === this.#tip) this.discardTip();",
-    to: "",
-  }),
+  {
+    ...mutant("a leader keeps its tip after a refused batch", {
+      file: "replica/batches/batch-proposer.ts",
+      from: "if (!isApplied && tip === this.#tip) this.discardTip();",
+      to: "",
+    }),
+    // The next election would replace the tip, and hide the bug.
+    overrides: { nodeCount: 2, clientCount: 1, faults: [] },
+  },
   mutant("a leader acknowledges the commands of a batch that the replicas have ignored", {
     file: "replica/batches/batch-proposer.ts",
     from: ' && outcome.result === "batch-applied"',
