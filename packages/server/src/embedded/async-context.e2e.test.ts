@@ -1,4 +1,4 @@
-/** Tests that the program's code never runs in the async context of somebody's request. */
+/** Tests that the program's code never runs in the async context of a request. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { once } from "node:events";
 import { defineStateMachine } from "@raftarium/state-machine";
