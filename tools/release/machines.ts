@@ -204,9 +204,9 @@ function migrateJobs({ jobs, enqueue, index }: Context): unknown[] {
   return [before, jobs!()];
 }
 
-/** Returns a definition whose query describes each entry of its state. Version 2 migrates from version 1. */
+/** Returns a definition whose query describes each entry of its state. Each later version migrates from the one before. */
 export function defineValues(
-  { defineStateMachine }: typeof Server,
+  server: typeof Server,
   version = 1,
 ): Server.StateMachineDefinition<State, Command, void, void, string[]> {
   const spec = {
@@ -220,22 +220,22 @@ export function defineValues(
       return Object.entries(state).map(([name, value]) => `${name} = ${show(value, seen)}`);
     },
   };
-  const previous = defineStateMachine(spec);
-  return version === 1
-    ? previous
-    : defineStateMachine({
-        ...spec,
-        version,
-        previous,
+  if (version === 1) return server.defineStateMachine(spec);
+  return server.defineStateMachine({
+    ...spec,
+    version,
+    previous: defineValues(server, version - 1),
+    migrate: (state: State, context?: Context) => {
+      const added = {
+        migrated: Object.keys(state).length,
         // Release 0.3.0 passes no context.
-        migrate: (state, context?: Context) => ({
-          ...state,
-          migrated: Object.keys(state).length,
-          ...(context && { "context of migrate": [useContext(context), context] }),
-          ...(context?.timers && { "timers at migrate": migrateTimers(context) }),
-          ...(context?.jobs && { "jobs at migrate": migrateJobs(context) }),
-        }),
-      });
+        ...(context && { "context of migrate": [useContext(context), context] }),
+        ...(context?.timers && { "timers at migrate": migrateTimers(context) }),
+        ...(context?.jobs && { "jobs at migrate": migrateJobs(context) }),
+      };
+      return { ...state, ...(version === 2 ? added : { [`version ${version}`]: added }) };
+    },
+  });
 }
 
 /** Describes the pending timers, without the number of attempts, which keeps rising. */
