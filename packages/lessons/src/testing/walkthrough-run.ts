@@ -167,6 +167,7 @@ export class WalkthroughRun {
       return new RegExp(
         `${commits(`a different entry ${proposals.at(-1)?.index}`)}(.* (delete|install)[^.]*\\.)?$`,
       );
+    if (text === "Failed" && missing.at(-1)?.startsWith("The client stopped waiting")) return /\.$/;
     if (text === "Failed") return /ends the request|crash|stop/;
     return response === "" ? /^(?!.* responds )/ : new RegExp(response);
   }
