@@ -28,7 +28,7 @@ export let page: Page;
 
 function copySources(): string {
   const copy = realpathSync(mkdtempSync(join(tmpdir(), "raftarium-edited-")));
-  for (const file of filesMatching("*", "{apps,packages,tools}/**"))
+  for (const file of filesMatching("*", "{apps,packages,tools}/**", "docs/guides/*"))
     cpSync(join(root, file), join(copy, file));
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
   // The links between the packages are relative, so they lead to the copies.
