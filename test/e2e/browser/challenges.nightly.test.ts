@@ -184,6 +184,8 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await button("New set").click();
   await page.getByText("Add a question or an exercise").waitFor();
 
+  // A set would know the name that an earlier test has entered for a challenge.
+  await page.evaluate("localStorage.clear()");
   await page.goto(setLink);
   await button("Start").click();
   const question = page.getByRole("region", { name: "Question", exact: true });
