@@ -48,12 +48,15 @@ const journal = await library.startNode({ ...optionsOf("journal", 3), stateMachi
 const print = (event: string, value: unknown) =>
   process.stdout.write(`${event} ${JSON.stringify(value)}\n`);
 
-// Half of the jobs fail twice, and all stay pending until a signal releases their handlers.
-const released = once(process, "SIGWINCH");
+// Until a signal releases the handlers, half of the jobs keep failing, and the others keep running.
+let isReleased = false;
+const released = once(process, "SIGWINCH").then(() => (isReleased = true));
 journal.work(
   "job",
-  async (_command, { key, attempt, signal }) => {
-    if (key < "8" && attempt <= 2) throw new Error("the receiver is down");
+  async (_command, job) => {
+    const { key, signal } = job;
+    // A handler of 0.20.0 has no such function.
+    if (key < "8" && !isReleased) (job as Partial<typeof job>).retryAfter?.(1000);
     await Promise.race([released, once(signal, "abort")]);
     if (!signal.aborted) print("handled", key);
   },
