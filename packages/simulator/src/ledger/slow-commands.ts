@@ -17,6 +17,11 @@ import type { LedgerCommand } from "./ledger.ts";
 const DURATION_US_MAX = 30_000_000;
 /** In a run with slow commands, the others take up to this long, so that a turn has several. */
 const BRIEF_US_MAX = 4000;
+/**
+ * The duration of one step of a leader's copy. A real step takes a few milliseconds. A heartbeat waits for up to
+ * two steps, so steps as long as a simulated tick would depose every leader before its copy ends.
+ */
+const COPY_STEP_US = 50_000;
 /** No client's command has this id. It sets a reminder that is due after 500 ms. */
 const CHECKED_ID = 1_000_004;
 /** The first leader that runs this command is paused inside it. */
@@ -84,11 +89,10 @@ export class SlowCommands {
       if (durationUs > 0) block(durationUs);
     };
     const copyUs = (): number => this.#copyUs;
-    const { tickUs } = this.#run.swarm;
     machine.fork = function* () {
       const tip = yield* fork();
-      for (let leftUs = copyUs(); leftUs > 0; leftUs -= tickUs) {
-        block(tickUs);
+      for (let leftUs = copyUs(); leftUs > 0; leftUs -= COPY_STEP_US) {
+        block(COPY_STEP_US);
         yield;
       }
       const apply: typeof tip.apply = (bytes, index, context) => {
