@@ -155,6 +155,7 @@ test.each<[string, () => unknown]>([
   ["startMs, in milliseconds", () => testMachine(billing, { startMs: 1_900_000_000 })],
   ["the milliseconds of advance", () => testMachine(billing).advance(-1)],
   ["cannot propose", () => testMachine(billing).propose((() => {}) as never)],
+  ["cannot list the jobs", () => testMachine(billing).jobs("a" as never)],
   ["cannot list the timers", () => testMachine(billing).timers({ limit: -1 })],
   [
     'a release of "billing"',
