@@ -76,6 +76,28 @@ test("the first tab uses gRPC-Web, also after a reload and Start over, and the s
   expect((await openTab(playground.url)).streams).toEqual(["WebSocket"]);
 });
 
+test("the page's own Start over reports neither a lost playground nor a lost majority", async () => {
+  const { page } = await openTab(playground.url);
+  const headlines = new Set<string>();
+  await page.exposeFunction("record", (text: string) => headlines.add(text));
+  await page.locator(".sentence").evaluate((line) => {
+    const report = () => Reflect.get(window, "record")(line.textContent);
+    new MutationObserver(report).observe(line, {
+      subtree: true,
+      childList: true,
+      characterData: true,
+    });
+  });
+  page.once("dialog", (dialog) => void dialog.accept());
+  await page.getByRole("button", { name: "More" }).click();
+  await Promise.all([
+    page.waitForEvent("load"),
+    page.getByRole("menuitem", { name: "Start over" }).click(),
+  ]);
+  expect(headlines).toContain("Starting over…");
+  expect([...headlines].filter((text) => /does not answer|Recover/.test(text))).toEqual([]);
+});
+
 test("a tab behind a proxy on loopback uses a WebSocket", async () => {
   expect((await openTab(`${proxyUrl}/${new URL(playground.url).search}`)).streams).toEqual([
     "WebSocket",

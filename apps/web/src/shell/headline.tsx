@@ -15,7 +15,7 @@ import { pageHeadlineOf } from "../state/headline.ts";
 import { isJsonEqual, useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { findLostMajority } from "../state/lost-data.ts";
 import type { Simulation } from "../state/simulation.ts";
-import { showError } from "../state/ui.ts";
+import { showError, uiStore } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { RichText } from "../ui/rich-text.tsx";
@@ -67,9 +67,11 @@ function LoadingProgress({ simulation }: { readonly simulation: Simulation }) {
 
 export function Headline() {
   const { simulation, timeline } = useServices();
-  const lost = useTimeline((state) =>
-    state.connection.state === "lost" ? state.connection.detail : "",
+  const { startingOver } = useStore(uiStore);
+  const failure = useTimeline(({ connection }) =>
+    connection.state === "lost" ? connection.detail : "",
   );
+  const lost = startingOver ? "Starting over…" : failure;
   const direction = useStore(directionStore);
   const { spans, isBroken } = useTimeline(
     ({ view }) => pageHeadlineOf(view, direction, timeline.recording().availability),

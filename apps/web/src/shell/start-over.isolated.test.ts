@@ -10,7 +10,7 @@ import { startProcessesOver } from "./start-over.ts";
 // These modules read the page's window when they load.
 vi.mock("../state/lesson-navigation.ts", () => ({}));
 vi.mock("../state/challenge-navigation.ts", () => ({}));
-vi.mock("../state/ui.ts", () => ({ holdNotice: () => () => {}, showError() {} }));
+vi.mock("../state/ui.ts", () => ({ uiStore: { change() {} }, showError() {} }));
 vi.stubGlobal("confirm", () => true);
 
 test.each([
