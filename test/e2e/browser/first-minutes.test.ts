@@ -58,7 +58,7 @@ test("a newcomer who types nothing sees one write survive and another get lost, 
     expect(await button("Put").boundingBox(), name).toEqual(position);
     await button(name).click();
   }
-  await advanceUntil(guideWith(/fruit = plum is lost.*fruit = pear is safe/));
+  await advanceUntil(guideWith(/fruit = plum is lost.*fruit = pear was committed/));
   await story().getByRole("listitem").filter({ hasText: "Overwritten fruit = plum" }).waitFor();
   expect(await valueField().inputValue()).toBe("fig");
 

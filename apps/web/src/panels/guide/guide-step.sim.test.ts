@@ -123,7 +123,7 @@ test("a user sees one write survive a crash, and another get lost in a partition
       /accepted fruit = v2, but cannot commit it.* Watch/,
       /never got fruit = v2\. Press Heal all/,
       /never got fruit = v2\. Watch node \d's log/,
-      /^fruit = v2 is lost.* fruit = v1 is safe/,
+      /^fruit = v2 is lost.* fruit = v1 was committed/,
     ]),
   );
 });
@@ -139,7 +139,7 @@ test("a slow reader's put is said to have reached the new leader, and the next t
     matching([
       /^fruit = v2 reached the new leader, .* Press Heal all to try again/,
       /press Freeze/,
-      /^fruit = v3 is lost.* fruit = v2 is safe/,
+      /^fruit = v3 is lost.* fruit = v2 was committed/,
     ]),
   );
 });

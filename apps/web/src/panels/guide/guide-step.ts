@@ -177,7 +177,9 @@ export function guideStepOf(
   const lost = writes.find(({ outcome }) => outcome === "overwritten");
   if (lost !== undefined) {
     const loss = richText`${quote(lost)} is lost: its leader had no majority, so it was overwritten.`;
-    const text = committed ? richText`${loss} ${quote(committed)} is safe.` : loss;
+    const text = committed
+      ? richText`${loss} ${quote(committed)} was committed, so it survived.`
+      : loss;
     return { text, isLast: true };
   }
   const [latest] = writes;
