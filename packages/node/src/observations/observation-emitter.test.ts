@@ -260,6 +260,22 @@ test("only a leader with a timer reports the timers' clock, once a second and at
   expect(countReports(2, 7, 0)).toBe(2500);
 });
 
+test.each([0, 1])("a leader with a failing job and %i timers reports the clock", (timerCount) => {
+  const view = {
+    earliest: [],
+    count: timerCount + 1,
+    failingCount: 0,
+    jobCount: 1,
+    failingJobCount: 1,
+  };
+  const { emitter, cluster } = observedNode({
+    describeTimers: () => view,
+    readTimerClock: () => 7,
+  });
+  for (let tick = 0; tick < 1500; tick += 1) emitter.tick();
+  expect(cluster().nodes[0]?.pendingTimers?.timeMs).toBe(7);
+});
+
 test("an idle node without timers emits nothing, although fields with their own observations change", () => {
   const { emitter, status, emitted } = observedNode();
   emitter.tick();
