@@ -275,3 +275,31 @@ test("a committed transaction whose branch no node has reported says so", () => 
   const waiting = requestLineOf(view, reportedAccountOf(view.requests.get(requestId)!));
   expect(waiting).toMatchObject({ outcome: "waiting", note });
 });
+
+/** Returns the line that the nodes' reports alone produce. */
+function reportedLineAfter(...specs: readonly ObservationSpec[]) {
+  const view = clusterOf(3, specs);
+  return requestLineOf(view, reportedAccountOf(view.requests.get(requestId)!));
+}
+
+test("a false condition is said to change nothing only by the client, which knows the else branch", () => {
+  const response: ObservationSpec = [1, { ...finished("ok"), txnSucceeded: false }];
+  const specs = [...attempt(1, 1, 1), ...commit(1, 1), response];
+  expect(reportedLineAfter(...specs)).toMatchObject({
+    outcome: "failed",
+    note: "The transaction's condition was false. Only its else branch ran, if it has one.",
+  });
+  expect(lineAfter(...specs).note).toContain("condition was false. Nothing was changed.");
+});
+
+test("a recorded write that its client has canceled is unknown until its entry is committed", () => {
+  const canceled: ObservationSpec[] = [
+    ...attempt(1, 1, 1),
+    [1, { kind: "request-canceled", requestId }],
+  ];
+  expect(reportedLineAfter(...canceled)).toMatchObject({
+    outcome: "unknown",
+    note: expect.stringContaining("the client stopped waiting"),
+  });
+  expect(reportedLineAfter(...canceled, ...commit(1, 1)).outcome).toBe("committed");
+});

@@ -107,3 +107,17 @@ test.each([
   ]);
   expect(hasOtherClients(view)).toBe(expected);
 });
+
+test.each([
+  [{ txnSucceeded: true }, "committed"],
+  [{ txnSucceeded: false }, "condition false"],
+  [{}, "answered"],
+])("the row of a transaction with the result %j says: %s", (result, status) => {
+  const [requestId, intent] = ["1", { writes: [], conditional: true }];
+  const response = { requestId, outcome: "ok", detail: "", durationUs: 1, ...result } as const;
+  const [row] = programRows(
+    [1, { kind: "request-started", requestId, description: "txn", write: true, intent }],
+    [1, { kind: "request-finished", ...response }],
+  );
+  expect(row?.state.split(": ").at(-1)).toBe(status);
+});
