@@ -282,6 +282,19 @@ describe("writes", () => {
 });
 
 describe("processes", () => {
+  test("an attached node has exited, unless it is known to have been killed or stopped", () => {
+    const { emit, texts } = createFeedFixture();
+    for (const nodeId of [1, 2, 3]) emit(nodeId, { kind: "attached", clockErrorUs: 800 });
+    emit(1, health("crashed", { cause: "connection refused" }));
+    emit(2, health("crashed", { cause: "SIGKILL" }));
+    emit(3, health("stopped", { cause: "exit 0" }));
+    expect(texts().slice(0, 3)).toEqual([
+      "Node 3 shut down cleanly (exit 0)",
+      "Node 2 was killed (SIGKILL)",
+      "Node 1 has exited: connection refused",
+    ]);
+  });
+
   test("the feed distinguishes signals and exit codes", () => {
     const { emit, texts } = createFeedFixture();
     emit(5, health("crashed", { cause: "SIGKILL", lastWords: "listening" }));

@@ -260,6 +260,11 @@ describe("node labels", () => {
     expect(formatNodeStatus({ ...node({ health: "crashed" }), clockErrorUs: 800 })).toBe("exited");
   });
 
+  test("an attached node that the playground has killed has crashed", () => {
+    const killedNode = node({ health: "crashed", cause: "SIGKILL" });
+    expect(formatNodeStatus({ ...killedNode, clockErrorUs: 800 })).toBe("crashed");
+  });
+
   test("a node's status label shows its role or how its process ended", () => {
     expect(formatNodeStatus(node({ role: "pre-candidate" }))).toBe("pre-candidate");
     expect(formatNodeStatus(node({ health: "crashed", cause: "SIGKILL" }))).toBe("crashed");

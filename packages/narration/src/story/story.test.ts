@@ -331,3 +331,15 @@ test("a timer's line names the leader that ran it, and says when it is tried aga
     replay: { kind: "timer", index: 1, term: 1 },
   });
 });
+
+test.each([
+  ["SIGKILL", "Node 2 crashed"],
+  ["connection refused", "Node 2 exited"],
+])("an attached node's end with the cause %s has the line: %s", (cause, title) => {
+  const { titlesAt } = storyOf(
+    [2, { kind: "attached", clockErrorUs: 800 }],
+    [2, health("running", { pid: 2 })],
+    [2, health("crashed", { cause })],
+  );
+  expect(titlesAt(-1)).toEqual([title]);
+});
