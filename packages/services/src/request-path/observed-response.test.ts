@@ -1,5 +1,6 @@
-/** Tests what observers learn about the result of a custom state machine's command. */
+/** Tests what observers learn about the results of commands and transactions. */
 import { bytesOf } from "@raftarium/bytes";
+import { KV } from "@raftarium/protocol/etcd";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { encodeMessage } from "@raftarium/protocol/rpc";
 import { expect, test } from "vitest";
@@ -15,4 +16,9 @@ test.each([
   const response = { result: bytesOf(returned) };
   for (const each of [response, encodeMessage(propose.output, response)])
     expect(describeResponse(propose, {}, each)).toEqual({ outcome: "ok", detail, returned });
+});
+
+test.each([true, false])("a follower reports a relayed transaction's branch: %s", (succeeded) => {
+  const response = encodeMessage(KV.method.txn.output, { succeeded, header: { revision: 2n } });
+  expect(describeResponse(KV.method.txn, {}, response).txnSucceeded).toBe(succeeded);
 });
