@@ -163,6 +163,12 @@ test("a second etcd cluster in the same logs is inconclusive, but one node that 
   ])
     expect(read(...texts).run).toMatchObject({ findings: [], skipped: [SEVERAL_CLUSTERS] });
   expect(verdictOf([read(first[0], first[1] + second[1]).run])).toBe("violation");
+  // One node that keeps running shows that the cluster is the same, however the files are divided.
+  for (const texts of [
+    [[...first, second[1]].join("")],
+    [first[0] + second[0], first[1] + second[1], start(3) + follow(3)],
+  ])
+    expect(verdictOf([read(...texts).run])).toBe("violation");
 });
 
 test("a second hashicorp/raft cluster in the same logs is inconclusive", () => {
