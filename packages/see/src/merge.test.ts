@@ -380,3 +380,151 @@ test("a printed line stands beside the event of its handler", () => {
     ["done", 500],
   ]);
 });
+
+const RUN = '{"raft":"run"}\n';
+
+/** Returns one file per node, which holds that node's lines of each run. */
+function appendRuns(...runs: readonly (readonly string[])[]): string[] {
+  return runs[0]!.map((_, node) => runs.map((texts) => texts[node]).join(""));
+}
+
+function summarize(texts: readonly string[]): readonly [verdict: string, runCount: number] {
+  const runs = readRuns(texts);
+  return [verdictOf(runs), runs.length];
+}
+
+test("joined logs with markers are inconclusive, but a repeated test in one log passes", () => {
+  const joined = readRuns([splitTwoRuns(SHARED, "=== RUN   TestA\n").join("")]);
+  expect(verdictOf(joined)).toBe("inconclusive");
+  expect(joined.flatMap(({ skipped }) => skipped)).toMatchObject([
+    { reason: expect.stringMatching("as cat joins them") },
+    { reason: expect.stringMatching("as cat joins them") },
+  ]);
+  const repeated = [playRun(0), playRun(1)];
+  const text = repeated.map((cluster) => `=== RUN   TestA\n${cluster.text}`).join("");
+  expect(summarize([text])).toEqual(["no violation", 2]);
+});
+
+test.each([
+  { begin: "=== RUN   TestA", ends: ["--- PASS: TestA", "--- FAIL: TestA"], nodes: [0, 1, 2] },
+  { begin: "test_a (Raft) ... ", ends: ["ok", "FAIL"], nodes: [0, 1, 2] },
+  {
+    begin: "=== RUN   TestA",
+    ends: ["passed", "failed"].map((outcome) =>
+      JSON.stringify({ raft: "run", outcome, us: 90_000 }),
+    ),
+    nodes: [2],
+  },
+])("each repetition of a test keeps its own outcome: %j", ({ begin, ends, nodes }) => {
+  const runs = ends.map((end, leader) =>
+    split(playRun(leader), SHARED).map(
+      (text, node) => `${begin}\n${text}${nodes.includes(node) ? `${end}\n` : ""}`,
+    ),
+  );
+  expect(readRuns(appendRuns(...runs))).toMatchObject([
+    { outcome: "passed", findings: [], skipped: [] },
+    { outcome: "failed", findings: [], skipped: [] },
+  ]);
+});
+
+test.each([[SHARED], [LATE], [ABSENT]])(
+  "a marker in one file separates the runs of all files, under the clocks %j",
+  (shiftsUs) => {
+    const runs = [0, 0, 1].map((leader) =>
+      split(playRun(leader), shiftsUs).map((text, node) => (node === 0 ? RUN : "") + text),
+    );
+    expect(summarize(appendRuns(...runs))).toEqual(["no violation", 3]);
+  },
+);
+
+test("a message that the first run did not print as sent does not join it to the second", () => {
+  const whole = split(playRun(0), SHARED).map((text) => RUN + text);
+  // The leader was killed before it flushed its last lines.
+  const runs = [whole.with(0, whole[0]!.replace(/.*"send".*"Entries"[^]*/, "")), whole];
+  expect(summarize(appendRuns(...runs))).toEqual(["no violation", 2]);
+});
+
+test("a message proves a violation even if an earlier run had an identical one", () => {
+  const runs = [0, 1].map((commit) => {
+    const cluster = new PrintedCluster();
+    cluster.elect(0, 1, [1, 2]);
+    cluster.state(0, { log: [[1, "x"]], commit });
+    cluster.send(0, 1, {
+      Term: 1,
+      PrevLogIndex: 0,
+      PrevLogTerm: 0,
+      Entries: [{}],
+      LeaderCommit: 0,
+    });
+    cluster.state(1, { log: [[1, "x"]] });
+    return split(cluster, SHARED).map((text) => RUN + text);
+  });
+  expect(summarize(appendRuns(...runs))).toEqual(["violation", 2]);
+});
+
+test("nodes that lose their term one after another are found in files with markers", () => {
+  const cluster = playRun(0);
+  for (const [at, node] of [1, 0, 2].entries()) {
+    cluster.start(node);
+    cluster.elect(node, 2 + at, [(node + 1) % 3]);
+  }
+  expect(summarize(split(cluster, SHARED).map((text) => RUN + text))).toEqual(["violation", 1]);
+});
+
+test("the word ok is no marker in a file of clients", () => {
+  const texts = [...splitTwoRuns(SHARED, RUN), `${printStaleRead()}ok\n`];
+  expect(verdictOf(readRuns(texts))).toBe("inconclusive");
+});
+
+test("a node that joins in term 1 is no new cluster", () => {
+  const cluster = new PrintedCluster(0);
+  for (const node of [0, 1]) cluster.start(node);
+  cluster.elect(0, 1, [1]);
+  cluster.start(2, 3, { term: 1 });
+  cluster.replicate(0, [[1, "x"]], [1, 2]);
+  const [first, second, third] = split(cluster, SHARED);
+  const joined = cluster.lines.filter((line) => !line.includes('"node":0')).join("\n");
+  expect(summarize([first!, second!, third!])).toEqual(["no violation", 1]);
+  expect(summarize([first!, joined])).toEqual(["no violation", 1]);
+});
+
+/** Returns the lines of a client that reads a value that it has overwritten. */
+function printStaleRead(fields: object = {}): string {
+  return [
+    { raft: "call", op: "put", key: "x", value: 1 },
+    { raft: "return" },
+    { raft: "call", op: "get", key: "x" },
+    { raft: "return", value: null },
+  ]
+    .map((event, at) => `${JSON.stringify({ ...event, ...fields, client: "a", us: 4000 + at })}\n`)
+    .join("");
+}
+
+test.each([
+  ["markers", RUN + printStaleRead() + RUN],
+  ["the name of the run in each event", printStaleRead({ run: "a" })],
+])("a file of clients with %s proves a stale read in several runs", (_, clients) => {
+  const runs = ["a", "b"].map((run, leader) =>
+    split(playRun(leader), SHARED).map((text) =>
+      clients.startsWith(RUN) ? RUN + text : text.replaceAll('"node"', `"run":"${run}","node"`),
+    ),
+  );
+  const texts = [...appendRuns(...runs), clients, "a file without events\n"];
+  expect(summarize(texts)).toEqual(["violation", 2]);
+});
+
+test("a withheld stale read makes a run inconclusive even if another finding precedes it", () => {
+  const cluster = new PrintedCluster();
+  cluster.state(0, { role: "Leader", term: 1, vote: 0, log: [[1, "x"]], commit: 1 });
+  cluster.state(1, { term: 1, log: [[1, "x"]] });
+  const runs = [cluster, playRun(0)].map((each) => split(each, SHARED).map((text) => RUN + text));
+  const [first] = readRuns([...appendRuns(...runs), printStaleRead()]);
+  expect(first).toMatchObject({ findings: [{ kind: "trouble" }], skipped: [{ source: 3 }] });
+  expect(verdictOf([first!])).toBe("inconclusive");
+});
+
+test("a test's name separates the runs of nodes that print no start events", () => {
+  const texts = splitTwoRuns(LATE, "=== RUN   TestA\n");
+  const states = texts.map((text) => text.replaceAll(/.*"start".*\n/g, ""));
+  expect(summarize(states)).toEqual(["no violation", 2]);
+});
