@@ -528,3 +528,11 @@ test("a test's name separates the runs of nodes that print no start events", () 
   const states = texts.map((text) => text.replaceAll(/.*"start".*\n/g, ""));
   expect(summarize(states)).toEqual(["no violation", 2]);
 });
+
+test("nodes that print the word ok in files with markers are not accused", () => {
+  const texts = split(playRun(0), SHARED).map(
+    (text, node) => RUN + (node === 0 ? text : text.replace(/"got".*\n/, "$&ok\n")),
+  );
+  // The word ends the announced run, as it does in one file.
+  expect(summarize(texts)).toEqual(["inconclusive", 1]);
+});

@@ -70,6 +70,7 @@ export class RunBoundaries {
 
   /** @param upcoming the file's lines from `line` on */
   isBoundary(line: Line, upcoming: () => Iterable<Line>): boolean {
+    if (line.marker?.does === "result") return !continuesAfterResult(upcoming());
     if (line.marker !== null) return true;
     if (this.isAnnounced && this.isDivisible) return line.events.some(({ raft }) => raft !== "map");
     const start = line.events.find(({ raft }) => raft === "start");
@@ -98,6 +99,20 @@ export class RunBoundaries {
     }
     return taken;
   }
+}
+
+/**
+ * Returns true if a file's nodes keep running after a word such as "ok". If the file waited there,
+ * the other files would be checked without the rest of its run.
+ */
+function continuesAfterResult(upcoming: Iterable<Line>): boolean {
+  for (const line of upcoming) {
+    if (line.marker?.does === "result") continue;
+    if (line.marker !== null) return false;
+    const event = line.events.find(({ raft }) => raft !== "map");
+    if (event !== undefined) return event["raft"] !== "start";
+  }
+  return false;
 }
 
 function readTermAndVote({ term, vote }: JsonObject): TermAndVote {
