@@ -427,6 +427,18 @@ test.each([
   ]);
 });
 
+test("files whose markers share a line with their first event are checked run by run", () => {
+  const broken = playRun(0);
+  broken.state(1, { role: "Leader" });
+  const runs = [playRun(1), broken].map((cluster, at) =>
+    split(cluster, LATE).map((text) => `test case_${at} ... ${text}ok\n`),
+  );
+  expect(readRuns(appendRuns(...runs)).map((run) => [verdictOf([run]), run.skipped])).toEqual([
+    ["no violation", []],
+    ["violation", []],
+  ]);
+});
+
 test.each([[SHARED], [LATE], [ABSENT]])(
   "a marker in one file separates the runs of all files, under the clocks %j",
   (shiftsUs) => {

@@ -236,8 +236,9 @@ export class LineMerger {
     const text = JSON.stringify(headOf(first).marker);
     for (const source of marked) {
       const { marker, events } = headOf(source);
-      const isCopy = JSON.stringify(marker) === text && events.every(({ raft }) => raft === "run");
-      if (source !== first && isCopy) source.from += 1;
+      if (source === first || JSON.stringify(marker) !== text) continue;
+      if (events.every(({ raft }) => raft === "run")) source.from += 1;
+      else if (marker!.does === "begin") removeMarker(source);
     }
     this.#emit(first);
   }
@@ -324,6 +325,14 @@ function* upcomingLines({ waiting, from }: Source): Generator<BufferedLine> {
 function isHeld(source: Source): boolean {
   const head = headOf(source);
   return (head.isHeld ??= source.boundaries.isBoundary(head, () => upcomingLines(source)));
+}
+
+/** Keeps only the events of the next line, if a test's name precedes them, as cargo and pytest print it. */
+function removeMarker(source: Source): void {
+  const { isHeld: _, ...head } = headOf(source);
+  const name = splitLine(head.line).rest.trimEnd();
+  if (name === "" || !head.line.startsWith(name)) return;
+  source.waiting[source.from] = { ...head, line: head.line.slice(name.length), marker: null };
 }
 
 /** Removes the last lines that have only text, and returns them. */
