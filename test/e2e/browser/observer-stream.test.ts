@@ -80,14 +80,11 @@ test("the page's own Start over reports neither a lost playground nor a lost maj
   const { page } = await openTab(playground.url);
   const headlines = new Set<string>();
   await page.exposeFunction("record", (text: string) => headlines.add(text));
-  await page.locator(".sentence").evaluate((line) => {
-    const report = () => Reflect.get(window, "record")(line.textContent);
-    new MutationObserver(report).observe(line, {
-      subtree: true,
-      childList: true,
-      characterData: true,
-    });
-  });
+  await page.evaluate(`{
+    const line = document.querySelector(".sentence");
+    const changes = { subtree: true, childList: true, characterData: true };
+    new MutationObserver(() => record(line.textContent)).observe(line, changes);
+  }`);
   page.once("dialog", (dialog) => void dialog.accept());
   await page.getByRole("button", { name: "More" }).click();
   await Promise.all([
