@@ -331,3 +331,15 @@ test("the table orders timers as a stable sort does, through random changes", ()
     expect(table.countDue(9)).toBe(model.filter(({ atMs }) => atMs <= 9).length);
   }
 });
+
+test("a table has dated timers until the last one is removed", () => {
+  const table = new TimerTable(() => {});
+  for (const [key, setMs] of Object.entries({ undated: 0, dated: 1 }))
+    table.commit(new Map([[key, { key, atMs: 1, command: "null", setMs, failure: null }]]));
+  const remove = (key: string) => [table.commit(new Map([[key, null]])), table.hasDatedTimers];
+  expect(["undated", "undated", "dated"].map(remove)).toEqual([
+    [true, true],
+    [false, true],
+    [true, false],
+  ]);
+});
