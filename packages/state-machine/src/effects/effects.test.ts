@@ -495,3 +495,39 @@ test("a deep clone gets the items of Maps and Sets, in a command and in a query"
   expect([pair.state.orders, pair.state.cart.items.size]).toEqual([[cart], 0]);
   expect(pair.replica.readState(cloneDeep)).toEqual(pair.state);
 });
+
+describe("a description is exact", () => {
+  const initial = () => ({
+    users: { a: 1, b: 2, c: 3 } as Record<string, number>,
+    counts: new Map([["a", 1]]),
+    mixed: [new Set(["a"]), new Map([["a", 1]]), new Map([["a", 2]])] as const,
+  });
+  type State = ReturnType<typeof initial>;
+  const describeAfter = (action: (state: State) => unknown): string[] => {
+    const pair = new Pair(initial);
+    pair.run((state) => void action(state));
+    return describeEffects(JSON.parse(pair.effects), pair.state);
+  };
+
+  test("for a key that is deleted and written again", () => {
+    const changes = describeAfter(({ users }) => [delete users["a"], (users["a"] = 4)]);
+    expect(changes).toEqual(["users.a = 4 as a new key"]);
+  });
+
+  test("for a collection that is cleared and filled again", () => {
+    const changes = describeAfter(({ counts }) => [counts.clear(), counts.set("b", 0)]);
+    expect(changes).toEqual(["counts has only the following items", "counts.b = 0"]);
+  });
+
+  test.each([
+    ["a shift", (items: unknown[]) => items.shift()],
+    ["a write", (items: unknown[]) => (items[0] = new Map())],
+  ])("for a Set whose position %s gives to a Map", (_name, replace) => {
+    const changes = describeAfter((state) => {
+      const set = state.mixed[0].add("b");
+      replace(state.mixed as never);
+      Object.assign(state, { kept: set });
+    });
+    expect(changes).toContain('mixed[0] contains "b" if it is a Set, or else mixed[0].b = 0');
+  });
+});
