@@ -111,7 +111,7 @@ test.each([
     [2, 3],
   ],
   ["all clocks are behind the log, and disagree", 3, [-FAR, -FAR - NEAR - 11], FAR, []],
-  ["the others are as far from the time as it is", 3, [-2 * FAR, -4 * FAR], -FAR, []],
+  ["another clock is as far from the time", 3, [1.5 * NEAR, FAR], 0.75 * NEAR, []],
   ["only a minority contradicts it", 5, [-FAR, -FAR], -FAR, []],
   ["another voter shares its slow clock", 5, [0, FAR, FAR], FAR, [3, 4]],
 ])("a leader's successors if %s", (_name, voterCount, othersMs, timeOffsetMs, expected) => {
