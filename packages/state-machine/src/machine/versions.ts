@@ -111,9 +111,8 @@ export function missingVersionError(
   return Object.assign(error, { name: "MissingVersionError" });
 }
 
-/** @throws Error if this node cannot apply the entries from `index` on, which have these versions */
-export function requireVersions(needed: Versions, index: number, own: StateMachineVersions): void {
-  const { clusterVersion, version } = needed;
+/** @throws Error if this release lacks the cluster version, which even a failed migration begins */
+export function requireClusterVersion({ clusterVersion }: Versions, index: number): void {
   if (clusterVersion > LATEST_CLUSTER_VERSION) {
     const error = new Error(
       `cannot apply entry ${index}: expected a cluster version up to ${LATEST_CLUSTER_VERSION}, found ` +
@@ -121,6 +120,12 @@ export function requireVersions(needed: Versions, index: number, own: StateMachi
     );
     throw Object.assign(error, { name: "MissingVersionError" });
   }
+}
+
+/** @throws Error if this node cannot apply the entries from `index` on, which have these versions */
+export function requireVersions(needed: Versions, index: number, own: StateMachineVersions): void {
+  requireClusterVersion(needed, index);
+  const { version } = needed;
   if (version < own.oldest || version > own.latest) {
     throw missingVersionError(`apply entry ${index}`, version, own);
   }
