@@ -541,7 +541,7 @@ test("a test's name separates the runs of nodes that print no start events", () 
   expect(summarize(states)).toEqual(["no violation", 2]);
 });
 
-test("nodes that print the word ok in files with markers are not accused", () => {
+test("no violation is reported if nodes print the word ok in files with markers", () => {
   const texts = split(playRun(0), SHARED).map(
     (text, node) => RUN + (node === 0 ? text : text.replace(/"got".*\n/, "$&ok\n")),
   );

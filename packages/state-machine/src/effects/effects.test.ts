@@ -522,7 +522,7 @@ describe("a description is exact", () => {
   test.each([
     ["a shift", (items: unknown[]) => items.shift()],
     ["a write", (items: unknown[]) => (items[0] = new Map())],
-  ])("for a Set whose position %s gives to a Map", (_name, replace) => {
+  ])("for a Set that %s replaces with a Map", (_name, replace) => {
     const changes = describeAfter((state) => {
       const set = state.mixed[0].add("b");
       replace(state.mixed as never);
