@@ -1,8 +1,7 @@
 /** Tests `node.backup` and `restoreFrom`. */
 import { readFileSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { StateMachine } from "@raftarium/node";
-import { createReplica, defineStateMachine } from "@raftarium/state-machine";
+import { createReplica, defineStateMachine, type StateMachine } from "@raftarium/state-machine";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,

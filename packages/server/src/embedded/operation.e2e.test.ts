@@ -1,8 +1,7 @@
 /** Tests what a program needs to operate its node: joins, metrics, bug reports and final events. */
 import { once, type EventEmitter } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
-import type { StateMachine } from "@raftarium/node";
-import { createReplica, defineStateMachine } from "@raftarium/state-machine";
+import { createReplica, defineStateMachine, type StateMachine } from "@raftarium/state-machine";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   EXPECT_POLL_OPTIONS,
