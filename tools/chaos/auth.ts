@@ -1,6 +1,6 @@
 /** The credentials of a chaos run, whose nodes issue short-lived JWTs. */
 import { createHmac, randomUUID } from "node:crypto";
-import type { RaftClient } from "@raftarium/client";
+import { withKind, type RaftClient } from "@raftarium/client";
 import { Auth } from "@raftarium/protocol/etcd";
 
 export const USER = { name: "root", password: randomUUID() };
@@ -21,9 +21,13 @@ export function signLastingToken(): string {
 export async function enableAuth({ call }: RaftClient, timeoutMs: number): Promise<void> {
   const { userAdd, roleAdd, userGrantRole, authEnable } = Auth.method;
   // A repeated step may find its work done. The last one fails if any other is missing.
-  await call(userAdd, USER, "repeatable", { timeoutMs });
-  await call(roleAdd, { name: "root" }, "repeatable", { timeoutMs });
-  await call(userGrantRole, { user: USER.name, role: "root" }, "repeatable", { timeoutMs });
-  const enabled = await call(authEnable, {}, "repeatable", { timeoutMs });
+  await call(userAdd, USER, withKind("repeatable", { timeoutMs }));
+  await call(roleAdd, { name: "root" }, withKind("repeatable", { timeoutMs }));
+  await call(
+    userGrantRole,
+    { user: USER.name, role: "root" },
+    withKind("repeatable", { timeoutMs }),
+  );
+  const enabled = await call(authEnable, {}, withKind("repeatable", { timeoutMs }));
   if (enabled.outcome !== "ok") throw new Error(`cannot enable auth: ${enabled.message}`);
 }

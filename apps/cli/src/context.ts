@@ -6,7 +6,7 @@ import type {
   MessageShape,
 } from "@bufbuild/protobuf";
 import { formatCallFailure } from "@raftarium/client";
-import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
+import type { Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
 import { refusePlainText, type Credentials } from "@raftarium/client/credentials";
 import { AUTH_FAILED_ERROR, MISSING_TOKEN_ERROR } from "@raftarium/client/login";
@@ -173,10 +173,9 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
       request: MessageInitShape<I>,
       toText: (value: MessageShape<O>) => string,
       toJson: (value: MessageShape<O>) => object = () => ({}),
-      kind: CallKind = "write",
     ): Promise<ExitCode> => {
       const { client } = connectPlayground(options.playground, await connectOptions());
-      const outcome = await client.call(method, request, kind, { attemptsMax: 1 });
+      const outcome = await client.call(method, request, { attemptsMax: 1 });
       return report(outcome, toText, toJson);
     },
   };

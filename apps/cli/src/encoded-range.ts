@@ -21,7 +21,7 @@ export function readEncodedRange(
     ...KV.method.range,
     output: createResponseSchema(),
   };
-  return client.call(method, request, "read");
+  return client.call(method, request);
 }
 
 export function decodePair(bytes: Uint8Array): KeyValue {

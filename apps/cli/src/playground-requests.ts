@@ -25,7 +25,7 @@ export function sendAction(
 }
 
 export function printCluster({ callPlayground }: CommandContext): Promise<ExitCode> {
-  return callPlayground(method.getCluster, {}, clusterText, clusterJson, "read");
+  return callPlayground(method.getCluster, {}, clusterText, clusterJson);
 }
 
 export function printClients({ callPlayground }: CommandContext): Promise<ExitCode> {
@@ -34,7 +34,6 @@ export function printClients({ callPlayground }: CommandContext): Promise<ExitCo
     {},
     ({ clients }) => clientsText(clients.map(clientStateFromWire)),
     ({ clients }) => ({ clients: clients.map(clientStateFromWire) }),
-    "read",
   );
 }
 

@@ -28,7 +28,7 @@ beforeAll(async () => {
   client = connection.client;
   endpoint = cluster.endpoints[0]!;
   for (const ID of [0xa1n, 0x10n])
-    await valueOf(client.call(Lease.method.leaseGrant, { ID, TTL: 3000n }, "write"));
+    await valueOf(client.call(Lease.method.leaseGrant, { ID, TTL: 3000n }));
   return async () => {
     connection.close();
     await cluster.stop();
@@ -219,7 +219,7 @@ test.each([
   const result = run(split(line), { signal: interrupt.signal });
   await expect.poll(readStore).toMatch(new RegExp(`held/\\w+=${value}@`));
   const ID = BigInt(`0x${(await readStore()).split("@").at(-1)}`);
-  const lease = await valueOf(client.call(Lease.method.leaseTimeToLive, { ID }, "read"));
+  const lease = await valueOf(client.call(Lease.method.leaseTimeToLive, { ID }));
   expect(lease.grantedTTL).toBe(77n);
   interrupt.abort();
   await result;
@@ -230,9 +230,7 @@ test("lease grant, lease revoke and compact change what they name", async () => 
   const { id } = JSON.parse((await run(split("--output json lease grant 77"))).output) as {
     id: string;
   };
-  const lease = await valueOf(
-    client.call(Lease.method.leaseTimeToLive, { ID: BigInt(`0x${id}`) }, "read"),
-  );
+  const lease = await valueOf(client.call(Lease.method.leaseTimeToLive, { ID: BigInt(`0x${id}`) }));
   expect(lease.grantedTTL).toBe(77n);
   await run(split(`put c 1 --lease ${id}`));
   await run(split(`lease revoke ${id}`));
@@ -252,7 +250,7 @@ test("member add and remove store the ID, the role and the address", async () =>
   // The node dials its members, so their address is its own port under another name.
   const address = endpoint.replace("127.0.0.1", "localhost");
   const listAdded = async () =>
-    (await valueOf(client.call(Cluster.method.memberList, {}, "read"))).members.slice(1);
+    (await valueOf(client.call(Cluster.method.memberList, {}))).members.slice(1);
   expect(await run(split(`member add ${address} --learner --id 7`))).toMatchObject({ exitCode: 0 });
   expect(await listAdded()).toMatchObject([
     { ID: 7n, isLearner: true, peerURLs: [`http://${address}`] },

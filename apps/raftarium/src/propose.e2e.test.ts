@@ -47,9 +47,9 @@ test("at a key-value store, the errors of propose and query name put and get, al
   const { client, close } = connectNodes(endpoints);
   onTestFinished(close);
   const { userAdd, userGrantRole, authEnable } = Auth.method;
-  for (const name of ["root", "ann"]) await client.call(userAdd, { name, password: "pw" }, "write");
-  await client.call(userGrantRole, { user: "root", role: "root" }, "write");
-  expect(await client.call(authEnable, {}, "write")).toMatchObject({ outcome: "ok" });
+  for (const name of ["root", "ann"]) await client.call(userAdd, { name, password: "pw" });
+  await client.call(userGrantRole, { user: "root", role: "root" });
+  expect(await client.call(authEnable, {})).toMatchObject({ outcome: "ok" });
   for (const line of ["propose a", "--user ann:pw query a"])
     expect(await run(endpoints, line)).toMatchObject(failureWith("put and get"));
 });

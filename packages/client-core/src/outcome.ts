@@ -19,7 +19,7 @@ export interface Failure {
    * may have taken effect or may still do so, which only a read can determine.
    */
   readonly outcome: "failed" | "unknown";
-  /** The name of the gRPC status code, such as `unavailable`. */
+  /** The name of the gRPC status code, such as `unavailable`, or `rejected` for a proposal. */
   readonly code: string;
   readonly message: string;
   /** A human-readable suggestion from the node on how to fix the error. */
@@ -27,6 +27,10 @@ export interface Failure {
   /** The name of the endpoint of the last attempt. */
   readonly endpoint: string;
   readonly attempts: number;
+  /** The result, log index and term of a proposal whose code is `rejected`. */
+  readonly result?: Uint8Array;
+  readonly index?: bigint;
+  readonly term?: bigint;
 }
 
 /** The error of one attempt, from the node or from the connection. */

@@ -20,6 +20,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type RaftClient } from "./client.ts";
 import { connectNodes, connectPlayground, type ConnectOptions } from "./connect.ts";
 import { holdLease, lock } from "./lease.ts";
+import { withKind } from "./method-kinds.ts";
 import { NodeConnection } from "./node-connection.ts";
 import { watch } from "./watch.ts";
 
@@ -66,7 +67,8 @@ async function connect(options: ConnectOptions = {}, isPlayground = false) {
 }
 
 const user = { name: "ann", password: "secret" };
-const revoke = (client: RaftClient) => client.call(Lease.method.leaseRevoke, {}, "repeatable");
+const revoke = (client: RaftClient) =>
+  client.call(Lease.method.leaseRevoke, {}, withKind("repeatable", {}));
 
 test("close() ends watches, leases, waits and retries, and revokes nothing", async () => {
   const { client, close, received } = await connect();
@@ -132,10 +134,7 @@ test.each([
   async (_, isPlayground, outcome) => {
     const { client, close } = await connect({ timeoutMs: 10_000 }, isPlayground);
     await revoke(client);
-    const pending = [
-      client.call(Lock.method.lock, {}, "write"),
-      client.call(Election.method.campaign, {}, "write"),
-    ];
+    const pending = [client.call(Lock.method.lock, {}), client.call(Election.method.campaign, {})];
     close();
     const canceled = { outcome, code: "canceled" };
     expect(await Promise.all(pending)).toMatchObject([canceled, canceled]);

@@ -2,7 +2,7 @@
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { createCaller, onAbort, waitFor } from "@raftarium/client-core";
 import type { CallEndpoint, Timers } from "@raftarium/client-core";
-import type { UnaryCall } from "./calls.ts";
+import type { KindCall } from "./calls.ts";
 import { promiseOf } from "./coroutines.ts";
 import { attemptErrorOf, copyAsFailed } from "./outcome.ts";
 
@@ -18,7 +18,7 @@ export interface ClusterTimeEndpoint {
 export function createClusterTimeCall(
   endpoints: readonly ClusterTimeEndpoint[],
   timers: Timers,
-): UnaryCall {
+): KindCall {
   const call = createCaller({
     endpoints: endpoints.map((endpoint) => toCallEndpoint(endpoint, timers)),
     timers,

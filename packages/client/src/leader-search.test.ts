@@ -140,8 +140,8 @@ test.each([
 
 test("a direct Lock or Campaign call keeps waiting through an outage", async () => {
   const { client } = createCluster(["served", "served"]);
-  expect(await client.call(Lock.method.lock, {}, "write")).toMatchObject({ outcome: "ok" });
-  expect(await client.call(Election.method.campaign, {}, "write")).toMatchObject({ outcome: "ok" });
+  expect(await client.call(Lock.method.lock, {})).toMatchObject({ outcome: "ok" });
+  expect(await client.call(Election.method.campaign, {})).toMatchObject({ outcome: "ok" });
 });
 
 test("a write with one attempt waits through an election beside a write whose login is refused", async () => {

@@ -52,7 +52,7 @@ test("a lease whose TTL is longer than the longest timer is not polled", async (
 test("lock fails if its lease was not renewed in time, even though its key still exists", async () => {
   const value = { ID: 1n, TTL: 2n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
   const client = {
-    call: (...[{ localName }, , , options]: Parameters<RaftClient["call"]>) =>
+    call: (...[{ localName }, , options]: Parameters<RaftClient["call"]>) =>
       new Promise((done) => {
         if (localName === "renew") setTimeout(done, options?.timeoutMs, { outcome: "unknown" });
         else setTimeout(done, localName === "lock" ? 2500 : 100, { outcome: "ok", value });

@@ -36,12 +36,12 @@ test("a call with a password or a token of its own is sent only with http://", a
   };
   const client = connect(address);
   const refused = { outcome: "failed", message: expect.stringContaining("expected TLS") };
-  expect(await client.call(Auth.method.userAdd, user, "write")).toMatchObject(refused);
+  expect(await client.call(Auth.method.userAdd, user)).toMatchObject(refused);
   const hashed = { name: "alice", hashedPassword: "hash" };
-  expect(await client.call(Auth.method.userAdd, hashed, "write")).toMatchObject(refused);
+  expect(await client.call(Auth.method.userAdd, hashed)).toMatchObject(refused);
   for (const name of ["token", "authorization"])
     expect(await client.put({ key: "a" }, { headers: { [name]: "a.b.c" } })).toMatchObject(refused);
   expect(onRequest).not.toHaveBeenCalled();
-  await connect(`http://${address}`).call(Auth.method.userAdd, user, "write");
+  await connect(`http://${address}`).call(Auth.method.userAdd, user);
   expect(onRequest).toHaveBeenCalled();
 });

@@ -84,7 +84,7 @@ test.each<[string, (client: RaftClient) => Promise<unknown>]>([
   ],
   ["options: expected an object, got 5000", ({ txn }) => txn({}, untyped(5000))],
   ["got an AbortSignal", ({ txn }) => txn({}, untyped(new AbortController().signal))],
-  ["got timeout", ({ call }) => call(KV.method.txn, {}, "write", untyped({ timeout: 1 }))],
+  ["got timeout", ({ call }) => call(KV.method.txn, {}, untyped({ timeout: 1 }))],
   ["got timeout", async (client) => (await client.status(untyped({ timeout: 1 })))[0]!.outcome],
   ["got timeout", (client) => client.moveLeader(1n, untyped({ timeout: 1 }))],
   ["holdLease, lock or campaign", (client) => openSession(client, untyped({ ttlSeconds: 1 }))],

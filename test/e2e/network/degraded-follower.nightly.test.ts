@@ -109,9 +109,9 @@ async function startScene() {
   const healthy = clientOf(addresses.slice(1));
   if ((await cluster.leader()).id === FOLLOWER) await clientOf().moveLeader(1n);
   const { userAdd, userGrantRole, authEnable } = Auth.method;
-  await untilOk("the user", () => healthy.call(userAdd, user, "write"));
-  await healthy.call(userGrantRole, { user: "root", role: "root" }, "write");
-  await untilOk("authentication", () => healthy.call(authEnable, {}, "write"));
+  await untilOk("the user", () => healthy.call(userAdd, user));
+  await healthy.call(userGrantRole, { user: "root", role: "root" });
+  await untilOk("authentication", () => healthy.call(authEnable, {}));
   const write = async (count: number, bytes: number): Promise<void> => {
     const value = new Uint8Array(bytes).fill(1);
     for (let at = 0; at < count; at += 1)

@@ -42,7 +42,7 @@ function connect(address: string, server: RunningProcess): RaftClient {
 }
 
 const lock = (client: RaftClient, lease: bigint) =>
-  client.call(Lock.method.lock, { name: bytesOf("job"), lease }, "write");
+  client.call(Lock.method.lock, { name: bytesOf("job"), lease });
 const keysOf = async (client: RaftClient) => (await valueOf(client.range(ALL_KEYS))).kvs;
 
 etcdTest("a restored import keeps etcd's revisions, versions, leases and lock order", async () => {
@@ -60,7 +60,7 @@ etcdTest("a restored import keeps etcd's revisions, versions, leases and lock or
   ])
     await valueOf(etcd.put({ key, value: key }));
   for (const ID of [HOLDER, WAITER, KEYLESS])
-    await valueOf(etcd.call(Lease.method.leaseGrant, { ID, TTL: 600n }, "write"));
+    await valueOf(etcd.call(Lease.method.leaseGrant, { ID, TTL: 600n }));
   await valueOf(lock(etcd, HOLDER));
   await valueOf(etcd.put({ key: `job/${WAITER}`, lease: WAITER }));
   const { kvs, header } = await valueOf(etcd.range(ALL_KEYS));
@@ -76,16 +76,16 @@ etcdTest("a restored import keeps etcd's revisions, versions, leases and lock or
   const ours = connect(address, start("node", "--config", config));
 
   expect(await keysOf(ours)).toEqual(kvs);
-  const keyless = await valueOf(ours.call(Lease.method.leaseTimeToLive, { ID: KEYLESS }, "read"));
+  const keyless = await valueOf(ours.call(Lease.method.leaseTimeToLive, { ID: KEYLESS }));
   expect(keyless.grantedTTL).toBe(600n);
   await valueOf(lock(ours, HOLDER));
-  await valueOf(ours.call(Lease.method.leaseRevoke, { ID: HOLDER }, "write"));
+  await valueOf(ours.call(Lease.method.leaseRevoke, { ID: HOLDER }));
   const locked = await valueOf(lock(ours, WAITER));
   expect(locked.header!.revision).toBeGreaterThan(header!.revision);
 
-  await valueOf(etcd.call(Auth.method.userAdd, { name: "root", password: "secret" }, "write"));
-  await valueOf(etcd.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write"));
-  await valueOf(etcd.call(Auth.method.authEnable, {}, "write"));
+  await valueOf(etcd.call(Auth.method.userAdd, { name: "root", password: "secret" }));
+  await valueOf(etcd.call(Auth.method.userGrantRole, { user: "root", role: "root" }));
+  await valueOf(etcd.call(Auth.method.authEnable, {}));
   const asRoot = ["import", `${file}2`, "--from", from, "--from-user", "root:secret"];
   expect(await run(64, ...asRoot)).toContain("--unsafe-drop-auth");
   await run(0, ...asRoot, "--unsafe-drop-auth");

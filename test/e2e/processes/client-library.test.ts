@@ -68,10 +68,10 @@ test("a write and its login leave a node that has no leader", async () => {
     (await admin.status()).every(({ outcome }) => outcome.outcome === "ok"),
   );
   const moved = { outcome: "ok", endpoint: addresses[1] };
-  expect(await admin.call(Auth.method.userAdd, user, "write")).toMatchObject(moved);
-  await admin.call(Auth.method.roleAdd, { name: "root" }, "write");
-  await admin.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write");
-  expect(await admin.call(Auth.method.authEnable, {}, "write")).toMatchObject(moved);
+  expect(await admin.call(Auth.method.userAdd, user)).toMatchObject(moved);
+  await admin.call(Auth.method.roleAdd, { name: "root" });
+  await admin.call(Auth.method.userGrantRole, { user: "root", role: "root" });
+  expect(await admin.call(Auth.method.authEnable, {})).toMatchObject(moved);
   expect(await connect({ user }).put({ key: "k" })).toMatchObject(moved);
 });
 

@@ -37,7 +37,7 @@ test("a follower relays requests to a leader that is 200 ms away", async () => {
   expect(
     await client.deleteRange({ key: "l", rangeEnd: prefixEnd("l"), prevKv: true }),
   ).toMatchObject(OK);
-  expect(await client.call(Maintenance.method.alarm, {}, "write")).toMatchObject(OK);
+  expect(await client.call(Maintenance.method.alarm, {})).toMatchObject(OK);
   const listed = await client.memberList({});
   if (listed.outcome !== "ok") throw new Error(listed.message);
   const { ID, peerURLs } = listed.value.members[0]!;

@@ -2,7 +2,7 @@
  * Tests exactly-once writes on real processes: clients retry while leaders are killed or paused.
  */
 import { join } from "node:path";
-import { openSession, type RaftClient, type WriteSession } from "@raftarium/client";
+import { openSession, type RaftClient, type WriteSession, withKind } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { beforeAll, expect, test } from "vitest";
@@ -105,7 +105,7 @@ test("a session deduplicates a write after log compaction and a restart of all n
     "raftarium-answered": "0",
   };
   const request = { key: bytes("s/1"), value: bytes("x"), prevKv: true };
-  const again = await client.call(KV.method.put, request, "repeatable", { headers });
+  const again = await client.call(KV.method.put, request, withKind("repeatable", { headers }));
   expect(again).toMatchObject({ outcome: "ok" });
   if (again.outcome !== "ok") return;
   expect(again.value.header?.revision).toBe(first.value.header?.revision);

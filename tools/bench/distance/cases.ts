@@ -107,7 +107,7 @@ async function* distantClient(context: DistanceContext): Durations {
 
 async function provokeSnapshot(client: RaftClient): Promise<void> {
   // Without this, etcd would also send the free pages of its database.
-  ok(await client.call(Maintenance.method.defragment, {}, "write"));
+  ok(await client.call(Maintenance.method.defragment, {}));
   for (let count = 0; count < SNAPSHOT_ENTRIES; count += 100)
     await Promise.all(Array.from({ length: 100 }, async () => ok(await client.put({ key: "a" }))));
   await sleep(SNAPSHOT_WRITE_MS);

@@ -132,7 +132,7 @@ function addressesOf({ peerURLs }: Member): string[] {
 
 /** Returns null if no node says it, as etcd and earlier releases do not. */
 async function readClusterName(client: RaftClient): Promise<string | null> {
-  const read = await client.call(MembershipService.method.getClusterName, {}, "read");
+  const read = await client.call(MembershipService.method.getClusterName, {});
   return read.outcome === "ok" ? read.value.name : null;
 }
 

@@ -1,4 +1,5 @@
 /** Defines `repair` and `reset-time`, which operate on the replicas of a custom state machine. */
+import { withKind } from "@raftarium/client";
 import { ReplicaService } from "@raftarium/protocol/machine";
 import type { Command } from "commander";
 import type { CommandContext, RunCommand } from "../context.ts";
@@ -29,7 +30,7 @@ export function addReplicaCommands(program: Command, run: RunCommand): void {
     .action(() =>
       run(({ callCluster }) =>
         callCluster(
-          (client) => client.call(ReplicaService.method.resetTime, {}, "repeatable"),
+          (client) => client.call(ReplicaService.method.resetTime, {}, withKind("repeatable", {})),
           ({ index, warning }) =>
             `The time was reset at index ${index}.${warning && `\nWarning: ${warning}`}`,
           ({ index, warning }) => ({ index: Number(index), ...(warning !== "" && { warning }) }),
@@ -51,7 +52,7 @@ async function repair(
   const request = { sourceId: BigInt(sourceId ?? 0) };
   const timeoutMs = waitMsMax ?? REPAIR_TIMEOUT_MS;
   return callCluster(
-    (client) => client.call(ReplicaService.method.repair, request, "write", { timeoutMs }),
+    (client) => client.call(ReplicaService.method.repair, request, { timeoutMs }),
     ({ index }) =>
       sourceId === undefined
         ? `${endpoints[0]} has the cluster's state as of index ${index}.`

@@ -42,9 +42,9 @@ test("missing or rejected credentials are named, and every member is still obser
   await using nodes = await startCluster({ nodes: 2, attach: { token } });
   const { client, close } = connectNodes(nodes.endpoints, { timeoutMs: POLL.timeout });
   onTestFinished(close);
-  await client.call(Auth.method.userAdd, { name: "root", password: "right" }, "write");
-  await client.call(Auth.method.userGrantRole, { user: "root", role: "root" }, "write");
-  await client.call(Auth.method.authEnable, {}, "write");
+  await client.call(Auth.method.userAdd, { name: "root", password: "right" });
+  await client.call(Auth.method.userGrantRole, { user: "root", role: "root" });
+  await client.call(Auth.method.authEnable, {});
   for (const [user, cause] of [
     [{ name: "root", password: "wrong" }, "check --user and its password"],
     [undefined, "expected --user NAME, got none"],

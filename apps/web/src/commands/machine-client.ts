@@ -18,7 +18,12 @@ export function createMachineSender(encoding: Encoding): ClusterCommands["sendRe
   > = {
     read: (client, { key, serializable }, options) =>
       client.query({ question: encoder.encode(key), serializable }, options),
-    write: (writer, { key }, options) => writer.propose({ command: encoder.encode(key) }, options),
+    async write(writer, { key }, options) {
+      const proposed = await writer.propose({ command: encoder.encode(key) }, options);
+      if (proposed.outcome === "ok" || proposed.result === undefined) return proposed;
+      // The form knows the machine's encoding, so `rejectionOf` decides what the result means.
+      return { ...proposed, outcome: "ok", value: { result: proposed.result } };
+    },
     rejectionOf: (reply) =>
       "result" in reply && encoding.usesJson ? formatRejection(reply.result) : null,
     summarize(reply) {

@@ -86,8 +86,8 @@ test.each([
         const headers = given === undefined ? {} : { [ATTACH_HEADER]: given };
         const { getProcess } = ObserverService.method;
         const { takeSnapshot } = NodeControlService.method;
-        const observed = await client.call(getProcess, {}, "read", { headers });
-        const controlled = await client.call(takeSnapshot, {}, "write", { headers });
+        const observed = await client.call(getProcess, {}, { headers });
+        const controlled = await client.call(takeSnapshot, {}, { headers });
         if (observed.outcome === "ok") admitted.observers.push(name);
         if (controlled.outcome === "ok") admitted.controllers.push(name);
       }

@@ -48,7 +48,7 @@ function unwrap<Value>(result: Outcome<Value>): Value {
 
 /** Asks by a login without a name, because etcd 3.4 lacks AuthStatus, and later versions restrict it. */
 export async function hasAuthentication(client: RaftClient): Promise<boolean> {
-  const login = await client.call(Auth.method.authenticate, {}, "read");
+  const login = await client.call(Auth.method.authenticate, {});
   if (login.outcome === "ok" || login.code === "invalid argument") return true;
   if (login.message === "etcdserver: authentication is not enabled") return false;
   throw new SourceError(login);
@@ -124,7 +124,7 @@ function createChangeError(found: string): Error {
 }
 
 async function listLeases(client: RaftClient): Promise<bigint[]> {
-  const { leases } = unwrap(await client.call(Lease.method.leaseLeases, {}, "read"));
+  const { leases } = unwrap(await client.call(Lease.method.leaseLeases, {}));
   return leases.map(({ ID }) => ID);
 }
 
@@ -135,7 +135,7 @@ async function readTtls(
   ttls: Map<bigint, number>,
 ): Promise<void> {
   const read = async (ID: bigint): Promise<void> => {
-    const { grantedTTL } = unwrap(await client.call(Lease.method.leaseTimeToLive, { ID }, "read"));
+    const { grantedTTL } = unwrap(await client.call(Lease.method.leaseTimeToLive, { ID }));
     ttls.set(ID, grantedTTL > 0n ? Number(grantedTTL) : ENDED_TTL_SECONDS);
   };
   for (let at = 0; at < ids.length; at += LEASE_LOOKUPS_MAX)

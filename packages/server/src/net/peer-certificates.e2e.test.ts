@@ -106,7 +106,7 @@ test("a moved node is refused with advice, until `member update` names its host"
   const { client, close } = connectNodes([addressOf(1)], { tls, timeoutMs: POLL.timeout });
   onTestFinished(close);
   const update = { ID: 3n, peerURLs: [`https://${addressOf(4)}`] };
-  expect(await client.call(Cluster.method.memberUpdate, update, "write")).toMatchObject({
+  expect(await client.call(Cluster.method.memberUpdate, update)).toMatchObject({
     outcome: "ok",
   });
   await expect
