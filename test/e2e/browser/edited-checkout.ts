@@ -1,21 +1,12 @@
 /** Runs `pnpm dev` in a copy of the sources without Git, and follows "Change the algorithm" in it. */
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect } from "vitest";
-import { filesMatching } from "../../support/files.ts";
 import { root } from "../docs/markdown.ts";
 import { playgroundOf, type Playground } from "../processes/playground.ts";
 import { startChildProcess } from "../processes/spawn.ts";
+import { copySources } from "./copy-sources.ts";
 import { launchBrowser, openPage } from "./recorded-page.ts";
 
 export const CORE = "packages/raft/src/core.ts";
@@ -25,31 +16,6 @@ export const EDITS = [...GUIDE.matchAll(/^```diff\n-(.*)\n\+(.*)\n```$/gm)];
 export let checkout: string;
 export let playground: Playground;
 export let page: Page;
-
-function copySources(): string {
-  const copy = realpathSync(mkdtempSync(join(tmpdir(), "raftarium-edited-")));
-  for (const file of filesMatching("*", "{apps,packages,tools}/**", "docs/guides/*"))
-    cpSync(join(root, file), join(copy, file));
-  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
-  // The links between the packages are relative, so they lead to the copies.
-  for (const manifest of filesMatching("{apps,packages}/*/package.json")) {
-    const modules = join(dirname(manifest), "node_modules");
-    if (!existsSync(join(root, modules))) continue;
-    cpSync(join(root, modules), join(copy, modules), {
-      recursive: true,
-      verbatimSymlinks: true,
-      filter: (path) => !/^\.|^@fontsource/.test(basename(path)),
-    });
-  }
-  // Vite serves no font from outside the workspace.
-  const fonts = "apps/web/node_modules/@fontsource-variable";
-  cpSync(join(root, fonts), join(copy, fonts), {
-    recursive: true,
-    dereference: true,
-    filter: () => true,
-  });
-  return copy;
-}
 
 export function useEditedCheckout(): void {
   beforeAll(async () => {

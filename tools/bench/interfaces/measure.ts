@@ -16,6 +16,7 @@ import {
 import { measureGrading } from "./grading.ts";
 import { measureLeasePuts } from "./lease.ts";
 import { measureLinks } from "./links.ts";
+import { measurePlayground } from "./playground.ts";
 import { MissingProgramError, type RowContext } from "./row.ts";
 
 interface Row {
@@ -47,6 +48,11 @@ const ROWS: Readonly<Record<string, Row>> = {
     work: "Opening a link to a simulated run",
     goal: "2, 5 and 10 s when idle",
     measure: measureLinks,
+  },
+  playground: {
+    work: "The waits under `pnpm dev`",
+    goal: "none",
+    measure: measurePlayground,
   },
   proposals: {
     work: "Embedded proposals, 1,000 in flight",
