@@ -419,3 +419,11 @@ test("a port conflict is reported with the port and a remedy", async () => {
       "program listens there; choose another with --port",
   );
 });
+
+test("a start succeeds although the first calls to the nodes time out", async () => {
+  vi.stubEnv("FAKE_NODE_LATE_CALLS", "4");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const slow = await startWithFakeNodes();
+  onTestFinished(() => slow.close());
+  expect(await slow.configured(3)).toMatchObject({ speed: 0.5 });
+});

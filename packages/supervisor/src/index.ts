@@ -14,6 +14,7 @@ export { SupervisorError, type SupervisorErrorCode } from "./errors.ts";
 export { freePorts, consecutiveFreePorts, listen, portProblem, requireFreePort } from "./ports.ts";
 export {
   createSupervisor,
+  START_MS_MAX,
   unknownNode,
   type NodeSpec,
   type ProcessView,

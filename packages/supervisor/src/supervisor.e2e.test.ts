@@ -1,6 +1,6 @@
 /** Tests the supervisor with fake node processes, and the port helpers. */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, readFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { once } from "node:events";
 import { createServer, connect } from "node:net";
 import { getPriority, tmpdir } from "node:os";
@@ -61,14 +61,19 @@ function sessionOf(pid: number): string | undefined {
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ")[3];
 }
 
-test("a node can run in the supervisor's session at a lower priority", async ({ skip }) => {
+test("a node can run in the supervisor's session at a lower priority, once it listens", async ({
+  skip,
+}) => {
   skip(process.platform !== "linux", "only Linux shows sessions in /proc");
   await supervisor.close();
   supervisor = createSupervisor({ onChange: () => {}, niceness: 5, sharesSession: true });
   add(1);
-  const { pid } = await supervisor.start(1);
+  const started = supervisor.start(1);
+  expect(getPriority(supervisor.view(1).pid)).toBe(getPriority());
+  const { pid } = await started;
   expect(sessionOf(pid)).toBe(sessionOf(process.pid));
-  expect(getPriority(pid)).toBe(Math.min(19, getPriority() + 5));
+  const priorities = readdirSync(`/proc/${pid}/task`).map((id) => getPriority(Number(id)));
+  expect(new Set(priorities)).toEqual(new Set([Math.min(19, getPriority() + 5)]));
 });
 
 test("a started node goes from starting to running and reports its own incarnation", async () => {

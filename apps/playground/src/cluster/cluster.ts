@@ -1,8 +1,14 @@
 /**
  * The playground's control plane for a cluster: node processes, connections, faults and stepping.
  */
+import { Code, ConnectError } from "@connectrpc/connect";
 import { endedTermOf } from "@raftarium/observer";
-import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
+import {
+  createSupervisor,
+  START_MS_MAX,
+  type NodeSpec,
+  type ProcessView,
+} from "@raftarium/supervisor";
 import { createNodeConnections, type NodeConnections } from "./connections.ts";
 import type { AttachedHooks, ProcessController } from "./processes.ts";
 import { awaitNodeCall, failedPrecondition } from "../base/errors.ts";
@@ -70,6 +76,19 @@ function reportHealth(
   stream.emit(nodeId, incarnation, { kind: "health-changed", ...process, ...(bug && { bug }) });
 }
 
+/** Repeats a call that times out, as the first call to a new process does on a busy host. */
+async function retryTimeouts(call: () => Promise<void>, retryMs: number): Promise<void> {
+  const deadlineMs = performance.now() + retryMs;
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      const isTimeout = ConnectError.from(error).code === Code.DeadlineExceeded;
+      if (!isTimeout || performance.now() > deadlineMs) throw error;
+    }
+  }
+}
+
 export type ClusterController = ReturnType<typeof createClusterController>;
 
 /**
@@ -119,7 +138,8 @@ export function createClusterController(options: ClusterOptions) {
     await supervisor.start(nodeId);
     if (supervisor.view(nodeId).health !== "running") return;
     connections.open(nodeId);
-    await awaitNodeCall(nodeId, "apply its settings", settings.configure(nodeId));
+    const configured = retryTimeouts(() => settings.configure(nodeId), attached ? 0 : START_MS_MAX);
+    await awaitNodeCall(nodeId, "apply its settings", configured);
   }
 
   async function resume(nodeId: number): Promise<void> {
