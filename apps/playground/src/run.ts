@@ -58,15 +58,15 @@ async function start(options: PlaygroundOptions, createAssets: AssetsFactory): P
   const started = startPlayground({ ...options, report }, createAssets);
   let shuttingDown = false;
 
-  const shutDown = async () => {
+  const shutDown = async (exitCode = 0) => {
     if (shuttingDown) return;
     shuttingDown = true;
-    setTimeout(() => process.exit(0), SHUTDOWN_MS_MAX).unref();
+    setTimeout(() => process.exit(exitCode), SHUTDOWN_MS_MAX).unref();
     await started.then(
       (playground) => playground.close(),
       () => {},
     );
-    process.exit(0);
+    process.exit(exitCode);
   };
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => void shutDown());
   // Also handle SIGHUP, which is sent when the terminal is closed.
@@ -81,7 +81,10 @@ async function start(options: PlaygroundOptions, createAssets: AssetsFactory): P
   }
 
   const playground = await started;
-  await playground.ready;
+  await playground.ready.catch((error: unknown) => {
+    if (!shuttingDown) report(ConnectError.from(error).rawMessage);
+    return shutDown(1);
+  });
   if (shuttingDown) return playground.directory;
   printLine(process.stdout, `Raftarium is ready at ${playground.address}`);
   for (const address of playground.proxiedAddresses)

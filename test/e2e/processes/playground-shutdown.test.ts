@@ -1,9 +1,9 @@
 /** Tests playground startup errors and shutdown: no node process may outlive the playground. */
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { PLAYGROUND_PROGRAM, playgroundOf, type Playground } from "./playground.ts";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
@@ -122,4 +122,34 @@ test("the playground reports a web UI or node port that is in use, and suggests 
     );
   }
   await new Promise((resolve) => void server.close(resolve));
+});
+
+test("after a node has failed to start, the playground leaves no process and no temporary directory", async () => {
+  const directory = emptyDirectory();
+  const [machine, record] = [join(directory, "machine.mjs"), join(directory, "node-2.json")];
+  // Node 2 never listens, and node 1 fails once node 2 is running.
+  writeFileSync(
+    machine,
+    `import { existsSync, writeFileSync } from "node:fs";
+     const config = process.argv.find((each) => each.endsWith(".yaml")) ?? "";
+     const record = ${JSON.stringify(record)};
+     if (config.endsWith("node-2.yaml")) {
+       writeFileSync(record, JSON.stringify([process.pid, config]));
+       for (;;) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+     }
+     if (config.endsWith("node-1.yaml")) {
+       while (!existsSync(record));
+       process.exit(3);
+     }
+     const none = () => [];
+     export default () => ({ apply: none, query: none, snapshot: none, restore: none,
+       describe: none, rows: none, stateHash: () => "" });`,
+  );
+  const args = [PLAYGROUND_PROGRAM, "--port=0", "--nodes=2", `--state-machine=${machine}`];
+  const playground = startChildProcess(process.execPath, args);
+  expect(await playground.ended).toBe(1);
+  const [pid, config] = JSON.parse(readFileSync(record, "utf8")) as [number, string];
+  expect(isAlive(pid)).toBe(false);
+  expect(existsSync(dirname(config))).toBe(false);
+  expect(playground.output()).toMatch(/^cannot start node 1: .*exit 3/mu);
 });

@@ -63,40 +63,56 @@ export async function ensureWebUiBuilt(
 
 /**
  * Builds into a temporary directory and then swaps it in, so that a running playground can keep
- * serving the old build.
+ * serving the old build. The build runs in a child process, because Vite would otherwise keep 500 MB
+ * in use for the playground's lifetime.
  */
 async function rebuild(root: string, dist: string): Promise<void> {
   const outDir = `${dist}-${process.pid}`;
   const startTime = new Date();
+  const copy = copySourcesIfNeeded(root);
+  const folders = copy === null ? [outDir] : [outDir, copy];
+  const built = Promise.withResolvers<void>();
+  const child = execFile(process.execPath, [MAIN, root, ...folders], (error, _stdout, stderr) => {
+    if (error === null) built.resolve();
+    else built.reject(new Error(stderr.trim() || error.message));
+  });
+  const cleanUp = (): void => {
+    process.off("exit", cleanUp);
+    child.kill("SIGKILL");
+    // The retries cover a file that the child was still creating.
+    for (const folder of folders) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  };
+  // A failed start or a signal ends this process without waiting for the build.
+  process.on("exit", cleanUp);
   try {
-    await buildInChildProcess(root, outDir);
+    await built.promise;
     // Set the mtime to the start of the build, so that sources changed during the build make it
     // stale.
     utimesSync(join(outDir, "index.html"), startTime, startTime);
     rmSync(dist, { recursive: true, force: true });
     renameSync(outDir, dist);
   } finally {
-    rmSync(outDir, { recursive: true, force: true });
+    cleanUp();
   }
 }
 
-/**
- * Builds in a child process, because Vite would otherwise keep 500 MB in use for the playground's
- * lifetime.
- */
-function buildInChildProcess(root: string, outDir: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    execFile(process.execPath, [MAIN, root, outDir], (error, _stdout, stderr) => {
-      if (error === null) resolve();
-      else reject(new Error(stderr.trim() || error.message));
-    });
-  });
+/** Builds the web UI into `outDir`, and returns the paths of all its source files. */
+export async function buildWebUi(root: string, outDir: string): Promise<readonly string[]> {
+  const copy = copySourcesIfNeeded(root);
+  try {
+    return await runVite(root, outDir, copy);
+  } finally {
+    if (copy !== null) rmSync(copy, { recursive: true, force: true });
+  }
 }
 
-/** Runs Vite to build the web UI into `outDir`, and returns the paths of all its source files. */
-export async function buildWebUi(root: string, outDir: string): Promise<readonly string[]> {
+/** Like `buildWebUi`, with the result of `copySourcesIfNeeded`. */
+export async function runVite(
+  root: string,
+  outDir: string,
+  copy: string | null,
+): Promise<readonly string[]> {
   const { build } = await import("vite");
-  const copy = copySourcesIfNeeded(root);
   const source = copy ?? root;
   // The result of the build lists a worker as one asset, without its sources.
   const workerFiles: string[] = [];
@@ -105,28 +121,24 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
     renderChunk: (_code: string, chunk: { moduleIds: string[] }) =>
       void workerFiles.push(...chunk.moduleIds),
   };
-  try {
-    const built = await build({
-      root: join(source, WEB_UI_DIRECTORY),
-      configLoader: "native",
-      logLevel: "silent",
-      clearScreen: false,
-      build: { outDir, emptyOutDir: true },
-      worker: { plugins: () => [collector] },
-      resolve: { alias: copy === null ? {} : { [FONTS]: join(copy, FONTS) } },
-    });
-    const outputs = "output" in built ? built.output : [];
-    const pageFiles = outputs.flatMap((file) =>
-      file.type === "chunk"
-        ? file.moduleIds.map((id) =>
-            id.replace(join(source, WEB_UI_DIRECTORY), join(root, WEB_UI_DIRECTORY)),
-          )
-        : file.originalFileNames.map((name) => join(root, WEB_UI_DIRECTORY, name)),
-    );
-    return [...pageFiles, ...workerFiles];
-  } finally {
-    if (copy !== null) rmSync(copy, { recursive: true, force: true });
-  }
+  const built = await build({
+    root: join(source, WEB_UI_DIRECTORY),
+    configLoader: "native",
+    logLevel: "silent",
+    clearScreen: false,
+    build: { outDir, emptyOutDir: true },
+    worker: { plugins: () => [collector] },
+    resolve: { alias: copy === null ? {} : { [FONTS]: join(copy, FONTS) } },
+  });
+  const outputs = "output" in built ? built.output : [];
+  const pageFiles = outputs.flatMap((file) =>
+    file.type === "chunk"
+      ? file.moduleIds.map((id) =>
+          id.replace(join(source, WEB_UI_DIRECTORY), join(root, WEB_UI_DIRECTORY)),
+        )
+      : file.originalFileNames.map((name) => join(root, WEB_UI_DIRECTORY, name)),
+  );
+  return [...pageFiles, ...workerFiles];
 }
 
 function isSource(path: string): boolean {
