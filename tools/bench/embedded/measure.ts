@@ -26,12 +26,17 @@ interface Load {
   readonly countMax?: number;
   /** Requests `promotedBytes`. */
   readonly isProfiled?: boolean;
+  /** Starts a new measurement of `stallMs`. */
+  readonly measuresStalls?: boolean;
 }
 
 interface Report {
   readonly isLeader: boolean;
   readonly count: number;
-  readonly errors: number;
+  /** The error of each failed proposal. */
+  readonly errors: readonly string[];
+  /** The longest time for which the host has not run the event loop. Only our nodes report it. */
+  readonly stallMs?: number;
   readonly seconds: number;
   readonly p50Ms?: number;
   readonly p99Ms?: number;
@@ -55,6 +60,10 @@ const SETTLING_MS = 30_000;
 const IDLE_MS = 30_000;
 /** V8 has optimized the code after this many proposals, and decided which literals to pretenure. */
 const PROMOTION_LOAD: Load = { ...STATUS, inFlight: 64, seconds: 600, countMax: 60_000 };
+
+/** With the default timing, a stall of this length can cost a leader its followers or its quorum. */
+const STALL_MS_MIN = 200;
+const ATTEMPTS_MAX = 5;
 
 type Log = (line: string) => void;
 
@@ -158,11 +167,14 @@ export async function measureEmbedded(directory: string, options: EmbeddedOption
   const rows = [];
   for (const inFlight of options.clients) {
     // Each concurrency has its own batch sizes and hot code, so each row has its own warm-up.
-    for (const subject of subjects) await runRound(subject, inFlight, options.warmUpSeconds);
+    for (const subject of subjects)
+      await runRepeatedRound(subject, inFlight, options.warmUpSeconds, log);
     const rounds = new Map(subjects.map(({ name }) => [name, [] as Round[]]));
     for (let round = 0; round < options.rounds; round += 1) {
       for (const subject of round % 2 === 0 ? subjects : subjects.toReversed()) {
-        rounds.get(subject.name)!.push(await runRound(subject, inFlight, options.seconds));
+        rounds
+          .get(subject.name)!
+          .push(await runRepeatedRound(subject, inFlight, options.seconds, log));
       }
     }
     rows.push(reportRow(inFlight, rounds, pairs, log));
@@ -226,7 +238,7 @@ export async function measurePromotedBytes(
   await (await cluster.leader()).ask(PROMOTION_LOAD);
   const leader = await cluster.leader();
   const report = await leader.ask({ ...PROMOTION_LOAD, isProfiled: true });
-  if (report.errors > 0 || !report.isLeader)
+  if (report.errors.length > 0 || !report.isLeader)
     throw new Error(
       "expected one leader to commit every proposal, but it failed; use an idle host",
     );
@@ -294,12 +306,55 @@ export async function startWorkers([program = "", ...args]: readonly string[], d
   };
 }
 
+export class FailedProposalsError extends Error {
+  /** The longest stall of any node during the round. */
+  readonly stallMs: number;
+
+  constructor(errors: readonly string[], stallMs = 0) {
+    const kinds = [...Map.groupBy(errors, String)].map(
+      ([text, all]) => `${all.length} with "${text}"`,
+    );
+    super(`expected every proposal to succeed, but ${errors.length} failed: ${kinds.join(", ")}`);
+    this.stallMs = stallMs;
+  }
+}
+
+/** Repeats a round whose proposals fail at hashicorp/raft, or while the host stalls one of our nodes. */
+export async function runRepeatedRound(
+  subject: Subject,
+  inFlight: number,
+  seconds: number,
+  log: Log,
+): Promise<Round> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await runRound(subject, inFlight, seconds);
+    } catch (error) {
+      if (!(error instanceof FailedProposalsError)) throw error;
+      const isPeer = subject.name.startsWith("hashicorp");
+      const stall = isPeer
+        ? ""
+        : `; the host stalled a node for up to ${error.stallMs.toFixed(0)} ms`;
+      const problem = `${labelOf(subject.name)}, ${inFlight} in flight: ${error.message}${stall}`;
+      if (!isPeer && error.stallMs < STALL_MS_MIN)
+        throw new Error(`${problem}, which does not explain that`, { cause: error });
+      if (attempt === ATTEMPTS_MAX)
+        throw new Error(`${problem}. The round failed ${attempt} times; use an idle host`, {
+          cause: error,
+        });
+      log(`${problem}. The round is repeated.`);
+    }
+  }
+}
+
 export async function runRound(
   { cluster, role }: Omit<Subject, "name">,
   inFlight: number,
   seconds: number,
   commandBytes = COMMAND_BYTES,
 ): Promise<Round> {
+  const askAll = (load: Load) => Promise.all(cluster.workers.map(({ ask }) => ask(load)));
+  await askAll({ ...STATUS, measuresStalls: true });
   const leader = await cluster.leader();
   const followers = cluster.workers.filter((each) => each !== leader);
   const proposers = { leader: [leader], follower: [followers[0]!], all: [...followers, leader] }[
@@ -313,13 +368,15 @@ export async function runRound(
       return ask({ inFlight: share, seconds, commandBytes });
     }),
   );
-  const sum = (figure: "count" | "errors"): number =>
-    reports.reduce((total, report) => total + report[figure], 0);
+  const errors = reports.flatMap((report) => report.errors);
+  if (errors.length > 0) {
+    const stallsMs = (await askAll(STATUS)).map(({ stallMs = 0 }) => stallMs);
+    throw new FailedProposalsError(errors, Math.max(...stallsMs));
+  }
+  const count = reports.reduce((total, report) => total + report.count, 0);
   // With several proposers, the latencies are those of the slowest one.
   const max = (figure: "seconds" | "p50Ms" | "p99Ms"): number =>
     Math.max(...reports.map((report) => report[figure] ?? Number.NaN));
-  const [count, errors] = [sum("count"), sum("errors")];
-  if (errors > 0) throw new Error(`expected every proposal to succeed, but ${errors} failed`);
   return {
     perSecond: count / max("seconds"),
     p50Ms: max("p50Ms"),

@@ -127,7 +127,34 @@ function sumPromotedBytes({ statistics }) {
     .reduce((sum, gc) => sum + Math.max(0, oldBytes(gc.afterGC) - oldBytes(gc.beforeGC)), 0);
 }
 
-async function run({ inFlight, seconds, commandBytes, countMax = Infinity, isProfiled }) {
+function readWaitedMs() {
+  const { user, system } = process.threadCpuUsage();
+  return performance.now() - (user + system) / 1000;
+}
+
+/** Records the longest time between two ticks in which the event loop's thread did not run. */
+let [stallMs, stallTimer] = [0, undefined];
+function measureStalls() {
+  let waitedMs = readWaitedMs();
+  stallMs = 0;
+  clearInterval(stallTimer);
+  const tick = () => {
+    const beforeMs = waitedMs;
+    waitedMs = readWaitedMs();
+    stallMs = Math.max(stallMs, waitedMs - beforeMs);
+  };
+  stallTimer = setInterval(tick, 20).unref();
+}
+
+async function run({
+  inFlight,
+  seconds,
+  commandBytes,
+  countMax = Infinity,
+  isProfiled,
+  measuresStalls,
+}) {
+  if (measuresStalls) measureStalls();
   const profiler = isProfiled ? new GCProfiler() : null;
   profiler?.start();
   const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
@@ -159,7 +186,8 @@ async function run({ inFlight, seconds, commandBytes, countMax = Infinity, isPro
     peakMb: process.resourceUsage().maxRSS / 1024,
     isLeader: node.status().isLeader,
     count: sorted.length,
-    errors: ends.filter(({ status }) => status === "rejected").length,
+    errors: ends.flatMap(({ status, reason }) => (status === "rejected" ? String(reason) : [])),
+    stallMs,
     seconds: elapsedMs / 1000,
     p50Ms: sorted[Math.floor(sorted.length / 2)],
     p99Ms: sorted[Math.floor(sorted.length * 0.99)],

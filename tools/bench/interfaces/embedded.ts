@@ -10,6 +10,7 @@ import {
   STATUS,
   buildHashicorp,
   createWorkerCommand,
+  FailedProposalsError,
   measureEmbedded,
   measurePromotedBytes,
   runRound,
@@ -53,7 +54,7 @@ export async function measurePeakMemory({ directory, dist }: RowContext): Promis
   await using cluster = await startWorkers([...createWorkerCommand(dist), "defined"], directory);
   const load = { inFlight: 16, seconds: 600, commandBytes: 65_536, countMax: 5000 };
   const { errors } = await (await cluster.leader()).ask(load);
-  if (errors > 0) throw new Error(`expected every proposal to succeed, but ${errors} failed`);
+  if (errors.length > 0) throw new FailedProposalsError(errors);
   const reports = await Promise.all(cluster.workers.map(({ ask }) => ask(STATUS)));
   return reports
     .map(({ isLeader, peakMb }) => `${isLeader ? "leader" : "follower"} ${peakMb!.toFixed(0)} MB`)

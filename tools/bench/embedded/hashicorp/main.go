@@ -114,12 +114,12 @@ func run(node *raft.Raft, load load) map[string]any {
 	var group sync.WaitGroup
 	var mutex sync.Mutex
 	var latencies []float64
-	errors := 0
+	errors := []string{}
 	begin := time.Now()
 	for range load.InFlight {
 		group.Go(func() {
 			var own []float64
-			failed := 0
+			var failed []string
 			encoded := make([]byte, load.CommandBytes)
 			data := strings.Repeat("x", load.CommandBytes-len(`{"data":""}`))
 			for time.Since(begin).Seconds() < load.Seconds {
@@ -127,8 +127,8 @@ func run(node *raft.Raft, load load) map[string]any {
 				if usesJSON {
 					encoded = must(json.Marshal(command{data}))
 				}
-				if node.Apply(encoded, 0).Error() != nil {
-					failed++
+				if err := node.Apply(encoded, 0).Error(); err != nil {
+					failed = append(failed, err.Error())
 					break
 				}
 				own = append(own, time.Since(sent).Seconds()*1000)
@@ -136,7 +136,7 @@ func run(node *raft.Raft, load load) map[string]any {
 			mutex.Lock()
 			defer mutex.Unlock()
 			latencies = append(latencies, own...)
-			errors += failed
+			errors = append(errors, failed...)
 		})
 	}
 	group.Wait()
