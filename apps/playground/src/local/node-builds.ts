@@ -10,7 +10,16 @@ import { sourceFiles } from "../web-ui/stale.ts";
 import { NODE_SOURCES } from "./bundle.ts";
 import { loadCustomMachine } from "./state-machine.ts";
 
-const CORE = "packages/raft/src";
+export const CORE = "packages/raft/src";
+
+/** Builds the node program, and returns its path. `otherSources` identifies the sources outside the core. */
+type Bundler = (otherSources: string, isRebuild: boolean) => Promise<string>;
+
+/** The modification times of the sources, as texts that can be compared. */
+interface ModificationTimes {
+  readonly all: string;
+  readonly outsideCore: string;
+}
 
 interface Build {
   /** A hash of the code, so that undoing an edit restores the version. */
@@ -31,7 +40,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   readonly machineFiles = new Set<string>();
   readonly #machine: string | undefined;
   readonly #root: string;
-  readonly #bundle: (isForced: boolean) => Promise<string>;
+  readonly #bundle: Bundler;
   readonly #report: (text: string) => void;
   readonly #byPid = new Map<number, Build>();
   /** The build of each node's latest process. */
@@ -44,13 +53,7 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   #error: string | null = null;
   #queue: Promise<void> = Promise.resolve();
 
-  /** @param bundle builds the node program, and returns its path. */
-  constructor(
-    root: string,
-    bundle: (isForced: boolean) => Promise<string>,
-    report: (text: string) => void,
-    machine?: string,
-  ) {
+  constructor(root: string, bundle: Bundler, report: (text: string) => void, machine?: string) {
     super();
     this.#machine = machine && resolve(machine);
     this.#root = root;
@@ -59,10 +62,10 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   }
 
   /** Builds the node program and returns its path. Rejects if the sources do not compile or load. */
-  async build(): Promise<string> {
-    this.#modificationTimes = this.#readModificationTimes();
+  async build(times = this.#readModificationTimes()): Promise<string> {
+    this.#modificationTimes = times.all;
     const core = this.#hashCore();
-    const program = await this.#bundle(this.#latest !== undefined);
+    const program = await this.#bundle(times.outsideCore, this.#latest !== undefined);
     if (this.#machine !== undefined) {
       this.machineFiles.clear();
       await loadCustomMachine(this.#machine, this.machineFiles.add(this.#machine));
@@ -111,12 +114,17 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
     return core !== this.#originalCore;
   }
 
-  #readModificationTimes(): string {
+  #readModificationTimes(): ModificationTimes {
     const files = NODE_SOURCES.flatMap((source) => sourceFiles(join(this.#root, source)));
     const machine = [...this.machineFiles].map(
       (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs,
     );
-    return [...files.map(({ modifiedMs }) => modifiedMs), ...machine].join();
+    const core = join(this.#root, CORE);
+    const others = files.filter(({ path }) => !path.startsWith(core));
+    return {
+      all: [...files.map(({ modifiedMs }) => modifiedMs), ...machine].join(),
+      outsideCore: others.map(({ modifiedMs }) => modifiedMs).join(),
+    };
   }
 
   #hashCore(): string {
@@ -129,8 +137,9 @@ export class NodeBuilds extends EventEmitter<{ change: []; fixed: [] }> {
   async #rebuild(): Promise<void> {
     const [before, errorBefore] = [this.#latest, this.#error];
     try {
-      if (before === undefined || this.#readModificationTimes() === this.#modificationTimes) return;
-      await this.build();
+      const times = this.#readModificationTimes();
+      if (before === undefined || times.all === this.#modificationTimes) return;
+      await this.build(times);
       this.#error = null;
       if (errorBefore !== null) this.emit("fixed");
       if (before.version !== this.#latest?.version && this.edits().staleNodeIds.length > 0)
