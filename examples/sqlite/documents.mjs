@@ -1,5 +1,6 @@
 /** A state machine whose state is a SQLite file, so it may be larger than the memory. */
 import { createHash } from "node:crypto";
+import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 
 const COLUMNS = "(key TEXT PRIMARY KEY, text TEXT NOT NULL, revision INTEGER NOT NULL)";
@@ -13,7 +14,11 @@ function decode(bytes) {
   }
 }
 
-export const documents = (file) => ({ name: "documents", create: () => open(file) });
+/** Each node keeps its database in its own data directory, unless `file` names another place. */
+export const documents = (file = process.env.DATABASE) => ({
+  name: "documents",
+  create: (node) => open(file ?? join(node.dataDir, "documents.db")),
+});
 
 function open(file) {
   const db = new DatabaseSync(file);
@@ -47,16 +52,12 @@ function open(file) {
         const { key, text } = decode(command);
         const isValid = typeof key === "string" && typeof text === "string";
         const result = isValid ? put.get(key, text) : { error: "expected a key and a text" };
-        return { result: encode(result), changes: [] };
+        return { result: encode(result) };
       }),
 
     query: (query) => encode(get.get(String(decode(query).key)) ?? null),
 
-    snapshot() {
-      const chunks = readRows(file);
-      chunks.next();
-      return chunks;
-    },
+    snapshot: () => readRows(file),
 
     // The replicas compare this hash. Each yield lets the node do other work.
     *stateHash() {
@@ -100,12 +101,10 @@ function open(file) {
   };
 }
 
-/** Its first step opens a read transaction, which keeps seeing the state of that moment. */
+/** Reading the first row opens a read transaction, which keeps seeing the state of that moment. */
 function* readRows(file) {
   const reader = new DatabaseSync(file, { readOnly: true });
   try {
-    reader.exec("BEGIN; SELECT * FROM raft");
-    yield;
     const select = reader.prepare("SELECT * FROM documents ORDER BY key");
     for (const row of select.iterate()) yield Buffer.from(`${JSON.stringify(row)}\n`);
   } finally {

@@ -1,11 +1,8 @@
-/** Exports the state machine for `raftarium simulate`. Each replica gets a temporary database. */
-import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
+/** Exports the state machine for `raftarium simulate`. It ignores DATABASE, which may hold real data. */
 import { join } from "node:path";
 import { documents } from "./documents.mjs";
 
-export default () =>
-  documents(join(mkdtempSync(join(tmpdir(), "replica-")), "documents.db")).create();
+export default ({ dataDir }) => documents(join(dataDir, "documents.db")).create();
 
 const randomKey = (random) => `key${random.integer(1, 1000)}`;
 

@@ -1,7 +1,7 @@
-/** Exports the state machine for `raftarium node` and `raftarium restore`. DATABASE names its file. */
+/** Exports the state machine for `raftarium node`, `raftarium start` and `raftarium restore`. */
 import { documents } from "./documents.mjs";
 
-const { name, create } = documents(process.env.DATABASE ?? "sqlite-data/documents.db");
+const { name, create } = documents();
 
 export const stateMachineName = name;
 export default create;

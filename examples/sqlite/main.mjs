@@ -9,7 +9,7 @@ const node = await startNode({
   listen: address,
   peers: [{ id: 1, address }],
   dataDir: "sqlite-data",
-  stateMachine: documents("sqlite-data/documents.db"),
+  stateMachine: documents(),
 });
 if (text !== undefined) await node.propose(Buffer.from(JSON.stringify({ key, text })));
 console.log(Buffer.from(await node.query(Buffer.from(JSON.stringify({ key })))).toString());

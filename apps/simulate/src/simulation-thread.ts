@@ -65,14 +65,11 @@ export class SimulationThread {
   static #busyCount = 0;
   readonly #options: SimulateCommandOptions;
   readonly #signal: AbortSignal;
-  readonly #hasOwnTmpdir: boolean;
   #worker: Worker | null = null;
   /** An uncaught error of the thread. A user's module can cause one between two tasks. */
   #error: Error | null = null;
 
-  /** @param hasOwnTmpdir true to give the thread a temporary directory, which is removed with it */
-  constructor(options: SimulateCommandOptions, signal: AbortSignal, hasOwnTmpdir = false) {
-    this.#hasOwnTmpdir = hasOwnTmpdir;
+  constructor(options: SimulateCommandOptions, signal: AbortSignal) {
     this.#options = options;
     this.#signal = signal;
   }
@@ -154,7 +151,8 @@ export class SimulationThread {
   }
 
   #start(workerData: SeedSettings): Worker {
-    const directory = this.#hasOwnTmpdir ? createTmpdir() : null;
+    // The temporary files of a user's machine are removed with the thread, even if it is stopped.
+    const directory = workerData.stateMachine === null ? null : createTmpdir();
     const env = {
       ...process.env,
       ...(directory !== null && { TMPDIR: directory, TEMP: directory }),
@@ -175,7 +173,7 @@ export class SimulationThread {
 /** Returns null if that fails, as on a read-only file system, because most machines need no files. */
 function createTmpdir(): string | null {
   try {
-    return mkdtempSync(join(tmpdir(), "raftarium-sequence-"));
+    return mkdtempSync(join(tmpdir(), "raftarium-simulate-"));
   } catch {
     return null;
   }

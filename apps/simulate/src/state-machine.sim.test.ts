@@ -300,6 +300,17 @@ describe("a planted bug", () => {
     expect(violation?.explanation).toMatch(/^the invariant fails after command 5 /);
   });
 
+  test.for([
+    ["apply", { apply: () => ({ result: "ok" }) }],
+    ["snapshot", { snapshot: () => ["{}"].values() }],
+  ] as const)("a string from a byte-level %s is reported", ([member, change]) => {
+    const { violation } = runSeed(
+      tally(() => change as never),
+      1,
+    );
+    expect(violation?.explanation).toMatch(new RegExp(`expected ${member} to .*Uint8Array`));
+  });
+
   test("an exception in a byte-level apply is reported with its command", () => {
     const { violation } = firstFailure(tally(() => ({ apply: () => JSON.parse("{") as never })));
     expect(violation?.explanation).toMatch(/throws at command 1 .*add \d+.*SyntaxError/);

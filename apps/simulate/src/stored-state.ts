@@ -23,8 +23,8 @@ export function withEmptyReplicas(
   let isFirstReplica = true;
   return {
     ...release,
-    create() {
-      const machine = release.create();
+    create(nodeId) {
+      const machine = release.create(nodeId);
       const index = machine.storedIndex?.() ?? 0;
       if (index > 0) {
         const reply: StoredStateReply = { kind: "stored state", file, index, isFirstReplica };
@@ -61,8 +61,8 @@ export class StoredStateError extends UsageError {
       : "No command was applied to that state.";
     super(
       `expected a new replica of ${file} to be empty, found the stored index ${index}. ${consequence} ` +
-        "Simulate a module that gives each replica a temporary directory, as in: " +
-        'export default () => open(mkdtempSync(join(tmpdir(), "replica-")))',
+        "Simulate a module that keeps its files in each replica's temporary dataDir, as in: " +
+        "export default ({ dataDir }) => open(dataDir)",
     );
     this.isFirstReplica = isFirstReplica;
   }

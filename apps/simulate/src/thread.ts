@@ -2,6 +2,7 @@
 import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { enableCodeCache } from "@raftarium/system";
+import { removeDataDirectories } from "./data-directories.ts";
 import type { SeedSettings } from "./run-seed.ts";
 import type { WorkerReply, WorkerTask } from "./simulation-thread.ts";
 
@@ -36,6 +37,7 @@ async function perform(task: Exclude<WorkerTask, { kind: "exit" }>): Promise<unk
 for await (const [task] of on(parentPort!, "message") as AsyncIterable<[WorkerTask]>) {
   if (task.kind === "exit") break;
   reply({ kind: "result", result: await perform(task) });
+  removeDataDirectories();
 }
 // End this thread even if a user's module has left a timer running.
 process.exit();

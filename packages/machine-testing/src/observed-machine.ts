@@ -3,7 +3,7 @@ import { concatenateBytes } from "@raftarium/bytes";
 import type { ApplyContext, StateMachine, StateRow } from "@raftarium/node";
 import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
 import type { Executed, VersionedMachine } from "@raftarium/state-machine/replica";
-import type { DefinedReplica, TimerQueue } from "@raftarium/state-machine";
+import type { CheckedApplied, DefinedReplica, TimerQueue } from "@raftarium/state-machine";
 import { createRng, type Rng } from "@raftarium/sim-environment/base/rng";
 import { fingerprintOf } from "@raftarium/sim-environment/base/trace-hash";
 import { classifyError } from "./errors.ts";
@@ -60,13 +60,13 @@ export class ObservedMachine {
   readonly #host: VirtualHost;
   #isLeading = false;
 
-  /** @param forked a fork of a machine of this release, which takes the place of a new machine */
+  /** @param origin the id of the node to create a machine for, or a fork of a machine of this release */
   constructor(
     release: SimulatedStateMachine,
     seed: number,
     rng: Rng,
     nowUs: () => number,
-    forked?: StateMachine,
+    origin?: number | StateMachine,
   ) {
     this.release = release;
     this.#seed = seed;
@@ -80,7 +80,8 @@ export class ObservedMachine {
         this.hasJustCalledHost = !this.#isLeading;
       },
     );
-    this.machine = forked ?? this.change(() => this.release.create());
+    this.machine =
+      typeof origin === "object" ? origin : this.change(() => this.release.create(origin));
     this.#useVirtualClock();
   }
 
@@ -179,20 +180,13 @@ export class ObservedMachine {
     const { index } = context;
     // Several replicas get the same context, and each must get the same random numbers.
     (context as EntryContext).rewind();
-    const applied = this.change(() => {
+    const applied: CheckedApplied = this.change(() => {
       const steps = this.machine.applyInSteps?.(command, index, context) ?? null;
       return steps === null ? this.machine.apply(command, index, context) : runSteps(steps);
     }, this.isDefined);
-    if (!((applied as Partial<typeof applied> | undefined)?.result instanceof Uint8Array)) {
-      const found =
-        typeof (applied as { then?: unknown } | undefined)?.then === "function"
-          ? ", got a promise"
-          : "";
-      throw new TypeError(`expected apply to return { result: Uint8Array, changes: [] }${found}`);
-    }
+    if (applied.invalid !== undefined) throw new TypeError(applied.invalid.problem);
     [this.index, this.timeMs] = [index, context.timeMs];
-    // The machine may reuse the buffer.
-    return { ...applied, result: new Uint8Array(applied.result) };
+    return applied;
   }
 
   /** Makes the changes of a command that a leader has run. A mismatch shows in the state. */
@@ -219,27 +213,19 @@ export class ObservedMachine {
   }
 
   /**
-   * Begins a snapshot and reads its first chunk. Returns a function that reads the rest, and hashes
-   * the chunks without their boundaries, which are not part of the state.
+   * Begins a snapshot. Returns a function that reads its chunks, and hashes them without their boundaries, which are not part of the state.
    */
   beginSnapshot(): () => SnapshotDigest {
-    const iterator = this.machine.snapshot();
-    const chunks: Uint8Array[] = [];
-    const readChunk = (): boolean => {
-      const step = iterator.next();
-      return step.done !== true && chunks.push(new Uint8Array(step.value)) > 0;
-    };
-    let hasMore = readChunk();
+    const chunks = this.machine.snapshot();
     return () => {
-      while (hasMore) hasMore = readChunk();
-      const all = concatenateBytes(chunks);
+      const all = concatenateBytes([...chunks]);
       return { bytes: all.length, hash: fingerprintOf(all) };
     };
   }
 
   #answer(query: Uint8Array): ObservedState["answer"] {
     try {
-      return new Uint8Array(this.machine.query(query));
+      return this.machine.query(query);
     } catch (error) {
       return classifyError(error);
     }

@@ -119,8 +119,7 @@ test("sequences share neither imports nor temporary files with the clusters, and
     failed: 0,
     sequences: { finished: 2, commands: 2000 },
   });
-  // The trial of the module and the clusters' thread have each left a folder.
-  expect(readdirSync(directory).filter((name) => /^files-|sequence/.test(name))).toHaveLength(2);
+  expect(readdirSync(directory).filter((name) => /^(files|raftarium)-/.test(name))).toEqual([]);
   expect(status).toBe(0);
 });
 

@@ -1,6 +1,14 @@
 /** Tests that `raftarium simulate` keeps generated commands out of an application's database. */
 import { spawnSync } from "node:child_process";
-import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -45,7 +53,7 @@ test.each(["machine.mjs --explain", "fuzz.mjs --upgrade-from machine.mjs"])(
   (flags) => {
     const before = fillDatabase();
     const { status, stderr } = simulate(flags);
-    expect(stderr).toMatch(/machine\.mjs to be empty, found the stored index 5\. No .*mkdtempSync/);
+    expect(stderr).toMatch(/machine\.mjs to be empty, found the stored index 5\. No .*dataDir/);
     expect([status, readDatabase()]).toEqual([64, before]);
   },
 );
@@ -61,8 +69,8 @@ test("a shared file that only close writes is noticed after the sequence", () =>
     join(directory, "lazy.mjs"),
     `import { existsSync, writeFileSync } from "node:fs";
     import create from "./fuzz.mjs";
-    export default () => ({
-      ...create(),
+    export default (node) => ({
+      ...create(node),
       storedIndex: () => Number(existsSync("saved")),
       close: () => writeFileSync("saved", ""),
     });
@@ -86,9 +94,10 @@ test("a module that numbers its temporary files passes, although each of its ins
   expect(JSON.parse(stdout)).toMatchObject({ failed: 0, sequences: { finished: 2 } });
 });
 
-test("the SQLite example's fuzz.mjs passes, and leaves DATABASE unchanged", () => {
+test("the SQLite example's fuzz.mjs passes, leaves DATABASE unchanged, and leaves no files", () => {
   const before = fillDatabase();
   const { status, stdout } = simulate("fuzz.mjs --commands 100");
   expect(stdout).toMatch(/\n\nNo invariant was violated in 1 seed\.\n$/);
   expect([status, readDatabase()]).toEqual([0, before]);
+  expect(readdirSync(directory).filter((name) => /^(raftarium|replica)-/.test(name))).toEqual([]);
 });

@@ -46,7 +46,9 @@ export function testRestartsAndRestores(project: ExternalProject): void {
       "restored.yaml",
       `${withFreePorts(blockWith("docs/guides/backup.md", "cluster: restored").text)}stateMachine: sqlite/machine.mjs\n`,
     );
-    const [restore, start] = commandsOf(blockWith("docs/guides/state-on-disk.md", "DATABASE="));
+    const [restore, start] = commandsOf(
+      blockWith("docs/guides/state-on-disk.md", "raftarium restore"),
+    );
     expect(run(restore!)).not.toContain("replaces");
     await serve(start!);
     expect(run("node sqlite/main.mjs greeting")).toContain('{"text":"later","revision":3}');

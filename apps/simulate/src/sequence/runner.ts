@@ -78,7 +78,7 @@ export class SequenceRunner {
     const { seed } = cluster;
     const position = createPosition();
     const isNewThread = this.#thread === null;
-    this.#thread ??= new SimulationThread(this.#options, this.#signal, true);
+    this.#thread ??= new SimulationThread(this.#options, this.#signal);
     this.#count += 1;
     const result = await attempt(this.#thread, { kind: "generate", seed, position });
     if (result === null) return null;
@@ -135,7 +135,7 @@ export async function findFailingSequence(
   const inNewThread = async <Task extends SequenceTask>(
     task: Task,
   ): Promise<SequenceResults[Task["kind"]] | null> => {
-    const thread = new SimulationThread({ ...options, nodeCount }, signal, true);
+    const thread = new SimulationThread({ ...options, nodeCount }, signal);
     const result = await attempt(thread, task, onProgress).finally(() => thread.close());
     if (result === null || !("isOutOfTime" in result)) return result;
     obstacle = result;

@@ -42,6 +42,5 @@ export function readRows(replica: ObservedMachine): StateRow[] {
 }
 
 export function readSnapshot(replica: ObservedMachine): Uint8Array {
-  // The machine may reuse a chunk's buffer.
-  return concatenateBytes(Array.from(replica.openSnapshot(), (chunk) => new Uint8Array(chunk)));
+  return concatenateBytes([...replica.openSnapshot()]);
 }

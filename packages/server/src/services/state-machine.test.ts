@@ -6,7 +6,6 @@ import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { RpcError } from "@raftarium/protocol/rpc";
 import { expect, test, vi } from "vitest";
-import { withSafeDescribe } from "../runtime/state-machine-loader.ts";
 import {
   describeQuery,
   stateMachineService,
@@ -97,18 +96,6 @@ test.each([true, false])(
     expect(query(Uint8Array.of(7), serializable)).toMatchObject({ answer: Uint8Array.of(7) });
   },
 );
-
-test("a command that makes describe throw is described by its length", () => {
-  const machine = withSafeDescribe({
-    ...throwingMachine,
-    describe(this: StateMachine, command) {
-      if (command.length === 0) throw new Error("nothing to describe");
-      return `${this.rows(1).length} rows, ${command.join(" ")}`;
-    },
-  });
-  expect(machine.describe(Uint8Array.of(1, 2))).toBe("0 rows, 1 2");
-  expect(machine.describe(new Uint8Array(0))).toBe("0 bytes");
-});
 
 test.each([
   ["", true, "query"],

@@ -13,8 +13,8 @@ export class SmallResults {
 
   constructor({ listeners }: Pick<Replica, "listeners">, bytesMax: { readonly value: number }) {
     listeners.add({
-      onCommand: (_number, _command, result: Uint8Array | undefined) => {
-        const isLarge = (result?.length ?? 0) > bytesMax.value;
+      onCommand: (_number, _command, result) => {
+        const isLarge = result.length > bytesMax.value;
         this.runLength = isLarge
           ? this.runLength >> 1
           : Math.min(this.runLength + 1, RUN_LENGTH_MAX);

@@ -9,7 +9,7 @@ import { formatCursor } from "@raftarium/state-machine/replica";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { decodedText } from "@raftarium/bytes";
 import { knob } from "@raftarium/knobs";
-import { failed } from "../base/errors.ts";
+import { failed, findResultError } from "../base/errors.ts";
 import { describeBlockedSwitch, differenceText } from "./reports.ts";
 import { runQuery, type QueryHost } from "./slow-queries.ts";
 import { SmallResults } from "./small-results.ts";
@@ -63,12 +63,13 @@ export function stateMachineService(
     describe: () => ({ description: machine.describe(command) }),
     mayHaveLargeResponse: true,
     mayShareStream,
-    toResponse: ({ result, index, term }) => ({
-      result,
-      index: BigInt(index),
-      term: BigInt(term),
-      isConfirmed: replica.storesEffects,
-    }),
+    toResponse: ({ result, index, term }) =>
+      findResultError(result) ?? {
+        result,
+        index: BigInt(index),
+        term: BigInt(term),
+        isConfirmed: replica.storesEffects,
+      },
   });
   return {
     propose(call, done) {

@@ -121,7 +121,10 @@ export function createLedger(
   const second = defineStateMachine({ ...first, version: 2, previous: first, migrate });
   const third = defineStateMachine({ ...second, version: 3, previous: second });
   const exports = { default: [first, second, third][version - 1] };
-  return readStateMachineModule(exports, "the ledger").create() as DefinedStateMachine;
+  return readStateMachineModule(exports, "the ledger").create({
+    id: 0,
+    dataDir: "",
+  }) as DefinedStateMachine;
 }
 
 export function readLedger(machine: StateMachine): Ledger {

@@ -158,7 +158,10 @@ test("a byte-level machine gets them too, but not between the steps of a command
       return applied([first, Math.random()]);
     },
   });
-  const machine = readStateMachineModule({ default: create }, "machine.js").create();
+  const machine = readStateMachineModule({ default: create }, "machine.js").create({
+    id: 1,
+    dataDir: "/data",
+  });
   expect(decodeValue(machine.apply(NO_COMMAND, 5, contextAt(5)).result)).toBe(TIME_MS);
   const steps = machine.applyInSteps!(NO_COMMAND, 5, contextAt(5))!;
   steps.next();

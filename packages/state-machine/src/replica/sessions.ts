@@ -11,6 +11,7 @@ import {
   type StateMachine,
   type Steps,
 } from "@raftarium/node";
+import type { CheckedApplied } from "../machine/boundary.ts";
 
 /** The outcome of the entries that no client waits for, and of commands that are skipped. */
 export const NOTHING: Applied<null> = { result: null, changes: [] };
@@ -53,16 +54,21 @@ export function withReplicaSessions(
   machine: StateMachine,
   hooks: SessionHooks,
 ): SessionMachine<Uint8Array | null> {
+  const record = (command: Uint8Array, index: LogIndex, applied: CheckedApplied | "skipped") => {
+    const recorded = hooks.record(command, index, applied);
+    if (applied === "skipped" || applied.invalid === undefined) return recorded;
+    return { ...recorded, result: applied.invalid };
+  };
   const adapter: StateMachine<Uint8Array | null> = {
     apply: (command, index, context) =>
-      hooks.record(
+      record(
         command,
         index,
         hooks.skips(index) ? "skipped" : machine.apply(command, index, context),
       ),
     applyInSteps(command, index, context) {
       const steps = !hooks.skips(index) && machine.applyInSteps?.(command, index, context);
-      return steps ? afterSteps(steps, (applied) => hooks.record(command, index, applied)) : null;
+      return steps ? afterSteps(steps, (applied) => record(command, index, applied)) : null;
     },
     query: (query) => machine.query(query),
     snapshot: () => machine.snapshot(),

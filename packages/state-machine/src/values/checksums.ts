@@ -27,7 +27,7 @@ export function checksumOf(hash: unknown): number {
     bytes = new ByteWriter().text(String(hash)).view();
   } else {
     throw new TypeError(
-      `expected a hash to be a number, a string or a Uint8Array, got ${typeof hash}`,
+      `expected a hash, such as the checksum of apply, to be a number, a string or a Uint8Array, got ${typeof hash}`,
     );
   }
   return Math.min(Math.max(crc32c(bytes) >>> 0, UNCHANGED_CHECKSUM + 1), CHANGED_CHECKSUM - 1);
