@@ -49,6 +49,22 @@ export const CONNECT_OPTIONS: readonly string[] = [
 export const TLS_OPTIONS: readonly string[] = ["trustedCaFile", "certFile", "keyFile"];
 export const USER_OPTIONS: readonly string[] = ["name", "password", "fallback"];
 
+/** Only this project's own programs pass these, so the public types and the errors omit them. */
+const UNLISTED_OPTIONS: ReadonlySet<string> = new Set([
+  "endpoint",
+  "attemptsMax",
+  "speed",
+  "connectMs",
+  "retryMs",
+  "program",
+  "responseBytesMax",
+  "fallback",
+]);
+
+export function listOptions(names: readonly string[]): string {
+  return names.filter((name) => !UNLISTED_OPTIONS.has(name)).join(", ");
+}
+
 const PLACES: readonly (readonly [names: readonly string[], advice: string])[] = [
   [CALL_OPTIONS, "it belongs in the options of a unary call, after the request"],
   [LEASE_OPTIONS, "it belongs in the options of holdLease, lock or campaign"],

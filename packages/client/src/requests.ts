@@ -1,9 +1,16 @@
 /** Validates requests and options, and encodes the strings in a request's bytes fields as UTF-8. */
 import { ScalarType } from "@bufbuild/protobuf";
-import type { DescField, DescMessage, DescOneof, MessageInitShape } from "@bufbuild/protobuf";
+import type {
+  DescField,
+  DescMessage,
+  DescMethod,
+  DescOneof,
+  MessageInitShape,
+} from "@bufbuild/protobuf";
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { bytesOf, prefixEnd as endOfBytes } from "@raftarium/bytes";
-import { CALL_OPTIONS, INTERNAL_OPTIONS, describeMisplaced } from "./option-names.ts";
+import { CompareSchema, Compare_CompareTarget } from "@raftarium/protocol/etcd";
+import { CALL_OPTIONS, INTERNAL_OPTIONS, describeMisplaced, listOptions } from "./option-names.ts";
 import type { Failure } from "./outcome.ts";
 
 /** Bytes, or a string that is sent as UTF-8. */
@@ -19,7 +26,7 @@ export type RequestOf<I extends DescMessage> =
 
 type Fields = Record<string, unknown>;
 
-class InvalidRequestError extends TypeError {
+export class InvalidRequestError extends TypeError {
   constructor(path: string, expected: string, found: unknown, description?: string) {
     // A string or an object may hold a secret, so the message has only its type.
     const isShown = ["number", "bigint", "boolean"].includes(typeof found) || found === null;
@@ -38,22 +45,32 @@ export function failureOfInvalid(error: unknown): Failure {
 
 /** Returns the `rangeEnd` that selects all keys with this prefix. */
 export function prefixEnd(prefix: BytesLike): Uint8Array {
-  // The copy protects a Buffer, whose `slice` shares its memory.
-  return endOfBytes(Uint8Array.from(toBytes(prefix, "prefix")));
+  return endOfBytes(toBytes(prefix, "prefix"));
 }
 
-/** @throws InvalidRequestError */
+/**
+ * Returns a copy, because a program may reuse its buffer before the last attempt is sent.
+ *
+ * @throws InvalidRequestError
+ */
 export function toBytes(value: unknown, path: string): Uint8Array {
   if (typeof value === "string") return bytesOf(value);
-  if (ArrayBuffer.isView(value)) return value as Uint8Array;
-  if (Array.isArray(value) && value.every(Number.isInteger)) return Uint8Array.from(value);
-  throw new InvalidRequestError(path, "a string or a Uint8Array", value);
+  // Unlike `instanceof`, the tag also recognizes the arrays of another realm, as under Jest.
+  const type = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  if (type === "Uint8Array") return new Uint8Array(value as Uint8Array);
+  const description = typeof value === "object" && value !== null ? type : undefined;
+  throw new InvalidRequestError(path, "a string or a Uint8Array", value, description);
+}
+
+/** `BigInt` and `Number` would also convert other values, such as an empty string to 0. */
+function isInteger(value: unknown): value is bigint | number | string {
+  if (typeof value === "string") return /^-?\d+$/.test(value);
+  return typeof value === "bigint" || Number.isInteger(value);
 }
 
 /** @throws InvalidRequestError */
 export function toInteger(value: unknown, path: string): bigint {
-  if (typeof value === "bigint") return value;
-  if (Number.isInteger(Number(value))) return BigInt(Number(value));
+  if (isInteger(value)) return BigInt(value);
   throw new InvalidRequestError(path, "a whole number", value);
 }
 
@@ -81,7 +98,33 @@ export function toMessage<I extends DescMessage>(
     else message[localName] = value.map((item, index) => toValue(member, item, `${at}[${index}]`));
   }
   rejectUnknownFields(schema, fields, path);
+  if (schema.typeName === CompareSchema.typeName) message["target"] = findTarget(fields, path);
   return message as MessageInitShape<I>;
+}
+
+const TARGETS: Readonly<Record<string, keyof typeof Compare_CompareTarget>> = {
+  version: "VERSION",
+  createRevision: "CREATE",
+  modRevision: "MOD",
+  value: "VALUE",
+  lease: "LEASE",
+};
+
+/** Checks a comparison. Protobuf's defaults would test `version = 0`, which a deleted key passes. */
+function findTarget(compare: Fields, path: string): Compare_CompareTarget {
+  const { result, target } = compare;
+  // A misspelled constant is undefined, and would mean EQUAL.
+  if ("result" in compare && (result === undefined || result === null))
+    throw new InvalidRequestError(
+      `${path}.result`,
+      "CompareResult.EQUAL, NOT_EQUAL, GREATER or LESS",
+      result,
+    );
+  const name = (compare["targetUnion"] as { readonly case: string }).case;
+  const derived = Compare_CompareTarget[TARGETS[name]!];
+  if ((target ?? derived) === derived) return derived;
+  const expected = `CompareTarget.${TARGETS[name]} or no target for the case ${name}`;
+  throw new InvalidRequestError(`${path}.target`, expected, target);
 }
 
 /** Dropping a misspelled field, such as `compares`, would change the request's meaning. */
@@ -94,10 +137,12 @@ function rejectUnknownFields(schema: DescMessage, given: Fields, path: string): 
 }
 
 /**
+ * Checks the names of options, and the types of the timeouts and the signal among them.
+ *
  * @param request the type of the request that the options accompany, in which a name may belong.
  * @throws InvalidRequestError
  */
-export function rejectUnknownOptions(
+export function checkOptions(
   given: unknown,
   names: readonly string[],
   path = "options",
@@ -108,16 +153,54 @@ export function rejectUnknownOptions(
     throw new InvalidRequestError(path, "an object", given);
   if (given instanceof AbortSignal)
     throw new InvalidRequestError(path, "an object such as { signal }", given, "an AbortSignal");
-  const name = findUnknown(given, names, request === undefined ? [] : INTERNAL_OPTIONS);
-  if (name === undefined) return;
-  const found = describeMisplaced(name, request && namesOf(request));
-  throw new InvalidRequestError(path, `only ${names.join(", ")}`, name, found);
+  const unknown = findUnknown(given, names, request === undefined ? [] : INTERNAL_OPTIONS);
+  if (unknown !== undefined) {
+    const found = describeMisplaced(unknown, request && namesOf(request));
+    throw new InvalidRequestError(path, `only ${listOptions(names)}`, unknown, found);
+  }
+  for (const name of names) {
+    const value = (given as Fields)[name];
+    if (value === undefined) continue;
+    if (name.endsWith("Ms") && (typeof value !== "number" || Number.isNaN(value)))
+      throw new InvalidRequestError(`${path}.${name}`, "a number of milliseconds", value);
+    if (name === "signal" && value !== null && typeof (value as Fields)["aborted"] !== "boolean")
+      throw new InvalidRequestError(`${path}.${name}`, "an AbortSignal", value);
+  }
 }
 
-/** Returns the outcome of a call with invalid options, or null if they are valid. */
-export function failureOfOptions(given: unknown, request?: DescMessage): Failure | null {
+/**
+ * @param extra the arguments that follow a function's options, which are its last parameter.
+ * @throws InvalidRequestError
+ */
+export function rejectExtraArguments(extra: readonly unknown[]): void {
+  const found = extra.find((argument) => argument !== undefined);
+  if (found === undefined) return;
+  const description = "an extra argument; pass all options in one object";
+  throw new InvalidRequestError("arguments", "none after the options", found, description);
+}
+
+/** @throws InvalidRequestError */
+export function checkCall(method: unknown, options: unknown): void {
+  const { methodKind, name } = (method ?? {}) as Partial<DescMethod>;
+  if (methodKind !== "unary") {
+    const found = methodKind && `the streaming method ${name}`;
+    throw new InvalidRequestError("method", "a unary method, such as KV.method.put", method, found);
+  }
+  if (typeof options === "string" && /^(read|write|repeatable|session)$/.test(options)) {
+    const found = `the kind "${options}"; remove this argument, because call knows whether a method writes`;
+    throw new InvalidRequestError("options", "an object", options, found);
+  }
+}
+
+/** Returns the outcome of a call with invalid options or further arguments, or else null. */
+export function failureOfOptions(
+  given: unknown,
+  extra: readonly unknown[] = [],
+  request?: DescMessage,
+): Failure | null {
   try {
-    rejectUnknownOptions(given, CALL_OPTIONS, "options", request);
+    checkOptions(given, CALL_OPTIONS, "options", request);
+    rejectExtraArguments(extra);
     return null;
   } catch (error) {
     return failureOfInvalid(error);
@@ -144,19 +227,22 @@ export function withoutReceivedFields({ file }: DescMessage, given: object): Fie
   return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
 }
 
-function toOneof({ localName, fields }: DescOneof, parent: Fields, path: string): unknown {
-  const { case: name, value } = (parent[localName] ?? {}) as Fields;
-  const chosen = fields.find((field) => field.localName === name);
-  if (chosen !== undefined) return { case: name, value: toValue(chosen, value, `${path}.value`) };
+function toOneof(oneof: DescOneof, parent: Fields, path: string): unknown {
+  const { localName, fields } = oneof;
+  const given = parent[localName] ?? {};
+  const { case: name, value } = given as Fields;
   // Other clients take `{ createRevision }`. Dropping that field would change the request's meaning.
+  const stray = typeof given === "object" ? findUnknown(given, ["case", "value"]) : undefined;
+  const chosen = fields.find((field) => field.localName === name);
+  if (chosen !== undefined && stray === undefined)
+    return { case: name, value: toValue(chosen, value, `${path}.value`) };
+  const isEmpty = typeof given === "object" && (stray ?? name ?? value) === undefined;
   const isMisplaced = fields.some((field) => Boolean(parent[field.localName]));
-  if (name === undefined && !isMisplaced) return undefined;
+  if (isEmpty && !isMisplaced && oneof.parent.typeName !== CompareSchema.typeName) return undefined;
   const cases = fields.map((field) => field.localName).join(", ");
-  throw new InvalidRequestError(
-    path,
-    `{ case, value } with one of the cases ${cases}`,
-    parent[localName],
-  );
+  const expected = `{ case, value } with one of the cases ${cases}`;
+  const found = stray && `the field ${stray}`;
+  throw new InvalidRequestError(path, expected, parent[localName], found);
 }
 
 function toValue(field: DescField, value: unknown, path: string): unknown {
@@ -164,11 +250,21 @@ function toValue(field: DescField, value: unknown, path: string): unknown {
   if (field.message !== undefined) return toMessage(field.message, value, path);
   if (field.scalar === ScalarType.BYTES) return toBytes(value, path);
   const type = ScalarType[field.scalar ?? ScalarType.INT32].toLowerCase();
+  if (isScalar(value, type)) return value;
+  throw new InvalidRequestError(path, `a value of type ${field.enum?.name ?? type}`, value);
+}
+
+/** The writer would convert any value, such as the string "false" to true. */
+function isScalar(value: unknown, type: string): boolean {
+  if (type === "bool") return typeof value === "boolean";
+  if (type === "string") return typeof value === "string";
+  if (type === "double" || type === "float") return typeof value === "number";
+  if (!isInteger(value)) return false;
   try {
-    // The writer has a method for each scalar type, and decides which values it can convert.
+    // The writer has a method for each integer type, which checks its range.
     new BinaryWriter()[type as "int32"](value as number);
-    return value;
+    return true;
   } catch {
-    throw new InvalidRequestError(path, `a value of type ${field.enum?.name ?? type}`, value);
+    return false;
   }
 }

@@ -4,7 +4,7 @@ import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
 import { createRaftClient } from "./client.ts";
-import { openSession, type WriteSession } from "./session.ts";
+import { openSession } from "./session.ts";
 import { withoutTimeout, useAttemptClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
@@ -57,7 +57,7 @@ async function sessionOn({ endpoint }: ReturnType<typeof node>, timeoutMs = 5000
   const client = createRaftClient({ endpoints: [withoutTimeout(endpoint)], timeoutMs, retryMs: 1 });
   const opened = await openSession(client);
   if (opened.outcome !== "ok") throw new Error(opened.message);
-  return opened.value satisfies WriteSession;
+  return opened.value;
 }
 
 describe("writes of a session", () => {

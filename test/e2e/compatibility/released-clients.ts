@@ -2,8 +2,9 @@
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type * as Client from "@raftarium/client";
+import type * as Connections from "@raftarium/client/connect";
 import { expect, onTestFinished, test } from "vitest";
-import type * as Client from "../../../apps/raftarium/libraries/client.ts";
 import { startNode } from "../../../apps/raftarium/libraries/server.ts";
 import { unpackFolder } from "../../../tools/release/archive.ts";
 import { WORKING_TREE } from "../../../tools/release/checkout.ts";
@@ -27,7 +28,9 @@ function valueOf<Value>(result: Client.Outcome<Value>): Value {
 async function connectReleasedClient(record: ReleaseRecord) {
   const folder = unpackFolder(record.path("programs.archive.gz"));
   symlinkSync(WORKING_TREE.path("packages/client/node_modules"), join(folder, "node_modules"));
-  const library = (await import(pathToFileURL(join(folder, "client.mjs")).href)) as typeof Client;
+  // The tests also use members that the public types omit.
+  const library = (await import(pathToFileURL(join(folder, "client.mjs")).href)) as typeof Client &
+    typeof Connections;
   const node = await startNode(onlyNodeOptions(join(folder, "data")));
   onTestFinished(() => node.stop());
   await node.waitForLeader();

@@ -27,6 +27,10 @@ export async function expectClientGuideToWork(
     return running;
   };
 
+  const swaps = [start("swap.mjs"), start("swap.mjs")];
+  for (const swap of swaps) expect(await swap.ended, swap.output()).toBe(0);
+  expect(swaps.map((swap) => swap.output()).toSorted()).toEqual(["visits = 1\n", "visits = 2\n"]);
+
   const counters = [start("counter.mjs"), start("counter.mjs")];
   for (const counter of counters) await expect.poll(() => counter.output()).toContain("count = ");
   for (const counter of counters) await stopChildProcess(counter);
