@@ -1,6 +1,7 @@
 /**
  * The impact and the usual fix of each kind of finding. The advice for a language is for its common
  * library: clientv3 (Go), jetcd (Java), and the two packages named etcd3 (Python and Node.js).
+ * Programs on `raftarium/client` get their own advice.
  */
 import type { AdviceTopic } from "./concern.ts";
 
@@ -29,7 +30,13 @@ function usesLibrary(agents: readonly string[]): boolean {
   return SIGNS.some(([, grpc]) => agents.some((agent) => grpc.test(agent)));
 }
 
-interface Fix extends Readonly<Partial<Record<Language, string>>> {
+/**
+ * Matches the user agent of `raftarium/client`. Other Connect clients add a version, and the
+ * command-line client calls itself raft-client.
+ */
+const OWN_AGENT = /^(?!raft-client )(?:\S+ )?connect-es$/u;
+
+interface Fix extends Readonly<Partial<Record<Language | "raftarium/client", string>>> {
   readonly impact: string;
   readonly general: string;
   /** Advice for a client of the JSON API, or of an unknown library. */
@@ -45,6 +52,7 @@ const LOST_LEASE_FIX: Fix = {
   Java: "Do this at the first `onError` or `onCompleted` of the `keepAlive` observer, and `close()` the old `keepAlive` first, because jetcd may resume it.",
   Python: "The lease is lost when `refresh()` raises an exception or returns a TTL of 0.",
   "Node.js": "Do this in a handler for the lease's `lost` event.",
+  "raftarium/client": "The lease is lost when the signal `lost` of `holdLease` is aborted.",
 };
 const DUPLICATE_FIX: Fix = {
   impact:
@@ -54,6 +62,8 @@ const DUPLICATE_FIX: Fix = {
   Go: "clientv3 resumes watches and renewals by itself until their context is canceled.",
   Java: "jetcd may resume a watcher or a `keepAlive` after `onError`, until you `close()` it.",
   "Node.js": "A watcher reconnects by itself after `disconnected`, until you `cancel()` it.",
+  "raftarium/client":
+    "`watch` resumes until its `signal` is aborted, and `holdLease` renews until `revoke()`.",
 };
 const FROZEN_NODE_FIX: Fix = {
   impact: "One unresponsive node stalls the program, although the cluster still works.",
@@ -76,6 +86,8 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
       "The program may still act as the lock's holder or the leader after another instance has taken over. If it has stopped, it never takes over again.",
     general:
       "When the lease is lost, stop the work that the lock protects. Then grant and renew a new lease, and campaign or acquire the lock again before you resume that work.",
+    "raftarium/client":
+      "The lock is lost when the signal `lost` of `lock` or `campaign` is aborted.",
   },
   "watch-not-resumed": {
     impact: "The program works with outdated data until it is restarted.",
@@ -87,6 +99,8 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Python: "Catch the exception, and watch again with `start_revision=last + 1`.",
     "Node.js":
       "The watcher reconnects by itself, but not after an `error` event: create a new one.",
+    "raftarium/client":
+      "`watch` resumes by itself, but not after it throws: call it again with `fromRevision: last + 1n`.",
   },
   "compaction-ignored": {
     impact: "The program keeps values that have since been changed or deleted.",
@@ -97,6 +111,7 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Java: "The listener's `onError` receives a `CompactedException`.",
     Python: "The watch raises `RevisionCompactedError`.",
     "Node.js": "The watcher emits an `error` event.",
+    "raftarium/client": "`watch` throws a `CompactedError`.",
   },
   "events-skipped": {
     impact: "The program keeps an outdated value until that key changes again.",
@@ -107,6 +122,7 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Java: "Pass `WatchOption.builder().withRevision(revision + 1)`.",
     Python: "Pass `start_revision=response.header.revision + 1`.",
     "Node.js": "Call `startRevision()` on the watch builder.",
+    "raftarium/client": "Pass `fromRevision: header.revision + 1n` to `watch`.",
   },
   "calls-not-resumed": {
     impact: "The process looks alive, but this part of its work has stopped.",
@@ -117,6 +133,7 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Java: "An exception cancels a task of a `ScheduledExecutorService`, so catch it in the task.",
     Python: "An exception ends the thread, so catch it inside the loop.",
     "Node.js": "Schedule the next call in a `finally` block, and give each call a `deadline`.",
+    "raftarium/client": "Continue the loop after the outcomes `failed` and `unknown`.",
   },
   "busy-loop": {
     impact: "The loop wastes CPU time, and can overload etcd while it recovers.",
@@ -137,6 +154,7 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Java: "Pass them to `Client.builder().endpoints()`.",
     Python: "Create a client for the next address when a call fails.",
     "Node.js": "List them in the `hosts` option.",
+    "raftarium/client": "Pass them all to `connectNodes`.",
   },
   "resource-leak": DUPLICATE_FIX,
   "resource-duplicated": DUPLICATE_FIX,
@@ -182,6 +200,8 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Java: "Use a `Cmp` with `CmpTarget.createRevision()`.",
     Python: "Use `client.transactions.create(key) == revision`.",
     "Node.js": 'Use `client.if(key, "Create", "==", revision)`.',
+    "raftarium/client":
+      "Use `client.txn({ compare: [fenceCompare], success })`, with the lock's `fenceCompare`.",
   },
   "write-repeated": {
     impact: "An operation can take effect twice, or be reported as failed after it succeeded.",
@@ -192,6 +212,8 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
     Java: "Upgrade jetcd, and avoid `withAutoRetry()`.",
     Python: "Do not wrap transactions in a generic retry decorator.",
     "Node.js": "The default `faultHandling.global` policy retries writes, so replace it.",
+    "raftarium/client":
+      "Do not retry after the outcome `unknown`, or write through `openSession`, which applies a write once.",
   },
   exited: {
     impact: "A short failure of etcd stops the program until something restarts it.",
@@ -207,8 +229,11 @@ const FIXES: Readonly<Record<AdviceTopic, Fix>> = {
 /** Returns the usual fix for a client with these user agents. */
 export function suggestedFixFor(topic: AdviceTopic, agents: readonly string[]): string {
   const fix = FIXES[topic];
-  const language = usesLibrary(agents) ? languageOf(agents, "") : null;
-  const specific = language && fix[language] ? `${language}: ${fix[language]}` : fix.protocol;
+  const isOwn = agents.some((agent) => OWN_AGENT.test(agent));
+  const library = isOwn ? "raftarium/client" : usesLibrary(agents) ? languageOf(agents, "") : null;
+  // `raftarium/client` hides the protocol, and rejects its field names as options.
+  const fallback = isOwn ? undefined : fix.protocol;
+  const specific = library && fix[library] ? `${library}: ${fix[library]}` : fallback;
   return [fix.general, specific, LIBRARY_ADVICE].filter(Boolean).join(" ");
 }
 

@@ -76,6 +76,9 @@ test.each([
   ["grpc-java-netty/1.70.0", "", "Java", "withRevision"],
   ["grpc-python/1.70.0 grpc-c/45.0.0 (linux; chttp2)", "", "Python", "start_revision=response"],
   ["grpc-node-js/1.14.0", "", "Node.js", "startRevision()"],
+  ["worker connect-es", "", "Node.js", "raftarium/client: Pass `fromRevision"],
+  ["connect-es", "", "Node.js", "raftarium/client: Pass `fromRevision"],
+  ["connect-es/2.1.0", "", "Node.js", "Set `start_revision` in the request"],
   ["", "python3", "Python", "Set `start_revision` in the request"],
   ["tonic/0.12", "service", null, "Set `start_revision` in the request"],
 ])("the user agent '%s' and the command '%s' select the fix", (agent, command, language, text) => {
