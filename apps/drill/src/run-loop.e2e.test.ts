@@ -16,6 +16,7 @@ async function runLoop(
   extra: Partial<ScenarioResult> = {},
   output = new OutputLog(() => 0),
   signal = new AbortController().signal,
+  { requiresEach = false, unexercisedRuns = [] as readonly number[] } = {},
 ) {
   const calls: string[] = [];
   const results: DrillResults = { profile: null, rows: [], problems: [], notes: [] };
@@ -31,7 +32,10 @@ async function runLoop(
             : { state: "exited", exit: "exit code 1", note: PROBE_NOTE },
         async run({ name }) {
           calls.push(name);
-          const result = { title: name, status: "ok", reason: "", outageMs: null, findings: [] };
+          const [status, reason] = unexercisedRuns.includes(results.rows.length)
+            ? ["not-exercised", "no lock"]
+            : ["ok", ""];
+          const result = { title: name, status, reason, outageMs: null, findings: [] };
           return {
             ...result,
             ...extra,
@@ -55,6 +59,7 @@ async function runLoop(
       output,
       progress: createProgressDisplay({ write() {} }, scenarios, 2),
       scenarios,
+      requiresEach,
       instanceCount,
       repeat: 2,
       allowedKinds: [],
@@ -86,6 +91,21 @@ test("an instance that does not connect is one problem", async () => {
     { message: expect.stringContaining("1 of 2 instances connected") },
   ]);
 });
+
+test.each([
+  [true, [0, 1], ["--only names breaks, which was not exercised (no lock)."]],
+  [true, [1, 2], []],
+  [false, [0, 1], []],
+])(
+  "with --only (%s), the unexercised runs %j cause the problems %j",
+  async (requiresEach, unexercisedRuns, messages) => {
+    const options = { requiresEach, unexercisedRuns };
+    const { problems } = await runLoop(Infinity, 1, {}, undefined, undefined, options);
+    expect(problems).toMatchObject(
+      messages.map((message) => ({ message: expect.stringContaining(message) })),
+    );
+  },
+);
 
 test("the remaining scenarios are inconclusive if a restart fails", async () => {
   const { calls, rows, problems } = await runLoop(1);
