@@ -141,4 +141,9 @@ export const PROGRAMS: readonly CampaignProgram[] = [
     ...withSwitch(),
     build: async () => [process.execPath, join(SOURCES, "raftarium-client.ts")],
   },
+  {
+    name: "queue-worker",
+    ...withSwitch("registration-lost"),
+    build: async () => [process.execPath, join(SOURCES, "queue-worker.ts")],
+  },
 ];

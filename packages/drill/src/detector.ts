@@ -94,8 +94,8 @@ export class ClientDefectDetector {
   /**
    * Records a committed probe write: a write by the drill or the playground itself, sent at `atUs`.
    */
-  probed(key: string, revision: number, deletes: boolean, atUs: number): void {
-    this.#changed({ ...this.#momentAt(atUs), key, revision, deletes, clientId: null });
+  probed(key: string, revision: number, deletes: boolean, atUs: number, creates = false): void {
+    this.#changed({ ...this.#momentAt(atUs), key, revision, deletes, creates, clientId: null });
   }
 
   /** Records that a lease was revoked by someone other than its client. */

@@ -31,7 +31,7 @@ interface LossFacts extends Pick<Concern, "dismiss"> {
 export interface KeyLossFacts extends LossFacts {
   /** True if the client has deliberately removed keys of this pattern. */
   readonly isTemporary: boolean;
-  /** True if the client put a key of this pattern when it started. */
+  /** True if the client needs this key to return to its steady state. */
   readonly isPermanent: boolean;
   /** True if a call that might have released the key has failed. */
   readonly hasFailedRelease: boolean;
@@ -62,7 +62,7 @@ export function lostKeyConcern(
     doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
   } else if (lost.isReleased && !isPermanent) {
     // A leader that steps down should campaign again, but a job that has ended need not.
-    const reason = `the program released the lost ${name} and did not take it again within ${waited}; check whether it should`;
+    const reason = `the program released ${name} and did not take it again within ${waited}; check whether it should`;
     doubt = { about: "intent", reason };
   } else if (!isPermanent && facts.hasFailedRelease) {
     doubt = { about: "intent", reason: `the program may have tried to release ${name}` };

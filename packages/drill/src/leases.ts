@@ -44,6 +44,8 @@ const CONFIRMED_TTL_US_MAX = 30 * SECOND_US;
 const EXPIRY_TTLS_MAX = 4;
 /** The time by which the expiry of a lease may lag behind its TTL. */
 const EXPIRY_LAG_US = 0.5 * SECOND_US;
+/** A worker removes a task's claim or its busy marker within this time after the task. */
+const TASK_CLEANUP_US = SECOND_US;
 /** A single-key lock is written just like many registrations, so it is recognized by its name. */
 const LOCK_NAME = /lock|leader|elect|master|mutex|primary/iu;
 
@@ -58,6 +60,11 @@ function lockOf({ key, leaseId }: KeyChange): KeySpan | null {
 /** A key whose lease was never renewed is meant to expire, unless it restores a lost one. */
 function isMeantToLast({ lease, restoredAtUs }: KeyRegistration): boolean {
   return lease.renewalCount > 0 || restoredAtUs !== null;
+}
+
+/** An old key may be a registration that the client put after its steady state was recorded. */
+function isOld({ putAtUs }: KeyRegistration, nowUs: number): boolean {
+  return nowUs - putAtUs > STARTUP_PERIOD_US;
 }
 
 export class LeaseTracker {
@@ -77,19 +84,36 @@ export class LeaseTracker {
   readonly #temporary = new Set<string>();
   /** The ranges in which a key of another writer could block the client or be mistaken for it. */
   readonly #reserved = new Map<string, KeySpan>();
-  /** The patterns of the keys that the client put when it started. */
-  readonly #startupPatterns = new Set<string>();
+  /** The number of keys of each pattern in the client's steady state. */
+  #steadyKeys = new Map<string, number>();
+  /** Keys that are put before this time, and before any failure, are added to `#steadyKeys`. */
+  #startupEndsAtUs: number;
+  /** The period in which the client can have worked on its last task (see `consumed`). */
+  #lastTask = { fromUs: -Infinity, toUs: -Infinity };
   readonly #locks = new Map<string, KeySpan>();
   #lostSession: LostSession | null = null;
   #gapAtUs = -Infinity;
   #failedReleaseAtUs = -Infinity;
-  readonly #startedAtUs: number;
   readonly #disturbedAtUs: () => number;
 
   /** @param disturbedAtUs returns the last time at which a failure could have affected the client. */
   constructor(startedAtUs: number, disturbedAtUs: () => number) {
     this.#disturbedAtUs = disturbedAtUs;
-    this.#startedAtUs = startedAtUs;
+    this.#startupEndsAtUs = startedAtUs + STARTUP_PERIOD_US;
+  }
+
+  /** Adds the keys that the client has now to a steady state, except those that come and go. */
+  addToSteadyKeys(steadyKeys: Map<string, number>): void {
+    for (const [pattern, { length }] of this.#liveKeysByPattern()) {
+      if (this.#temporary.has(pattern)) continue;
+      steadyKeys.set(pattern, Math.max(steadyKeys.get(pattern) ?? 0, length));
+    }
+  }
+
+  /** Replaces the guess from the client's startup with a steady state that processes may share. */
+  setSteadyKeys(steadyKeys: Map<string, number>): void {
+    this.#steadyKeys = steadyKeys;
+    this.#startupEndsAtUs = -Infinity;
   }
 
   /** Returns the leases that have not ended. */
@@ -105,6 +129,17 @@ export class LeaseTracker {
   /** Returns the client's leased keys, including lost ones that it has not restored. */
   registrations(): readonly KeyRegistration[] {
     return [...this.#registrations.values()];
+  }
+
+  /** Returns the keys that may be registrations, without locks, claims and busy markers. */
+  lastingKeys(nowUs: number): readonly KeyRegistration[] {
+    // Among keys of one pattern, the oldest ones make up the steady state.
+    return [...this.#liveKeysByPattern()].flatMap(([pattern, keys]) =>
+      keys.filter(
+        (each, at) =>
+          !each.lock && (at < (this.#steadyKeys.get(pattern) ?? 0) || isOld(each, nowUs)),
+      ),
+    );
   }
 
   /** Returns the locks for which the client has contended. */
@@ -236,12 +271,30 @@ export class LeaseTracker {
           if (rangeContainsKey(change, each.key)) this.#release(each, now);
       } else this.#put(change, isCompared(change.key), lockOf(change), now);
     }
-    if (method === "delete" && changes.length === 0) this.#releaseLost();
+    if (method === "delete" && changes.length === 0) this.#releaseLost(now);
     if (succeeded) return;
     // The client tried to take a lost key again and found that another client has it.
     for (const { key, lost, lock } of this.registrations()) {
       if (lost !== null && lock?.rangeEnd === "" && isCompared(key))
         this.#registrations.delete(key);
+    }
+  }
+
+  /**
+   * Records that the client deleted a key that it had listed. Unless the key was its own, that
+   * finishes a task, and a claim or a busy marker that it lost during the task need not return.
+   */
+  consumed(task: string, createdAtUs: number, now: Moment): void {
+    if (this.reserved().some((own) => rangeContainsKey(own, task))) return;
+    // A key that is older than the task, or has outlived another one, does not belong to it.
+    const { toUs } = this.#lastTask;
+    if (now.atUs > toUs) this.#lastTask = { fromUs: Math.max(toUs, createdAtUs), toUs: now.atUs };
+    const name = task.slice(task.lastIndexOf("/") + 1);
+    for (const each of this.registrations()) {
+      if (each.lost === null || !this.#endsWithTask(each, now)) continue;
+      const isClaim = each.isExclusive && each.key.split("/").includes(name);
+      if (isClaim || (each.lock === null && !this.#isPermanent(each)))
+        this.#registrations.delete(each.key);
     }
   }
 
@@ -323,7 +376,7 @@ export class LeaseTracker {
   rejected({ rejected }: ClientEventOf<"calls">, now: Moment): void {
     if (rejected.some(({ method }) => method === "LeaseRevoke" || method === "DeleteRange")) {
       this.#failedReleaseAtUs = now.atUs;
-      this.#releaseLost();
+      this.#releaseLost(now);
     }
     const usesLease = rejected.some(
       ({ method, code }) => code === "NOT_FOUND" && !method.startsWith("Lease"),
@@ -472,8 +525,9 @@ export class LeaseTracker {
     this.#countKeys(lease);
     if (lock === null) this.#reserved.set(key, singleKey(key));
     else this.#addLock(lock);
-    if (now.atUs - this.#startedAtUs < STARTUP_PERIOD_US) this.#startupPatterns.add(pattern);
-    for (const each of [this.#registrations, this.#reserved, this.#startupPatterns]) {
+    const hasFailed = Math.max(this.#disturbedAtUs(), this.lostAtUs) > -Infinity;
+    if (now.atUs < this.#startupEndsAtUs && !hasFailed) this.addToSteadyKeys(this.#steadyKeys);
+    for (const each of [this.#registrations, this.#reserved, this.#steadyKeys]) {
       dropOldest(each, REGISTRATIONS_MAX);
     }
   }
@@ -540,16 +594,17 @@ export class LeaseTracker {
   }
 
   /**
-   * Records that the client removed a key. The removal counts as deliberate only if `#isSteady`
-   * holds.
+   * Records that the client removed a key. The removal counts as deliberate if `#isSteady` holds,
+   * or if it ends a task.
    */
   #release(registration: KeyRegistration, now: Moment): void {
     const { key, lease, lock, lost } = registration;
-    if (lost === null && this.#isCalm(now.atUs) && this.#isSteady(registration))
+    const isUnprompted = this.#isCalm(now.atUs) && this.#isSteady(registration);
+    if (lost === null && (isUnprompted || this.#endsWithTask(registration, now)))
       this.#markTemporary(key);
     const wasMaintained =
       isMeantToLast(registration) &&
-      (lock !== null || this.#isPermanent(registration)) &&
+      (lock !== null || this.#isPermanent(registration) || isOld(registration, now.atUs)) &&
       !this.#temporary.has(parentKeyPatternOf(key));
     if (lost === null && !wasMaintained) this.#registrations.delete(key);
     registration.lost ??= now;
@@ -558,19 +613,41 @@ export class LeaseTracker {
   }
 
   /** Records that the client tried to give up an unknown key, presumably one that it had lost. */
-  #releaseLost(): void {
+  #releaseLost(now: Moment): void {
     for (const each of this.#registrations.values()) {
-      if (each.lost !== null && !this.#isPermanent(each)) each.isReleased = true;
+      if (each.lost === null) continue;
+      if (this.#endsWithTask(each, now)) this.#markTemporary(each.key);
+      if (!this.#isPermanent(each)) each.isReleased = true;
     }
   }
 
+  /** Returns true if the client put the key during the task that it has just finished. */
+  #endsWithTask({ putAtUs }: KeyRegistration, { atUs }: Moment): boolean {
+    const { fromUs, toUs } = this.#lastTask;
+    return fromUs < putAtUs && putAtUs < toUs && atUs - toUs < TASK_CLEANUP_US;
+  }
+
   #markTemporary(key: string): void {
-    this.#temporary.add(parentKeyPatternOf(key));
+    const pattern = parentKeyPatternOf(key);
+    this.#temporary.add(pattern);
     dropOldest(this.#temporary, REGISTRATIONS_MAX);
+    if (this.#isLacking(key)) this.#steadyKeys.delete(pattern);
   }
 
   #isPermanent({ key, lock }: KeyRegistration): boolean {
-    return lock === null && this.#startupPatterns.has(parentKeyPatternOf(key));
+    return lock === null && this.#isLacking(key);
+  }
+
+  /** Returns true if, without this key, the client has fewer such keys than in its steady state. */
+  #isLacking(key: string): boolean {
+    const pattern = parentKeyPatternOf(key);
+    const alike = this.#liveKeysByPattern().get(pattern) ?? [];
+    return alike.filter((each) => each.key !== key).length < (this.#steadyKeys.get(pattern) ?? 0);
+  }
+
+  #liveKeysByPattern(): ReadonlyMap<string, readonly KeyRegistration[]> {
+    const live = this.registrations().filter(({ lost }) => lost === null);
+    return Map.groupBy(live, ({ key }) => parentKeyPatternOf(key));
   }
 
   #hasUnusedLeaseSince(atUs: number): boolean {

@@ -9,6 +9,8 @@ export interface CommittedChange extends Moment {
   readonly key: string;
   readonly revision: number;
   readonly deletes: boolean;
+  /** True if the key did not exist before, which is known only for probes. */
+  readonly creates?: boolean;
   /**
    * The client that made the change. Null for a probe write (see `Detector.probed`), whose time is
    * known exactly.

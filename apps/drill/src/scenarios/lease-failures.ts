@@ -144,8 +144,8 @@ export const LONG_OUTAGE_SCENARIO: ScenarioScript = {
   title: "a long outage",
   description: "Keeps all nodes down for long enough to exhaust limited retries.",
   async play(run) {
-    const { outageMs, hasGivenUp } = run.settings;
-    if (hasGivenUp && outageMs === undefined) {
+    const { outageMs, hasGivenUp, requiresEach = false } = run.settings;
+    if (hasGivenUp && outageMs === undefined && !requiresEach) {
       throw new NotExercisedError("the program has already given up after the loss of a lease");
     }
     const durationUs =
@@ -174,8 +174,11 @@ export const KEY_DELETED_SCENARIO: ScenarioScript = {
   description: "Deletes the keys that the program has registered, and leaves their leases alive.",
   async play(run) {
     const leases = await requireLeases(run);
-    const keys = registrationsOf(run).filter(({ lock, lease }) => !lock && leases.includes(lease));
-    if (keys.length === 0) throw new NotExercisedError("the program's only leased keys are locks");
+    const keys = run.models
+      .flatMap((model) => model.leases.lastingKeys(nowUs()))
+      .filter(({ lease }) => leases.includes(lease));
+    if (keys.length === 0)
+      throw new NotExercisedError("the program has no leased key but locks and short-lived keys");
     run.beginFault();
     for (const { key } of keys) await run.deleteKey(key);
     await run.recover();

@@ -45,13 +45,20 @@ export class ProgramUnderTest {
   /** The ids of the models from before the program's restarts. Their leases may still exist. */
   #formerIds: string[] = [];
   readonly #faulty = new Set<string>();
+  /** The number of leased keys of each pattern after the program's first start. */
+  #steadyKeys: Map<string, number> | null = null;
   #isClosed = false;
 
   constructor(context: Pick<DrillContext, "playground" | "program">) {
     this.#context = context;
     context.playground.stream.onChange((view, observations) => {
       if (this.#isClosed) return;
-      for (const observation of observations) this.detector.observe(this.#attribute(observation));
+      for (const observation of observations) {
+        this.detector.observe(this.#attribute(observation));
+        const { body } = observation;
+        if (body.kind === "client-event" && body.event.kind === "connected")
+          this.#shareSteadyKeys();
+      }
       this.detector.advance(view, nowUs());
     });
   }
@@ -86,6 +93,16 @@ export class ProgramUnderTest {
     const emptyIds = new Set(listed.filter((it) => it.keyCount === 0).map((it) => it.leaseId));
     const all = this.models().flatMap(({ leases }) => leases.leases());
     return all.filter(({ leaseId, group }) => group === null && emptyIds.has(leaseId));
+  }
+
+  /**
+   * Takes the program's current keys as its steady state. Later processes inherit it, because they
+   * may start during a fault, or with a probe as their first task.
+   */
+  recordSteadyKeys(): void {
+    this.#steadyKeys = new Map();
+    for (const { leases } of this.models()) leases.addToSteadyKeys(this.#steadyKeys);
+    this.#shareSteadyKeys();
   }
 
   advance(): void {
@@ -128,6 +145,11 @@ export class ProgramUnderTest {
 
   close(): void {
     this.#isClosed = true;
+  }
+
+  #shareSteadyKeys(): void {
+    if (this.#steadyKeys === null) return;
+    for (const { leases } of this.models()) leases.setSteadyKeys(this.#steadyKeys);
   }
 
   /** Returns the members. Resets them first if the program has restarted since the last call. */

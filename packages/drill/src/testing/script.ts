@@ -147,10 +147,10 @@ export class ScriptedCluster {
   }
 
   /** Reports a probe write, and returns its revision. */
-  probe(key = "config/a", deletes = false): number {
+  probe(key = "config/a", deletes = false, creates = false): number {
     this.revision += 1;
     this.nowUs += 1000;
-    this.detector.probed(key, this.revision, deletes, this.nowUs);
+    this.detector.probed(key, this.revision, deletes, this.nowUs, creates);
     return this.revision;
   }
 
