@@ -11,6 +11,7 @@ export type { NameBindings } from "./names.ts";
 export { stallAdviceOf } from "./obstacles.ts";
 export type { PredictionAnswer } from "./prediction.ts";
 export * from "./progress.ts";
+export * from "./request-ids.ts";
 export { setUpWhileFrozen, beginPreparedLesson, lessonRunOf, setUp } from "./setup.ts";
 export * from "./sketch.ts";
 export * from "./lessons/sketch-task.ts";

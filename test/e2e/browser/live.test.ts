@@ -121,8 +121,21 @@ test("two nodes that campaign simultaneously after a leader crash become candida
   await playground.electLeader([oldLeader.id]);
 });
 
+test("a lesson does not delete the user's key without consent", async () => {
+  await visit();
+  await put("fruit", "pear");
+  // Playwright dismisses a dialog that has no listener.
+  await page.goto(`${playground.url}/?lesson=a-stale-read&real`);
+  await page.getByText("This lesson would delete the key fruit.").waitFor();
+  await page.goto(playground.url);
+  expect(await get("fruit")).toContain("= pear");
+});
+
 test("Continue skips a lesson's false result, and the next step starts as its text says", async () => {
-  await visit(`${playground.url}/?lesson=a-stale-read&real`);
+  await visit();
+  // Only the user's key needs consent. The lesson's own must not make it ask when it starts again.
+  page.once("dialog", (dialog) => void dialog.accept());
+  await page.goto(`${playground.url}/?lesson=a-stale-read&real`);
   const lesson = page.getByRole("region", { name: "Lesson" });
   const click = (name: string) => lesson.getByRole("button", { name, exact: true }).click();
   await lesson.getByText("Let a follower fall behind").waitFor();

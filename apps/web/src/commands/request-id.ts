@@ -4,7 +4,8 @@
 const tabId = crypto.getRandomValues(new Uint32Array(1))[0]?.toString(16).padStart(8, "0");
 let count = 0;
 
-export function nextRequestId(): string {
+/** @param isInLesson marks the id for `isLessonRequest`. */
+export function nextRequestId(isInLesson = false): string {
   count += 1;
-  return `page-${tabId}-${count}`;
+  return `page-${isInLesson ? "lesson-" : ""}${tabId}-${count}`;
 }

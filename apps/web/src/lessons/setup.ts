@@ -1,6 +1,7 @@
 /** Brings the cluster into the state in which a lesson starts. */
 import { ONE_SITE } from "@raftarium/faults";
 import {
+  RESET_REQUEST_PREFIX,
   beginPreparedLesson,
   autoplayStep,
   nextStep,
@@ -23,6 +24,7 @@ import { resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady } from "../sources/simulation.ts";
 import type { Simulation } from "../state/simulation.ts";
 import { wait } from "../base/wait.ts";
+import { confirmDeletion } from "./user-keys.ts";
 import { executeMove, executeMoves, latestClusterView, type LessonCluster } from "./moves.ts";
 
 const POLL_MS = 50;
@@ -119,6 +121,7 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
         `with --nodes ${lesson.nodes}, or run the lesson on a simulated cluster.`,
     );
   }
+  await confirmDeletion(cluster, keysOf(lesson));
   await commands.thaw();
   for (const action of resetAllActions(view)) await commands.act(action);
   if (view.hasSteadyWrites) await commands.act({ kind: "steady-writes", running: false });
@@ -130,7 +133,7 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
     await commands.act({ kind: "client", client: { name, does: "leave", key: "", nodeId: null } });
   }
   for (const key of keysOf(lesson)) {
-    const requestId = `lesson-without-${key}-${view.version}`;
+    const requestId = `${RESET_REQUEST_PREFIX}${key}-${view.version}`;
     const request = { ...REQUEST_DEFAULTS, operation: "delete", key, requestId } as const;
     await commands.act({ kind: "request", request });
   }

@@ -484,3 +484,46 @@ describe("a write at real time, with a frame every 400 ms", () => {
     expect(page.progress.results.map(({ skipped }) => skipped)).toEqual([true, undefined]);
   });
 });
+
+describe("log repair on real processes", () => {
+  const lesson = LESSONS.find(({ name }) => name === "log-repair")!;
+
+  test("the question shows no entry of the first round, whose keys need no consent", async () => {
+    const confirm = vi.fn(() => true);
+    vi.stubGlobal("confirm", confirm);
+    const page = new LessonPage(lesson, () => 50, true);
+    await page.idle();
+    while (page.progress.at < lesson.steps.length) {
+      page.controller.next();
+      await page.idle();
+    }
+    const { fromIndex = 1 } = stepViewOf(page.progress);
+    const teas = page.view.nodes
+      .flatMap(({ entries }) => entries)
+      .filter(({ description }) => description === "drink=tea");
+    const indexes = [...new Set(teas.map(({ index }) => index))].toSorted((a, b) => a - b);
+    expect(indexes.map((index) => index >= fromIndex)).toEqual([false, true]);
+    expect(confirm).not.toHaveBeenCalled();
+  });
+
+  test.each([
+    ["few keys", 0],
+    ["more keys than a view holds", 100],
+  ])("the user's key survives a refusal, in a store with %s", async (_, otherCount) => {
+    vi.stubGlobal("confirm", () => false);
+    const page = new LessonPage(lesson, () => 50, true);
+    await page.idle();
+    const { commands } = page.simulation;
+    for (const key of [...Array.from({ length: otherCount }, (_each, at) => `a${at}`), "fruit"]) {
+      const put = { operation: "put", key, value: "fig", requestId: `page-${key}` } as const;
+      void commands.act({ kind: "request", request: { ...REQUEST_DEFAULTS, ...put } });
+    }
+    await perform(page, { kind: "thaw" });
+    await page.wait(A_WHILE_S);
+    const lastIndexes = page.view.nodes.map(({ lastIndex }) => lastIndex);
+    page.controller.restartStep();
+    await page.idle();
+    expect(page.controller.state.get().problem).toContain("would delete the key fruit.");
+    expect(page.view.nodes.map(({ lastIndex }) => lastIndex)).toEqual(lastIndexes);
+  });
+});

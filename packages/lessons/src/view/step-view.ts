@@ -3,6 +3,7 @@ import { committedIndex, nodeById, type ClusterView } from "@raftarium/observer"
 import { requestOutcomeOf } from "../conditions/requests.ts";
 import { LESSONS } from "../lessons/index.ts";
 import { currentStepOf, stepsBefore, stepsOf, type LessonProgress } from "../progress.ts";
+import { RESET_REQUEST_PREFIX } from "../request-ids.ts";
 import { requestMarksOf } from "./marks.ts";
 import type { StageMark, StageView } from "./stage-view.ts";
 
@@ -54,6 +55,16 @@ function marksOf(progress: LessonProgress, view: ClusterView): readonly StageMar
   return [...found, ...requestMarksOf(requests, view)];
 }
 
+/** Returns the first index to show. The log of real processes also has the lesson's earlier rounds. */
+function findFirstIndex(progress: LessonProgress): number {
+  if (currentStepOf(progress).view.hidesHistory) return committedIndex(startOf(progress));
+  const { requests } = progress.results[progress.at]?.view ?? progress.start;
+  const resets = [...requests.values()].filter(({ requestId }) =>
+    requestId.startsWith(RESET_REQUEST_PREFIX),
+  );
+  return resets.at(-1)?.index ?? 0;
+}
+
 export function stepViewOf(progress: LessonProgress): StageView {
   const { lesson, at } = progress;
   const step = currentStepOf(progress);
@@ -61,7 +72,7 @@ export function stepViewOf(progress: LessonProgress): StageView {
     marks: _marks,
     evidence: _evidence,
     introduces: _introduces,
-    hidesHistory,
+    hidesHistory: _hidesHistory,
     headline,
     ...layout
   } = step.view;
@@ -72,7 +83,7 @@ export function stepViewOf(progress: LessonProgress): StageView {
   ];
   return {
     ...layout,
-    ...(hidesHistory && { fromIndex: Math.max(1, committedIndex(startOf(progress))) }),
+    fromIndex: Math.max(1, findFirstIndex(progress)),
     controls: [
       ...step.tasks.flatMap(({ needs = [] }) => needs),
       ...(progress.start.nodes.length > 1 ? (["endpoint"] as const) : []),

@@ -5,6 +5,7 @@ import { useEffect, useState } from "react";
 import { REQUEST_DEFAULTS, responseOfError, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import { useCommands, useServices, useStore, useTimeline } from "../../state/hooks.ts";
+import { lessonNavigation } from "../../state/lesson-navigation.ts";
 import { pageRequests, type TrackedRequest } from "../../state/page-requests.ts";
 import type { Timeline } from "../../state/timeline.ts";
 import { showFailure } from "../../state/failures.ts";
@@ -110,7 +111,7 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     // A request that precedes the stream would have no time, and seem to belong to an earlier run.
     if (simulation === null && isConnecting(timeline)) await waitForConnection(timeline);
     const { operation, key, value, nodeId, serializable, once, fence } = input;
-    const requestId = nextRequestId();
+    const requestId = nextRequestId(lessonNavigation.get().name !== null);
     const fields = {
       operation,
       key,
