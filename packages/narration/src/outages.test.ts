@@ -14,7 +14,8 @@ function crashAt(startMs: number): Outage {
 
 /** Describes the outages as of the 63rd second. */
 function describeSeries(...outages: readonly Outage[]): string | null {
-  const history: Pick<AvailabilityHistory, "outagesAt" | "instantAt"> = {
+  const history: Pick<AvailabilityHistory, "outagesAt" | "instantAt" | "fallenLeaders"> = {
+    fallenLeaders: [],
     outagesAt: () => outages,
     instantAt: () => instantAt(63_000),
   };

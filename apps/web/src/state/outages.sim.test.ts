@@ -350,6 +350,41 @@ describe("repeated outages", () => {
     expect(headlineOf({ recording })).not.toContain("outages");
   });
 
+  test("leaders that fall before they commit are flapping, although they make only one outage", () => {
+    const run = new Run().wait(11_000);
+    const links = IDS.flatMap((source) =>
+      IDS.filter((target) => target !== source).map((target) => ({
+        ...NO_LINK_FAULT,
+        delayMs: 500,
+        source,
+        target,
+      })),
+    );
+    const countVictories = () =>
+      run.observations.filter(({ body }) => body.kind === "role-changed" && body.role === "leader")
+        .length;
+    const before = countVictories();
+    run.act({ kind: "links", links });
+    for (let tenth = 0; tenth < 1200 && countVictories() < before + 3; tenth += 1) run.wait(100);
+    expect(run.outages.map(({ end }) => end)).toEqual([undefined]);
+    expect(headlineOf(run)).toContain(
+      "The cluster has been flapping: 2 leaders fell before committing a write.",
+    );
+    expect(headlineOf(run.act({ kind: "heal" }).wait(15_000))).not.toContain("flapping");
+  });
+
+  test("leaders that the user crashes before they commit are not flapping", () => {
+    const run = new Run().wait(11_000).act(crash(1));
+    for (let count = 0; count < 3; count += 1) {
+      const { cluster } = run;
+      cluster.run(cluster.nowUs + 5e6, () => cluster.leaderId !== null);
+      const nodeId = cluster.leaderId!;
+      run.act(crash(nodeId), { kind: "restart", nodeId });
+    }
+    expect(run.wait(3000).outages).toHaveLength(1);
+    expect(headlineOf(run)).not.toContain("flapping");
+  });
+
   test("planned transfers start no series, and three crashes are summed but not called flapping", () => {
     const run = new Run().wait(7000);
     for (const nodeId of [2, 3, 4]) run.act({ kind: "transfer-leadership", nodeId }).wait(300);

@@ -99,3 +99,19 @@ test("a history has a virtual clock from the first event with a virtual time", (
   });
   expect(areVirtual).toEqual([false, true, true]);
 });
+
+test.each([
+  ["omits a put that was in flight", 2000, [10]],
+  ["keeps the puts that were sent later", 10, [10, 10]],
+])("a manual step %s", (_, firstMs, durationsMs) => {
+  const put = { kind: "put", outcome: "ok", endpointId: 1, term: 1 } as const;
+  const { puts } = assemble([
+    { kind: "clock", atUs: 0, rate: 1 },
+    { kind: "clock", atUs: 5e6, rate: 0 },
+    { kind: "uncertain", atUs: 6e6, reason: "stepped" },
+    { kind: "clock", atUs: 7e6, rate: 1 },
+    { ...put, atUs: 7.05e6, durationMs: firstMs },
+    { ...put, atUs: 7.15e6, durationMs: 10 },
+  ]);
+  expect(puts.map(({ durationMs }) => durationMs)).toEqual(durationsMs);
+});

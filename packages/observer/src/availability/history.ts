@@ -33,6 +33,8 @@ const OUTAGES_MAX = 500;
 const POINTS_MAX = 6000;
 /** The nodes of a site fail one by one, but within this time. */
 const SITE_FAULT_MS_MAX = 100;
+/** The steady writer's clock and the observations' clock agree within this time. */
+const WRITER_SKEW_MS_MAX = 5;
 
 function append<Item>(list: Item[], item: Item, lengthMax = POINTS_MAX): void {
   if (list.push(item) > lengthMax) list.shift();
@@ -49,14 +51,17 @@ export class AvailabilityHistory {
   readonly #outages: Outage[] = [];
   readonly #faults: TimedFault[] = [];
   readonly #puts: TimedPut[] = [];
+  readonly #fallenLeaders: Instant[] = [];
   #clock: ClockSegment[] = [];
-  /** True if a manual step has made the duration of the writer's current put unknown. */
-  #isPutStepped = false;
+  /** The cluster time of the last manual step, which makes the duration of a put in flight unknown. */
+  #steppedMs = -Infinity;
   #hasVirtualClock = false;
 
   readonly outages: readonly Outage[] = this.#outages;
   readonly faults: readonly TimedFault[] = this.#faults;
   readonly puts: readonly TimedPut[] = this.#puts;
+  /** The moments at which a leader that had met no new fault was replaced before it committed a write. */
+  readonly fallenLeaders: readonly Instant[] = this.#fallenLeaders;
 
   /** True if the times come from a simulation's own clock, live or recorded. */
   get hasVirtualClock(): boolean {
@@ -77,16 +82,24 @@ export class AvailabilityHistory {
         return;
       }
       case "put":
-        if (!this.#isPutStepped) append(this.#puts, { ...event, ...now });
-        this.#isPutStepped = false;
+        if (now.clusterMs - event.durationMs > this.#steppedMs + WRITER_SKEW_MS_MAX)
+          append(this.#puts, { ...event, ...now });
+        this.#steppedMs = -Infinity;
         return;
       case "fault":
         while (isPartOf(this.#faults.at(-1), { ...event.incident, ...now })) this.#faults.pop();
         append(this.#faults, { ...event.incident, ...now });
         break;
       case "uncertain":
-        this.#isPutStepped ||= event.reason === "stepped";
+        if (event.reason === "stepped") this.#steppedMs = now.clusterMs;
         break;
+      case "elected": {
+        const { victory, end } = this.#outages.at(-1) ?? {};
+        const faultUs = this.#faults.at(-1)?.atUs ?? -Infinity;
+        if (victory !== undefined && end === undefined && faultUs < victory.atUs)
+          append(this.#fallenLeaders, now);
+        break;
+      }
       default:
     }
     const last = this.#outages.at(-1);
