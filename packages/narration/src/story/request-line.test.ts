@@ -282,14 +282,50 @@ function reportedLineAfter(...specs: readonly ObservationSpec[]) {
   return requestLineOf(view, reportedAccountOf(view.requests.get(requestId)!));
 }
 
-test("a false condition is said to change nothing only by the client, which knows the else branch", () => {
+test("a false condition fails the web UI's transaction, and commits a program's else branch", () => {
   const response: ObservationSpec = [1, { ...finished("ok"), txnSucceeded: false }];
-  const specs = [...attempt(1, 1, 1), ...commit(1, 1), response];
-  expect(reportedLineAfter(...specs)).toMatchObject({
+  const view = clusterOf(3, [...attempt(1, 1, 1), ...commit(1, 1), response]);
+  const own = view.requests.get(requestId)!;
+  expect(requestLineOf(view, reportedAccountOf(own))).toMatchObject({
     outcome: "failed",
-    note: "The transaction's condition was false. Only its else branch ran, if it has one.",
+    note: "The transaction's condition was false. Nothing was changed.",
   });
-  expect(lineAfter(...specs).note).toContain("condition was false. Nothing was changed.");
+  const other = { ...own, requestId: "1" };
+  const requests = new Map([[other.requestId, other]]);
+  expect(requestLineOf({ ...view, requests }, reportedAccountOf(other))).toMatchObject({
+    outcome: "committed",
+    note: "The transaction's condition was false, so only its else branch ran, if it has one.",
+  });
+});
+
+test("a get that fails for lack of a leader names the node that found none", () => {
+  const account = { ...ACCOUNT, write: false, nodeId: null, message: "etcdserver: no leader" };
+  const view = clusterOf(3, [[2, { ...started, write: false }]]);
+  expect(requestLineOf(view, { ...account, outcome: "failed" }).note).toBe(
+    "Node 2 found no leader.",
+  );
+});
+
+test.each([undefined, "failed"] as const)(
+  "a malformed command is not said to have run (client: %s)",
+  (outcome) => {
+    const command = { description: "a malformed command of 10 bytes", error: "TypeError: no" };
+    const view = clusterOf(3, [...abandonedWith(command), ...commit(1, 1)]);
+    const message = "the state machine rejected it: TypeError: no";
+    const line = requestLineOf(view, { ...ACCOUNT, ...(outcome && { outcome }), message });
+    expect(line.outcome).toBe("failed");
+    expect(line.note).toMatch(/^It could not be decoded: TypeError: no\. Nothing was changed\./);
+    expect(line.steps[0]).toBe("Node 1 appended it as entry 1 in term 1.");
+  },
+);
+
+test("a stale leader's write at a committed index stays unknown, and its entry is still described", () => {
+  expect(lineAfter(...commit(1, 2), ...attempt(1, 1, 1))).toMatchObject({
+    outcome: "unknown",
+    note: expect.stringMatching(
+      /^It is stored only on node 1\. Another entry is committed at index 1/,
+    ),
+  });
 });
 
 test("a recorded write that its client has canceled is unknown until its entry is committed", () => {

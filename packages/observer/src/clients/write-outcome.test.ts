@@ -27,12 +27,12 @@ const finished = (more: Partial<BodyOf<"request-finished">> = {}): ObservationSp
 const transactionAfter = (...specs: readonly ObservationSpec[]) =>
   clusterOf(1, [...PROPOSED, ...specs]).requests.get(requestId);
 
-test.each([
-  [true, "committed"],
-  [false, "failed"],
-])("a transaction whose condition was %s has the outcome %s", (txnSucceeded, outcome) => {
+test.each([true, false])("a transaction whose condition was %s is committed", (txnSucceeded) => {
   const request = transactionAfter(COMMIT, finished({ txnSucceeded }));
-  expect([writeOutcomeOf(request), writeOutcomeOf(request, "ok")]).toEqual([outcome, outcome]);
+  expect([writeOutcomeOf(request), writeOutcomeOf(request, "ok")]).toEqual([
+    "committed",
+    "committed",
+  ]);
 });
 
 test("a transaction's branch is called unknown only after the transaction has run", () => {

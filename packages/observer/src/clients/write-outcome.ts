@@ -82,7 +82,7 @@ export function isBranchUnknown(request: RequestView | undefined): boolean {
 }
 
 /**
- * Returns what became of a write. A transaction whose condition was false has failed.
+ * Returns what became of a write. A transaction is committed whichever of its branches ran.
  *
  * @param request the write as the nodes report it, or undefined if none has.
  * @param response the outcome that the client received, or null while it waits. Omit it for a
@@ -94,7 +94,6 @@ export function writeOutcomeOf(
 ): WriteOutcome {
   const committed = request && committedProposalOf(request);
   if (committed?.command?.error !== undefined) return "failed";
-  if (request?.txnSucceeded === false) return "failed";
   if (response === "ok") return "committed";
   if (request === undefined) return response ?? "waiting";
   const proposals = proposalsOf(request);
