@@ -41,6 +41,9 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await send("Command", "Propose", '{"item": "bolt", "count": -1}');
   await expect.poll(() => clientResult().innerText()).toContain("RangeError: negative count");
   expect(await clientResult().innerText()).toMatch(/^✗ Failed/);
+  await resultWith('Failed {item: "bolt", count: -1}').waitFor();
+  await send("Command", "Propose", '{"$map": 5}');
+  await resultWith(/Failed a malformed command.*It could not be decoded/s).waitFor();
   await send("Query", "Query", '"bolt"');
   await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["41"]);
 
@@ -71,7 +74,7 @@ test("What happened reports a timer that fires, and the error of one that fails"
 
   await page.reload();
   await page.getByRole("tab", { name: "Timers" }).click();
-  await page.getByRole("row", { name: /^"order" .* a job: waits for a handler/ }).waitFor();
+  await page.getByRole("row", { name: /^"order" .* a job: pending/ }).waitFor();
   await page.getByText("A playground runs no handlers").waitFor();
   await page.getByRole("cell", { name: /^in [\d.]+ m?s, after attempt/ }).waitFor();
   await page.getByRole("row", { name: /^"pin" .* after attempt \d+ RangeError/ }).waitFor();

@@ -1,8 +1,14 @@
-/** Gives each timer of a state machine one line, which tells its latest run and lists the earlier ones. */
+/** Gives each timer or job of a state machine one line, which tells its latest run and lists the earlier ones. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import { dropOldest, entryAt, nodeById } from "@raftarium/observer";
-import type { BodyOf, ClusterView, Observation } from "@raftarium/observer";
-import type { NodeId, Term } from "@raftarium/raft";
+import type {
+  BodyOf,
+  ClusterView,
+  NodeView,
+  Observation,
+  PendingTimerView,
+} from "@raftarium/observer";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { formatCommandOutcome } from "../describe-batches.ts";
 import { formatDuration } from "../format.ts";
 import { richText, strong } from "../spans.ts";
@@ -18,14 +24,49 @@ export class TimerLines {
   readonly #leaderIds = new Map<Term, NodeId>();
   /** The time at which each entry that may hold a timer was first appended, by `index.term`. */
   readonly #appendedUs = new Map<string, number>();
+  /** The pending jobs as of the highest index at which a node has reported them. */
+  #jobs: { readonly index: LogIndex; readonly listed: readonly PendingTimerView[] } = {
+    index: 0,
+    listed: [],
+  };
 
-  take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): StoryLine | null {
-    if (body.kind === "timer-fired") return this.#fired(nodeId, timeUs, body, viewBefore());
+  take({ nodeId, timeUs, body }: Observation, viewBefore: () => ClusterView): readonly StoryLine[] {
+    if (body.kind === "timer-fired") return [this.#fired(nodeId, timeUs, body, viewBefore())];
     if (body.kind === "log-appended") this.#noteAppends(body, timeUs);
     const { term, leaderId } =
       body.kind === "role-changed" ? body : body.kind === "node-view" ? body.view : NO_LEADER;
     if (leaderId !== null) dropOldest(this.#leaderIds.set(term, leaderId), TIMERS_MAX);
-    return null;
+    if (body.kind === "node-view") return this.#listFailedJobs(body.view, timeUs);
+    return body.kind === "applied" ? this.#listFailedJobs(body, timeUs) : [];
+  }
+
+  /** A failed attempt runs no command, so it shows only in the list of pending jobs. */
+  #listFailedJobs(
+    { appliedIndex: index, pendingTimers }: Pick<NodeView, "appliedIndex" | "pendingTimers">,
+    atUs: number,
+  ): readonly StoryLine[] {
+    if (pendingTimers === undefined || index <= this.#jobs.index) return [];
+    const before = this.#jobs.listed;
+    this.#jobs = { index, listed: pendingTimers.earliest.filter(({ isJob }) => isJob) };
+    return this.#jobs.listed.flatMap(({ key, command, attempts, error }) => {
+      if (attempts <= (before.find((job) => job.key === key)?.attempts ?? 0)) return [];
+      const failure = `Attempt ${attempts} ended in the handler with ${sanitizeForDisplay(error)}`;
+      const title = strong(`The job ${sanitizeForDisplay(key)} failed`);
+      return {
+        id: `timer ${key}`,
+        topic: "timer",
+        atUs,
+        title: richText`${title}: ${sanitizeForDisplay(command)}`,
+        steps: this.#addStep(key, failure),
+        caveat: sentences(failure, "The job stays pending").join(" "),
+      };
+    });
+  }
+
+  #addStep(key: string, step: string): readonly string[] {
+    const steps = [...(this.#steps.get(key) ?? []), ...sentences(step)].slice(-STEPS_MAX);
+    dropOldest(this.#steps.set(key, steps), TIMERS_MAX);
+    return steps;
   }
 
   #noteAppends({ entries }: BodyOf<"log-appended">, timeUs: number): void {
@@ -49,8 +90,6 @@ export class TimerLines {
     const [name, text] = [sanitizeForDisplay(key), sanitizeForDisplay(command)];
     const result = formatCommandOutcome(error === "" ? { returned } : { error });
     const step = `${runner} ran ${text} for entry ${index}, which ${result}`;
-    const steps = [...(this.#steps.get(key) ?? []), ...sentences(step)].slice(-STEPS_MAX);
-    dropOldest(this.#steps.set(key, steps), TIMERS_MAX);
     const [fired, completed] =
       error === "" ? ["fired", "was completed"] : ["failed", "was handled, but its command failed"];
     const title =
@@ -61,7 +100,7 @@ export class TimerLines {
       topic: "timer",
       atUs,
       title: richText`${strong(title)}: ${text}`,
-      steps,
+      steps: this.#addStep(key, step),
       caveat: sentences(
         error !== "" && `Its command ${result}`,
         retryInMs !== undefined &&

@@ -12,10 +12,10 @@ test.each([
   ["in 3 days", { dueMs: 260_000_000 }, 1000, {}],
   ["in over 100 years", { dueMs: Number.MAX_VALUE }, 1000, { speed: 0.05 }],
   ["90.0 s after it was set", {}, undefined, {}],
-  ["a job: waits for a handler", { dueMs: 0, isJob: true }, 1000, {}],
-  ["a job: attempt 3 is due in 1.0 s", { attempts: 2, isJob: true }, 90_000, {}],
-  ["a job: attempt 3 is next", { attempts: 2, isJob: true }, 91_000, {}],
-  ["a job: attempt 3 is next", { attempts: 2, isJob: true }, undefined, {}],
+  ["a job: pending", { dueMs: 0, isJob: true }, 1000, {}],
+  ["a job: pending after attempt 2, no retry for 1.0 s", { attempts: 2, isJob: true }, 90_000, {}],
+  ["a job: pending after attempt 2", { attempts: 2, isJob: true }, 91_000, {}],
+  ["a job: pending after attempt 2", { attempts: 2, isJob: true }, undefined, {}],
 ])("a timer is due: %s", (expected, timer, timeMs, view) => {
   expect(formatDue({ ...TIMER, ...timer }, timeMs, { speed: 1, frozen: false, ...view })).toBe(
     expected,

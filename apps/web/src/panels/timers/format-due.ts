@@ -20,12 +20,11 @@ export function formatDue(
   { speed, frozen }: Pick<ClusterView, "speed" | "frozen">,
 ): string {
   if (isJob === true) {
-    if (attempts === 0) return "a job: waits for a handler";
-    const when =
-      timeMs !== undefined && dueMs > timeMs
-        ? `is due in ${formatDelay(dueMs - timeMs)}`
-        : "is next";
-    return `a job: attempt ${attempts + 1} ${when}`;
+    // Only the leader's process knows whether a handler runs, and whether it holds the job back.
+    if (attempts === 0) return "a job: pending";
+    const delayMs = dueMs - (timeMs ?? dueMs);
+    const delay = delayMs > 0 ? `, no retry for ${formatDelay(delayMs)}` : "";
+    return `a job: pending after attempt ${attempts}${delay}`;
   }
   const after = attempts === 0 ? "after it was set" : `after attempt ${attempts}`;
   if (timeMs === undefined) {
