@@ -33,6 +33,7 @@ test("a selection of nodes is checked against the computed answer", () => {
     predictionChoiceOf(choosePrediction(student.progress, nodeIds))!;
   expect([[4, 5], [4], []].map((nodeIds) => choose(nodeIds).isRight)).toEqual([true, false, false]);
   expect(plainText(choose([4, 5, 7]).misconception)).toContain("it has term 3, not 6");
+  expect(plainText(choose([2, 4]).misconception)).toMatch(/Node 2 .*Node 5 /);
 });
 
 test("a prediction is judged only after the step, and a wrong one gets its own explanation", () => {

@@ -43,18 +43,21 @@ export interface PredictionChoice {
   readonly misconception: Text;
 }
 
-/** Turns a selection of nodes into an option, which explains the last mistake in it. */
+/** Turns a selection of nodes into an option, which explains its last wrong node and its last missed one. */
 function optionOf(
   { options, nodes }: Prediction,
   answer: PredictionAnswer,
   start: ClusterView,
 ): PredictionOption | undefined {
   if (typeof answer === "number") return options[answer];
-  const mistake = nodes?.(start).findLast(
+  const mistakes = (nodes?.(start) ?? []).filter(
     ({ nodeId, isExpected }) => isExpected !== answer.includes(nodeId),
   );
+  const explanations = [false, true].flatMap(
+    (isMissed) => mistakes.findLast(({ isExpected }) => isExpected === isMissed)?.explanation ?? [],
+  );
   const text = answer.length === 0 ? "None." : `${capitalized(formatNodes(answer))}.`;
-  return { text, misconception: mistake?.explanation ?? null };
+  return { text, misconception: explanations.join(" ") || null };
 }
 
 /** Returns the user's prediction for the current step, or null if there is none. */

@@ -130,12 +130,12 @@ describe("lessons", () => {
     expect(texts.filter((text) => /(?<!while )time is (?:still )?frozen/iu.test(text))).toEqual([]);
   });
 
-  test("log repair dates its waiting client, and does not tick the campaign of a node that has caught up", () => {
+  test("log repair dates its first result, and does not tick the campaign of a node that has caught up", () => {
     const student = new Student(logRepairLesson);
     student.doItForMe();
     student.perform({ kind: "thaw" });
     student.wait(1);
-    expect(student.result).toContain("The client waits");
+    expect(student.result).toMatch(/cannot replicate it\.$/);
     expect(isPastResult(student.progress, student.view)).toBe(true);
     while (student.progress.at < logRepairLesson.steps.length) {
       student.doItForMe();

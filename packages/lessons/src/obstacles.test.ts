@@ -113,6 +113,15 @@ test("a lesson reports a step as overdue if it stays incomplete for an unknown r
   );
 });
 
+test("a step is not overdue because a busy host has held up the simulation", () => {
+  const student = start("a-lock-that-expired");
+  student.perform({ kind: "thaw" });
+  student.wait(0.2);
+  student.stall(20);
+  student.wait(0.2);
+  expect([student.isDone, student.obstacle]).toEqual([false, ""]);
+});
+
 test("the lock lesson runs in real time, and its final step keeps the speed that the user chose", () => {
   const student = start("a-lock-that-expired", 2);
   expect(student.view.speed).toBe(1);

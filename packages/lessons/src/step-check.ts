@@ -20,6 +20,7 @@ interface Waiting {
   /** The speed, or 0 while time is frozen. */
   readonly speed: number;
   readonly timeUs: number;
+  readonly virtualUs: number | undefined;
   readonly messageCount: number;
 }
 
@@ -131,17 +132,28 @@ function checkTasks(
 function waitingOf(before: Waiting | null, taskIndex: number, view: ClusterView): Waiting {
   const speed = view.frozen ? 0 : view.speed;
   if (before?.taskIndex === taskIndex && before.speed === speed) return before;
-  return { taskIndex, speed, timeUs: view.timeUs, messageCount: messageCountOf(view) };
+  return {
+    taskIndex,
+    speed,
+    timeUs: view.timeUs,
+    virtualUs: view.virtualUs,
+    messageCount: messageCountOf(view),
+  };
 }
 
 export function messageCountOf(view: ClusterView): number {
   return view.receivedCount + view.droppedCount;
 }
 
-function isOverdue({ speed, timeUs, messageCount }: Waiting, view: ClusterView): boolean {
+function isOverdue(
+  { speed, timeUs, virtualUs, messageCount }: Waiting,
+  view: ClusterView,
+): boolean {
   if (speed === 0) return messageCountOf(view) - messageCount > WAIT_MESSAGES_MAX;
   const waitedUs = view.timeUs - timeUs;
-  return waitedUs > WAIT_WALL_US_MAX && waitedUs * speed > WAIT_CLUSTER_US_MAX;
+  // On a slow host, a simulation falls behind its speed.
+  const clusterUs = virtualUs === undefined ? waitedUs * speed : view.virtualUs! - virtualUs;
+  return waitedUs > WAIT_WALL_US_MAX && clusterUs > WAIT_CLUSTER_US_MAX;
 }
 
 /** Returns the obstacle that blocks the step. One that needs a restart stays until the restart. */

@@ -91,6 +91,7 @@ export class Fold {
     this.#view.version += 1;
     this.#latest = null;
     this.#view.timeUs = Math.max(this.#view.timeUs, observation.timeUs);
+    if (observation.virtualUs !== undefined) this.#view.virtualUs = observation.virtualUs;
     if (observation.body.kind === "heartbeats-omitted") this.#view.omitsHeartbeats = true;
     else if (this.#view.omitsHeartbeats) delete this.#view.omitsHeartbeats;
     this.#flights.apply(observation, this.#view.timeUs, this.#isPaused);

@@ -315,6 +315,8 @@ export interface ClusterView {
   readonly version: number;
   /** The latest observation timestamp, in microseconds. */
   readonly timeUs: number;
+  /** A simulation's own clock at the latest observation. It lags behind `timeUs` on a slow host. */
+  readonly virtualUs?: number;
   /** The nodes, sorted by id. */
   readonly nodes: readonly ClusterNode[];
   readonly messages: ReadonlyMap<string, MessageFlight>;

@@ -52,7 +52,7 @@ function requestOf(name: string, { view, names }: LessonContext): RequestView | 
   return view.requests.get(bindingOf(name, "request", names).requestId);
 }
 
-function hasOutcome(name: string, outcome: RequestOutcome | null): Condition {
+function hasOutcome(name: string, outcome: RequestOutcome): Condition {
   return holds((context) => {
     const request = requestOf(name, context);
     return request !== undefined && requestOutcomeOf(request, context) === outcome;
@@ -62,11 +62,6 @@ function hasOutcome(name: string, outcome: RequestOutcome | null): Condition {
 /** Holds if the client has received a successful response to the named request. */
 export function requestSucceeded(name: string): Condition {
   return hasOutcome(name, "ok");
-}
-
-/** Holds if the client still waits for the response to the named request. */
-export function requestPending(name: string): Condition {
-  return hasOutcome(name, null);
 }
 
 /** Holds if the client has stopped waiting for the named request. */

@@ -2,7 +2,7 @@
 import { all, any, isBound, not } from "../condition.ts";
 import { putAppended, entryCommitted, hasEntryOnDisk, entryTruncated } from "../conditions/logs.ts";
 import { votedForItself, termAhead, leader, leaderForgotten } from "../conditions/nodes.ts";
-import { requestPending, requestSettled, writeCompleted } from "../conditions/requests.ts";
+import { requestSettled, writeCompleted } from "../conditions/requests.ts";
 import { fact, stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { resolveNode } from "../names.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
@@ -72,9 +72,8 @@ export const logRepairLesson: Lesson = {
           "The fig reached a follower before node {leader} was isolated.",
         ),
       ],
-      facts: [fact(requestPending("order"), "The client no longer waits for the fig.")],
       freezes: true,
-      result: "Node {leader} has the fig at index {fig} and cannot replicate it. The client waits.",
+      result: "Node {leader} has the fig at index {fig} and cannot replicate it.",
     },
     {
       title: "Create a missing entry",

@@ -129,6 +129,11 @@ export class Student {
     this.#driver.wait(seconds);
   }
 
+  /** Lets wall-clock time pass in which a busy host does not run the simulation. */
+  stall(seconds: number): void {
+    this.#driver.nowMs += seconds * 1000;
+  }
+
   perform(move: AutoplayMove): void {
     if (move.kind === "act") this.act(move.action);
     else if (move.kind === "speed") this.#setSpeed({ speed: move.speed });
