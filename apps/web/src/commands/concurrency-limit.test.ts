@@ -1,8 +1,9 @@
 /** Tests for the concurrency limit on blocking calls. */
 import { ConnectError } from "@connectrpc/connect";
 import { outcomeOf } from "@raftarium/client";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
+import { queuedRequestIds } from "./queued-requests.ts";
 
 test("at most three calls run concurrently, and a queued call starts when one finishes", async () => {
   const ends: (() => void)[] = [];
@@ -34,4 +35,18 @@ test("a failed call no longer counts toward the concurrency limit", async () => 
     await expect(withConcurrencyLimit(failing)).rejects.toThrow("no");
   }
   expect(await withConcurrencyLimit(() => Promise.resolve("yes"))).toBe("yes");
+});
+
+test("a request is listed as queued only behind other calls, however late a free lock is granted", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const end = Promise.withResolvers<void>();
+  const send = (id: string) => withConcurrencyLimit(() => end.promise, undefined, id);
+  const calls = ["1", "2", "3", "4"].map(send);
+  vi.advanceTimersByTime(1000);
+  expect(queuedRequestIds.get()).toEqual([]);
+  await expect.poll(() => queuedRequestIds.get()).toEqual(["4"]);
+  end.resolve();
+  await Promise.all(calls);
+  expect(queuedRequestIds.get()).toEqual([]);
 });

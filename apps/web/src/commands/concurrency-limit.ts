@@ -6,7 +6,8 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { NOT_SENT, listAsQueued } from "./queued-requests.ts";
 
-const BLOCKING_CALLS_MAX = 3;
+/** A blocking call holds one of these locks. */
+const LOCK_NAMES = [1, 2, 3].map((slot) => `raftarium.turn.${slot}`);
 const NEVER = new AbortController().signal;
 
 /**
@@ -22,7 +23,6 @@ export function withConcurrencyLimit<T>(
   if (!("locks" in navigator)) return call();
   const started = new AbortController();
   const waiting = AbortSignal.any([started.signal, signal]);
-  if (requestId !== null) listAsQueued(requestId, waiting);
   return new Promise((resolve, reject) => {
     const begin = async () => {
       // Do nothing if the call was aborted, or has already started under another of the locks.
@@ -34,9 +34,17 @@ export function withConcurrencyLimit<T>(
       if (started.signal.aborted) return;
       reject(new ConnectError(NOT_SENT, Code.FailedPrecondition));
     };
-    for (let slot = 1; slot <= BLOCKING_CALLS_MAX; slot += 1) {
-      navigator.locks.request(`raftarium.turn.${slot}`, { signal: waiting }, begin).catch(giveUp);
-    }
+    const queue = () => {
+      if (started.signal.aborted) return;
+      if (requestId !== null) listAsQueued(requestId, waiting);
+      for (const name of LOCK_NAMES)
+        navigator.locks.request(name, { signal: waiting }, begin).catch(giveUp);
+    };
+    // A busy host may be slow to grant a free lock, so only a refusal shows that other calls wait.
+    const attempts = LOCK_NAMES.map((name) =>
+      navigator.locks.request(name, { ifAvailable: true }, (lock) => lock && begin()),
+    );
+    Promise.all(attempts).then(queue, giveUp);
   });
 }
 

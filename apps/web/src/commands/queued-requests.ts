@@ -1,7 +1,7 @@
 /** Tracks the requests that wait in the browser, without the RPC libraries that the first screen lacks. */
 import { createStore } from "../base/store.ts";
 
-/** Even a free lock takes a moment to acquire. */
+/** A shorter wait would only make the explanation flicker. */
 const QUEUED_AFTER_MS = 200;
 
 /** The ids of this tab's requests that wait for the concurrency limit. */
