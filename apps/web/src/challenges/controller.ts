@@ -113,6 +113,8 @@ export class ChallengeController {
   readonly start: RunWithEndTime;
   readonly #simulation: Simulation;
   #isListing = false;
+  /** True while Start over waits in the queue. A win that is recorded before it is discarded. */
+  #isStartingOver = false;
   #task = new AbortController();
   /** Serializes operations that read the run, such as undo and recording a win. */
   #queue = Promise.resolve();
@@ -161,7 +163,10 @@ export class ChallengeController {
   startOver(): void {
     this.stopReplay();
     this.resetForm();
+    this.#isStartingOver = true;
+    this.state.change({ win: null });
     this.#enqueue(async () => {
+      this.#isStartingOver = false;
       this.state.change(NO_RESULT);
       this.#claim();
       await this.#simulation.restart(this.start);
@@ -348,6 +353,7 @@ export class ChallengeController {
     const { author } = this.state.get();
     if (author === "learner" && this.challenge !== null)
       recordSolved(this.challenge.name, moveCount);
+    if (this.#isStartingOver) return;
     this.state.change({ win: { author, text, moveCount, end, decision }, problem: "" });
   }
 }

@@ -31,12 +31,18 @@ export function HandIn({ controller, state }: Props) {
   /** The link is displayed only if the browser denies the clipboard, as it does in many frames. */
   const [shownLink, showLink] = useState("");
   useEffect(() => {
-    if (solution === null) return;
+    if (solution === null) return undefined;
+    let isCurrent = true;
     encodeAnswer(start, solution).then((text) => {
+      // The student may have deleted the solution meanwhile.
+      if (!isCurrent) return;
       writeLocalStorage(key, text);
       setAnswer(text);
       showLink("");
     }, showError);
+    return () => {
+      isCurrent = false;
+    };
   }, [key, start, solution]);
   if (answer === "" || author === "link" || replay?.isRunning === true) return null;
   const copy = async () => {
