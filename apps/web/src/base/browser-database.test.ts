@@ -1,5 +1,5 @@
-/** Tests that a write to IndexedDB has the outcome of its transaction, and not that of its request. */
-import { expect, onTestFinished, test, vi } from "vitest";
+/** Tests the outcome of a write to IndexedDB. */
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { writeDatabase } from "./browser-database.ts";
 
 /** The event with which the next transaction ends. */
@@ -22,15 +22,39 @@ function createTransaction(): EventTarget {
   return Object.assign(transaction, { objectStore: () => store });
 }
 
+/** Closes the latest connection as a browser does. */
+let closeConnection = (): void => {};
+
+function createConnection(): EventTarget {
+  const connection = Object.assign(new EventTarget(), { transaction: createTransaction });
+  closeConnection = () => {
+    connection.transaction = () => {
+      throw new DOMException("The database connection is closing.", "InvalidStateError");
+    };
+    connection.dispatchEvent(new Event("close"));
+  };
+  return connection;
+}
+
+beforeEach(
+  () => void vi.stubGlobal("indexedDB", { open: () => createRequest(createConnection()) }),
+);
+afterEach(() => void vi.unstubAllGlobals());
+
 test.each([
   ["complete", true],
   ["abort", false],
 ])(
   "a write whose request succeeds before the event %s resolves with %s",
   async (event, isStored) => {
-    vi.stubGlobal("indexedDB", { open: () => createRequest({ transaction: createTransaction }) });
-    onTestFinished(() => void vi.unstubAllGlobals());
     ending = event;
     expect(await writeDatabase("lesson", 1)).toBe(isStored);
   },
 );
+
+test("a write opens a new connection after the browser has closed the previous one", async () => {
+  ending = "complete";
+  await writeDatabase("lesson", 1);
+  closeConnection();
+  expect(await writeDatabase("lesson", 2)).toBe(true);
+});

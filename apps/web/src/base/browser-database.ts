@@ -5,16 +5,20 @@
 
 const STORE = "values";
 
+let database: Promise<IDBDatabase> | undefined;
+
 function openDatabase(): Promise<IDBDatabase> {
   return new Promise((resolve, reject) => {
     const request = indexedDB.open("raftarium");
     request.addEventListener("upgradeneeded", () => request.result.createObjectStore(STORE));
-    request.addEventListener("success", () => resolve(request.result));
+    request.addEventListener("success", () => {
+      // The browser closes the connection if the user clears the site's data, for example.
+      request.result.addEventListener("close", () => (database = undefined));
+      resolve(request.result);
+    });
     request.addEventListener("error", () => reject(request.error));
   });
 }
-
-let database: Promise<IDBDatabase> | undefined;
 
 /** Runs one request in a transaction, and resolves with it once that has completed, or else with null. */
 async function transact(
