@@ -1,4 +1,5 @@
 /** Tests that notices, which all share one area, cover no control and belong to the shown moment. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { button, page, story } from "./current-page.ts";
 import { frozenUrl, useSimulatedPage } from "./simulated-page.ts";
@@ -11,14 +12,18 @@ const VIEWPORTS = [
   { width: 320, height: 640 },
 ];
 
+async function openFile(name: string, buffer: Buffer): Promise<void> {
+  const fileChooser = page.waitForEvent("filechooser");
+  await page.locator('[data-control="Share"]').dispatchEvent("click");
+  await page.getByRole("menuitem", { name: /^Open recording/ }).dispatchEvent("click");
+  await (await fileChooser).setFiles({ name, mimeType: "text/plain", buffer });
+}
+
 /** Shows as many notices as the page keeps, by opening files that are no recordings. */
 async function fillNotices(): Promise<void> {
   for (const letter of "abc") {
-    const fileChooser = page.waitForEvent("filechooser");
-    await page.locator('[data-control="Share"]').dispatchEvent("click");
-    await page.getByRole("menuitem", { name: /^Open recording/ }).dispatchEvent("click");
     const name = letter.repeat(60);
-    await (await fileChooser).setFiles({ name, mimeType: "text/plain", buffer: Buffer.alloc(0) });
+    await openFile(name, Buffer.alloc(0));
     await page.locator(".notice", { hasText: name }).waitFor();
   }
 }
@@ -72,4 +77,13 @@ test("a notice counts equal membership changes, and ends while other moments are
   await notice.waitFor();
   await page.getByRole("slider", { name: "Moment shown" }).press("ArrowLeft");
   await notice.waitFor({ state: "detached" });
+});
+
+test("the error about a file ends when another file has opened", async () => {
+  await open(frozenUrl(3));
+  await openFile("empty", Buffer.alloc(0));
+  await page.locator(".notice").waitFor();
+  await openFile("good", readFileSync("test/release/records/0.6.0/simulated.jsonl.gz"));
+  await button("Play from here").waitFor();
+  expect(await page.locator(".notice").count()).toBe(0);
 });

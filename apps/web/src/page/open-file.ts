@@ -2,6 +2,7 @@
 import { decompressedStream } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
 import type { ObservationSource } from "../state/source.ts";
+import { dismissMomentNotices } from "../state/ui.ts";
 
 /** Matches the start of a recording's first line. A program's own log may begin with `nodeId` too. */
 const RECORDING_START =
@@ -25,8 +26,13 @@ async function isRecording(file: File): Promise<boolean> {
  */
 export async function openFiles(
   files: readonly File[],
-  open: (source: ObservationSource) => void,
+  show: (source: ObservationSource) => void,
 ): Promise<void> {
+  const open = (source: ObservationSource): void => {
+    // The errors about earlier files would seem to be about these.
+    dismissMomentNotices();
+    show(source);
+  };
   const recording = files[(await Promise.all(files.map(isRecording))).indexOf(true)];
   if (recording === undefined) {
     const { openProgramOutput } = await import("../see/open.ts");

@@ -81,7 +81,13 @@ function findQueries(text: string): string[] {
 }
 
 function joinWithoutLinks(cells: readonly string[], separator = ", "): string {
-  const texts = cells.map((cell) => withAmpersands(cell).replaceAll(LINK, "").trim());
+  const texts = cells.map((cell) =>
+    withAmpersands(cell)
+      // A link's pattern includes the bracket that follows it.
+      .replaceAll(LINK, (link) => /[)\]](?=[.:!?]*$)/.exec(link)?.[0] ?? "")
+      .replaceAll(/ ?(?:\(\)|\[\])/g, "")
+      .trim(),
+  );
   return texts.filter(Boolean).join(separator);
 }
 
