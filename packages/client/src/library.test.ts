@@ -85,6 +85,11 @@ describe.each([
   );
 });
 
+test("watch refuses a connection in the place of its client", () => {
+  const connection = library.connectNodes(["127.0.0.1:1"]);
+  expect(() => library.watch(connection as never, { key: "a" })).toThrow("the field client");
+});
+
 test("the public types and the errors list only the documented options", async () => {
   const lease = ["ttlSeconds", "timeoutMs", "signal", "headers"] as const;
   expectTypeOf<keyof library.LockOptions>().toEqualTypeOf<(typeof lease)[number]>();

@@ -156,8 +156,12 @@ export const campaign: (
 export const watch: (
   client: RaftClient,
   options: WatchOptions,
-) => AsyncGenerator<Change, void, undefined> = (client, ...rest) =>
-  watchStreams(client as clients.RaftClient, ...rest);
+) => AsyncGenerator<Change, void, undefined> = (client, ...rest) => {
+  // A watch would retry the resulting error forever.
+  if (!("streams" in client))
+    throw new InvalidRequestError("watch", "the field client of a connection", client);
+  return watchStreams(client as clients.RaftClient, ...rest);
+};
 
 /**
  * Encodes text as UTF-8. A lone surrogate becomes U+FFFD.

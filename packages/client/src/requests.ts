@@ -241,7 +241,8 @@ function toOneof(oneof: DescOneof, parent: Fields, path: string): unknown {
   if (isEmpty && !isMisplaced && oneof.parent.typeName !== CompareSchema.typeName) return undefined;
   const cases = fields.map((field) => field.localName).join(", ");
   const expected = `{ case, value } with one of the cases ${cases}`;
-  const found = stray && `the field ${stray}`;
+  const other = name === undefined ? undefined : "another case";
+  const found = stray === undefined ? other : `the field ${stray}`;
   throw new InvalidRequestError(path, expected, parent[localName], found);
 }
 
