@@ -1,6 +1,7 @@
 /** Tests that the metrics used by etcd's alert rules reflect events in a cluster of real nodes. */
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
+import { VERSION } from "@raftarium/system";
 import { beforeAll, expect, test } from "vitest";
 import type { Member } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
@@ -75,6 +76,13 @@ test("the quota metric matches the quota in the Status response, which is counte
   );
   // Other programs use the same disk, so the two readings can differ a little.
   expect(quota / Number(status.dbSizeQuota)).toBeCloseTo(1, 0);
+});
+
+test("a metric and the Status response name the release", async () => {
+  const member = cluster.member(1);
+  expect(await read(member, `raftarium_build_info{version="${VERSION}"}`)).toBe(1);
+  const status = await callUnary(member.client, Maintenance.method.status, {});
+  expect(status.raftariumVersion).toBe(VERSION);
 });
 
 test("a leader crash increments the leader change counter and the send failure counter for that node", async () => {

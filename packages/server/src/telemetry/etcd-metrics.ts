@@ -11,13 +11,14 @@ import {
   type MetricSources,
   type RequestListener,
 } from "./metric-sources.ts";
-import { API_VERSION, goStatusName } from "@raftarium/services";
+import { API_VERSION, goStatusName, measureSpace } from "@raftarium/services";
 
 const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];
 
 /** Registers the metrics, and returns the listener that records finished requests. */
 export function addEtcdMetrics(registry: Registry, sources: MetricSources): RequestListener {
-  const { node, hosted } = sources;
+  const { node, hosted, storage, freeBytes } = sources;
+  const measure = () => measureSpace(hosted, storage.stats().diskBytes, freeBytes());
   const registers = [registry];
   const gauges: Readonly<Record<string, readonly [help: string, read: () => number]>> = {
     server_has_leader: [
@@ -31,11 +32,8 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
     server_is_learner: ["Whether this node is a learner", () => Number(isLearner(node.status()))],
     server_proposals_committed_total: ["Commit index", () => node.status().commitIndex],
     server_proposals_applied_total: ["Applied index", () => node.status().appliedIndex],
-    mvcc_db_total_size_in_bytes: [
-      "Size that counts against the quota",
-      () => spaceOf(sources).size,
-    ],
-    server_quota_backend_bytes: ["Size at which writes are rejected", () => spaceOf(sources).quota],
+    mvcc_db_total_size_in_bytes: ["Size that counts against the quota", () => measure().size],
+    server_quota_backend_bytes: ["Size at which writes are rejected", () => measure().quota],
     ...(hosted.kind === "kv" && {
       mvcc_db_total_size_in_use_in_bytes: [
         "Size of the keys, values, history, leases and users",
@@ -61,18 +59,6 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
   addDiskMetrics(registry, sources);
   addPeerMetrics(registry, sources);
   return addRequestMetrics(registry);
-}
-
-/**
- * Returns the size and the quota of the store or of the disk, whichever has the lower quota. etcd's
- * alerts divide one by the other.
- */
-function spaceOf({ storage, freeBytes, hosted }: MetricSources): { size: number; quota: number } {
-  const { diskBytes } = storage.stats();
-  const disk = { size: diskBytes, quota: diskBytes + freeBytes() };
-  if (hosted.kind !== "kv") return disk;
-  const { quotaBytes: quota = Infinity } = hosted.limits;
-  return quota <= disk.quota ? { size: hosted.machine.usage().bytes, quota } : disk;
 }
 
 function addDiskMetrics(registry: Registry, { storage }: MetricSources): void {
