@@ -11,6 +11,9 @@ export const DEFAULT_PLAYGROUND = "http://localhost:7100";
  * prefix.
  */
 export function parseEndpoints(text: string): readonly string[] {
+  // A password may have a comma, so the error below could show a part of it.
+  if (text.includes("@"))
+    throw new InvalidArgumentError("expected host:port,host:port…, got a user before a host");
   const endpoints = text.split(",").map((part) => part.trim().replace(/\/$/, ""));
   for (const endpoint of endpoints) {
     const hasForm = /^(https?:\/\/)?(\[[0-9a-fA-F:.]+\]|[^\s:/?#@]+):\d{1,5}$/.test(endpoint);

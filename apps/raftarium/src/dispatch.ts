@@ -4,7 +4,7 @@
  */
 import { CLIENT_COMMANDS, intendedCommandOf } from "@raftarium/app-cli/command-names";
 import { escapeControlCharacters } from "@raftarium/bytes";
-import { suggestCommand } from "@raftarium/system/suggestion";
+import { maskSecrets, suggestCommand } from "@raftarium/system/suggestion";
 import { closestMatch } from "leven";
 import { COMMANDS, helpText, type CommandName } from "./commands.ts";
 
@@ -40,7 +40,7 @@ export function selectCommand(
   if (name !== undefined) return { name, args: [...others, ...help] };
 
   process.exitCode = EXIT_USAGE;
-  const error = `expected a command, got '${escapeControlCharacters(first)}'.`;
+  const error = `expected a command, got '${escapeControlCharacters(maskSecrets(first, words))}'.`;
   const intended = intendedCommandOf(words) ?? first;
   if (isClientOption || CLIENT_COMMANDS.includes(intended)) {
     const advice = suggestCommand(commandName, ["client", intended, ...others, ...help]);
