@@ -29,7 +29,7 @@ test.each([
   "get a --count-only --keys-only",
 ])("%s exits with 64 and sends nothing, also in a transaction", async (line) => {
   expect(await run(line)).toMatchObject({ exitCode: 64, requests: [] });
-  expect(await run("txn", `\n${line}`)).toMatchObject({ exitCode: 64, requests: [] });
+  expect(await run("txn", `\n${line}\n\n\n`)).toMatchObject({ exitCode: 64, requests: [] });
 });
 
 test.each([
@@ -111,6 +111,15 @@ test.each([
     stderr: expect.stringContaining(text),
     requests: [],
   });
+});
+
+test("txn sends no part of a piped input that was cut off, but a terminal may end it early", async () => {
+  const input = "mod(a) = 1\n\nput to 1300\n\n  get a\n\n";
+  for (let length = 0; length < input.length; length += 1)
+    expect(await run("txn", input.slice(0, length))).toMatchObject({ exitCode: 64, requests: [] });
+  expect((await run("txn", "\nput a 1\n")).stderr).toContain(String.raw`SUCCESS\n\n\n'`);
+  expect(await run("txn", input)).toMatchObject({ exitCode: 0 });
+  expect(await run("txn", "\nput a 1\n", true)).toMatchObject({ exitCode: 0 });
 });
 
 test.each([

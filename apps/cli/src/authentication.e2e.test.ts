@@ -65,7 +65,7 @@ test.each<[string, TestEnvironment, string]>([
   ["--user a:nn --password flag", { env: { ETCDCTL_PASSWORD: "env" } }, "a:nn/flag"],
   ["--user ann", { input: "piped" }, "ann/piped"],
   ["--user ann", { input: "\uFEFFpiped\r\nmore" }, "ann/piped"],
-  ["--user ann", { input: Buffer.from("\uFEFFpiped\r\n", "utf16le") }, "ann/piped"],
+  ["--user ann", { input: Buffer.from("\uFEFFpiped\r\nmore", "utf16le") }, "ann/piped"],
   ["", { env: { ETCDCTL_AUTH_JWT_TOKEN: "a.b.c" } }, "a.b.c"],
   ["--user ann:inline", { env: { ETCDCTL_AUTH_JWT_TOKEN: "a.b.c" } }, "ann/inline"],
 ])("the flags '%s' with %j authenticate as %s", async (flags, environment, token) => {

@@ -308,7 +308,7 @@ describe("requests and output", () => {
       done(null, {});
     };
     const client = await startFakeNodeCli({ txn });
-    const input = 'value(size) == 5\n\nput size 5"\n\nput size other\n';
+    const input = 'value(size) == 5\n\nput size 5"\n\nput size other\n\n';
     expect(await client(["txn"], { input })).toMatchObject({ output: "FAILURE\n", stderr: "" });
     expect(await client(["txn"])).toMatchObject({ exitCode: EXIT_CODE.usage });
     expect(request).toMatchObject({

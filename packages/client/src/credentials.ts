@@ -1,6 +1,10 @@
 /** User names and passwords as command-line tools take them: from flags, the environment or a prompt. */
+import { read } from "node:fs";
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
+import { setTimeout } from "node:timers/promises";
+import { isatty } from "node:tty";
+import { promisify } from "node:util";
 import { Code, ConnectError, type Interceptor } from "@connectrpc/connect";
 import { createTextDecoder } from "@raftarium/bytes/file-text";
 import { isLoopback, parseHost } from "@raftarium/grpc/tls";
@@ -109,9 +113,9 @@ export async function withPassword(
 
 /** Reads one line from standard input without echoing it. Returns null if the input ends first. */
 export async function readSecret(promptText: string): Promise<string | null> {
+  if (!isatty(0)) return readFirstLine(readInputBytes());
   const { stdin, stderr } = process;
   if (stdin.readableEnded || stdin.destroyed) return null;
-  if (!stdin.isTTY) return firstLineOf(stdin);
   const discard = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lines = createInterface({ input: stdin, output: discard, terminal: true });
   stderr.write(promptText);
@@ -124,25 +128,44 @@ export async function readSecret(promptText: string): Promise<string | null> {
   return line;
 }
 
-const LINE_BYTES_MAX = 64 * 1024;
+const INPUT_POLL_MS = 10;
 
-/** Reads a password. Returns null for an empty input. */
-export async function firstLineOf(input: AsyncIterable<Uint8Array>): Promise<string | null> {
-  let bytes = Buffer.alloc(0);
-  let text = "";
-  for await (const chunk of input) {
-    bytes = Buffer.concat([bytes, chunk]);
-    text = createTextDecoder(bytes).decode(bytes);
-    if (/[\r\n]/.test(text)) break;
-    if (bytes.length > LINE_BYTES_MAX) {
+/** Yields the bytes of standard input. A stream would read ahead, and take input from later readers. */
+async function* readInputBytes(): AsyncGenerator<number> {
+  const byte = Buffer.alloc(1);
+  for (;;) {
+    try {
+      if ((await promisify(read)(0, byte, 0, 1, null)).bytesRead === 0) return;
+      yield byte[0]!;
+    } catch (error) {
+      // An empty pipe may be non-blocking, and Windows reports the end of a pipe as an error.
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === "EOF") return;
+      if (code !== "EAGAIN") throw error;
+      await setTimeout(INPUT_POLL_MS);
+    }
+  }
+}
+
+const LINE_BYTES_MAX = 64 * 1024;
+const LINE_FEED = 0x0a;
+
+/** Reads a password, and no byte after its line. Returns null for an empty input. */
+export async function readFirstLine(input: AsyncIterable<number>): Promise<string | null> {
+  const bytes: number[] = [];
+  const decode = (all = Uint8Array.from(bytes)): string => createTextDecoder(all).decode(all);
+  for await (const byte of input) {
+    if (bytes.push(byte) > LINE_BYTES_MAX) {
       throw new CredentialsError(
         "expected a password on standard input, got a line of over 64 KiB",
       );
     }
+    // In UTF-16, a line feed has two bytes.
+    if (bytes.includes(LINE_FEED, -2) && decode().endsWith("\n")) break;
   }
-  if (text === "") return null;
-  const [line = ""] = text.split(/[\r\n]/, 1);
-  // Only the first line must be text, so the decoder cannot be fatal.
+  if (decode() === "") return null;
+  const line = decode().replace(/\r?\n?$/, "");
+  // The decoder cannot be fatal, because it also sees incomplete characters.
   if (line.includes("\ufffd") || line.includes("\0")) {
     throw new CredentialsError(
       "expected a password in UTF-8 on standard input, got other bytes; save it as UTF-8",

@@ -11,6 +11,7 @@ import { TxnSyntaxError } from "./tokenizer.ts";
 
 /** The time for which an open pipe is given to deliver input that is not expected. */
 const INPUT_WAIT_MS = 250;
+const LINE_FEED = 0x0a;
 
 export interface Transaction {
   readonly compare: MessageInitShape<typeof CompareSchema>[];
@@ -30,14 +31,14 @@ const HEADINGS = [
 const IGNORED_LINE = /^(#|compares:$|(success|failure) requests \(.*\):$)/;
 
 /**
- * Reads lines until the third section or the input ends. Without a prompt, it then waits briefly for
- * further lines, which would be lost.
+ * Reads lines until the third section ends, or the user of a terminal ends the input. Without a prompt,
+ * it then waits briefly for further lines, which would be lost.
  *
  * @param prompt is called with the heading of the next section, or is null without prompts
  * @throws TxnSyntaxError as soon as an invalid line is read
  */
 export async function readTransaction(
-  io: Pick<CliIo, "readLines">,
+  io: Pick<CliIo, "readLines" | "inputTerminal">,
   prompt: ((heading: string) => void) | null,
 ): Promise<Transaction> {
   const transaction: Transaction = { compare: [], success: [], failure: [] };
@@ -65,6 +66,8 @@ export async function readTransaction(
       parse(content);
       continue;
     }
+    // Blanks without a line break may be the indentation of a request that was cut off.
+    if (line.at(-1) !== LINE_FEED) break;
     section += 1;
     const heading = HEADINGS[section];
     if (heading !== undefined) prompt?.(heading);
@@ -76,6 +79,12 @@ export async function readTransaction(
     throw new TxnSyntaxError(
       "expected conditions, success requests and failure requests on standard input, separated by " +
         "empty lines; got nothing (or use --if, --then and --else)",
+    );
+  }
+  if (section < HEADINGS.length && !io.inputTerminal) {
+    throw new TxnSyntaxError(
+      `expected an empty line after each of the three sections, got ${section}, so the input may have been cut off; ` +
+        String.raw`end it as in: printf 'CONDITION\n\nSUCCESS\n\nFAILURE\n\n', or 'CONDITION\n\nSUCCESS\n\n\n'`,
     );
   }
   return transaction;
