@@ -82,6 +82,7 @@ describe("bugs and metrics", () => {
     expect((await node.metrics()).split("\n")).toEqual(
       expect.arrayContaining([
         "raftarium_state_machine_version 1",
+        expect.stringMatching(/^raftarium_cluster_version [1-9]/),
         "raftarium_rejected_commands_total 3",
         'raftarium_state_machine_bugs_total{function="apply"} 2',
         'raftarium_state_machine_bugs_total{function="query"} 1',
