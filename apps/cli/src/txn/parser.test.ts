@@ -131,20 +131,17 @@ describe("operations", () => {
 
 describe("from standard input", () => {
   async function* linesOf(text: string): AsyncGenerator<Uint8Array> {
-    yield* text
-      .replace(/\n$/, "")
-      .split("\n")
-      .map((line) => bytes(line));
+    yield* text.split(/(?<=\n)/).map((line) => bytes(line));
   }
   async function counts(text: string): Promise<readonly number[]> {
     const { compare, success, failure } = await readTransaction(
-      { readLines: () => linesOf(text) },
+      { readLines: () => linesOf(text), inputTerminal: true },
       null,
     );
     return [compare.length, success.length, failure.length];
   }
 
-  test("each section of a transaction ends at an empty line or at the end of the input", async () => {
+  test("each section of a transaction ends at an empty line or at the end of a terminal's input", async () => {
     expect(await counts("value(a) = 1\n\nput a 2\nget a\n\ndel a\n")).toEqual([1, 2, 1]);
     expect(await counts("\nput a 2\n\n\n")).toEqual([0, 1, 0]);
   });
