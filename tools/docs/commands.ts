@@ -1,4 +1,11 @@
 /** Generates the command reference from the commander definitions that `--help` also prints. */
+import {
+  JSON_COMMANDS,
+  JSON_DEFAULT,
+  JSON_FAILURE,
+  JSON_TYPES,
+  type JsonForms,
+} from "../../apps/cli/src/json-fields.ts";
 import { COMMANDS, type CommandName } from "../../apps/raftarium/src/commands.ts";
 import { COMMAND_FACTORIES } from "../../apps/raftarium/src/completion.ts";
 import { code, table } from "./markdown.ts";
@@ -114,6 +121,25 @@ export function exitCodeTable(): string {
     );
   });
   return table(["command", "code", "meaning"], rows);
+}
+
+const formatForms = (forms: JsonForms): string => forms.map((form) => code(form)).join(" or ");
+
+/** Returns the tables of the client's JSON fields. Commands with the same fields share a row. */
+export function jsonTables(): string {
+  const groups = Map.groupBy(Object.keys(JSON_COMMANDS), (name) =>
+    formatForms(JSON_COMMANDS[name]!),
+  );
+  const commands = [...groups].map(([fields, names]) => [
+    names.map((name) => code(name)).join(", "),
+    fields,
+  ]);
+  const others = [
+    ["the others", formatForms(JSON_DEFAULT)],
+    ["a failure", formatForms(JSON_FAILURE)],
+  ];
+  const types = Object.entries(JSON_TYPES).map(([name, forms]) => [code(name), formatForms(forms)]);
+  return `${table(["command", "fields"], [...commands, ...others])}\n\n${table(["type", "fields"], types)}`;
 }
 
 /** An option that is identical in both commands is described only under the second. */

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { limitsTable, servicesList } from "./api.ts";
-import { exitCodeTable, optionSections } from "./commands.ts";
+import { exitCodeTable, jsonTables, optionSections } from "./commands.ts";
 import { configurationTable } from "./configuration.ts";
 import { environmentTable } from "./environment.ts";
 import { exportSections } from "./libraries.ts";
@@ -17,6 +17,7 @@ async function generateParts(): Promise<Record<string, Record<string, string>>> 
   return {
     "commands.md": {
       "exit codes": exitCodeTable(),
+      json: jsonTables(),
       environment: environmentTable(root),
       options: optionSections(),
     },

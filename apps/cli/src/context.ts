@@ -62,18 +62,7 @@ export type RunCommand = (act: (context: CommandContext) => Promise<number>) => 
 
 export function createCommandContext(io: CliIo, options: GlobalOptions) {
   const json = (value: unknown): void => io.write(`${escapedJson(value)}\n`);
-  const lines = (texts: Iterable<string>): void => {
-    const stream = { isTTY: io.terminal };
-    let batch = "";
-    for (const text of texts) {
-      batch += `${sanitizeOutput(text, stream)}\n`;
-      if (batch.length < BATCH_LENGTH) continue;
-      io.write(batch);
-      batch = "";
-    }
-    if (batch !== "") io.write(batch);
-  };
-  const line = (text: string): void => lines([text]);
+  const line = (text: string): void => printLines(io, [text]);
   const asJson = options.output === "json";
   const format = asJson ? formatBytes : createBytesFormatter(io);
   const readCredentials = createAuthenticator(options, io);
@@ -92,7 +81,11 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     tls: tlsOf(options),
   });
 
-  function failure(failed: Failure): ExitCode {
+  /** Once a command has reported a success, it can no longer claim to have had no effect. */
+  let hasSucceeded = false;
+
+  function failure(reported: Failure): ExitCode {
+    const failed: Failure = hasSucceeded ? { ...reported, outcome: "unknown" } : reported;
     const { outcome, code, endpoint } = failed;
     if (asJson) json(failed);
     else {
@@ -114,10 +107,11 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     toJson: (value: Value) => object,
   ): ExitCode {
     if (outcome.outcome !== "ok") return failure(outcome);
+    hasSucceeded = true;
     if (asJson) json({ outcome: "ok", ...toJson(outcome.value) });
     else {
       const text = toText(outcome.value);
-      if (text !== null) lines(typeof text === "string" ? [text] : text);
+      if (text !== null) printLines(io, typeof text === "string" ? [text] : text);
     }
     return EXIT_CODE.ok;
   }
@@ -139,6 +133,8 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
     failure,
     withClient,
     authenticate,
+    /** Returns the signal that ends a command that prints until it is interrupted or has no reader. */
+    createStopSignal: (): AbortSignal => AbortSignal.any([io.signal, io.outputClosed]),
     /** Throws a CredentialsError unless every endpoint may receive a password or a token. */
     requireSafeEndpoints,
     /** Formats a key or a value. With JSON output, that text is discarded, and needs no warning. */
@@ -179,6 +175,18 @@ export function createCommandContext(io: CliIo, options: GlobalOptions) {
       return report(outcome, toText, toJson);
     },
   };
+}
+
+function printLines(io: CliIo, texts: Iterable<string>): void {
+  const stream = { isTTY: io.terminal };
+  let batch = "";
+  for (const text of texts) {
+    batch += `${sanitizeOutput(text, stream)}\n`;
+    if (batch.length < BATCH_LENGTH) continue;
+    io.write(batch);
+    batch = "";
+  }
+  if (batch !== "") io.write(batch);
 }
 
 /** Returns advice on what to do after a failed request. */

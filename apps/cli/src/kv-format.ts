@@ -3,22 +3,23 @@ import type { MessageShape } from "@bufbuild/protobuf";
 import type { KV, DeleteRangeResponse, PutResponse } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { decodePair } from "./encoded-range.ts";
-import { formatLeaseId, jsonField, type BytesFormatter } from "./text.ts";
+import { formatLeaseId, jsonField, memberIdJson, type BytesFormatter } from "./text.ts";
 
 type Header = MessageShape<typeof KV.method.put.output>["header"];
 
-export function headerJson(header: Header): { revision: number; term: number; nodeId: number } {
+export function headerJson(header: Header): object {
   return {
     revision: Number(header?.revision ?? 0n),
     term: Number(header?.raftTerm ?? 0n),
-    nodeId: Number(header?.memberId ?? 0n),
+    nodeId: memberIdJson(header?.memberId),
   };
 }
 
-export function keyValueJson(kv: KeyValue): object {
+/** @param keysOnly omits the value, which the node has not sent and which would look empty */
+export function keyValueJson(kv: KeyValue, { keysOnly = false } = {}): object {
   return {
     ...jsonField("key", kv.key),
-    ...jsonField("value", kv.value),
+    ...(!keysOnly && jsonField("value", kv.value)),
     createRevision: Number(kv.createRevision),
     modRevision: Number(kv.modRevision),
     version: Number(kv.version),

@@ -118,6 +118,17 @@ export function parseInteger(min: number): (text: string) => number {
   };
 }
 
+/** Parses a member id. Those of etcd have 64 bits. */
+export function parseMemberId(text: string): bigint {
+  if (/^\d+$/.test(text) && BigInt(text) >= 1n && BigInt(text) < 2n ** 64n) return BigInt(text);
+  throw new InvalidArgumentError(`expected an integer of at least 1, got ${text}`);
+}
+
+/** Returns a JSON number with all the digits of a member id, which a double would round. */
+export function memberIdJson(id: bigint = 0n): object {
+  return JSON.rawJSON(String(id));
+}
+
 /** Formats a lease id in hexadecimal, as etcdctl does. */
 export function formatLeaseId(lease: bigint): string {
   return lease.toString(16);

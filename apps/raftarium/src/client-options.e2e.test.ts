@@ -242,7 +242,7 @@ test("lease grant, lease revoke and compact change what they name", async () => 
   expect([await readAt(first - 1), await readAt(first)]).toEqual(["failed", "ok"]);
   expect(await run(split(`watch b --rev ${first - 1}`))).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringContaining("Restart the watch with --rev") as string,
+    stderr: expect.stringContaining("Read the keys again") as string,
   });
 });
 

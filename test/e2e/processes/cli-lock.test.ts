@@ -91,7 +91,7 @@ test("a lost lease signals a child that has left the process group", async () =>
   await client("lease", "revoke", (await holderOf("lost"))!);
   await expect.poll(tool.signals).toBe(1);
   tool.finish();
-  expect(await tool.ended).toBe(1);
+  expect(await tool.ended).toBe(2);
   expect(tool.output()).toContain("may have been lost");
 });
 
@@ -171,7 +171,7 @@ test("on a terminal, a child can finish after Ctrl-C has ended its wrapper", asy
   await expect.poll(() => existsSync(`/proc/${wrapper}`)).toBe(false);
   expect(await holderOf("wrapped")).toBeDefined();
   tool.finish();
-  expect([await tool.ended, tool.signals()]).toEqual([1, 0]);
+  expect([await tool.ended, tool.signals()]).toEqual([130, 0]);
 });
 
 test("SIGSTOP for the tool's process group also suspends the command", async () => {
@@ -221,7 +221,7 @@ describe.concurrent("a command that outlasts a signal", () => {
       return ttl > lowest;
     });
     tool.finish();
-    expect([await tool.ended, await holderOf("prompt")]).toEqual([1, undefined]);
+    expect([await tool.ended, await holderOf("prompt")]).toEqual([130, undefined]);
   });
 
   for (const signal of SIGNALS)
@@ -237,7 +237,11 @@ describe.concurrent("a command that outlasts a signal", () => {
       await expect.poll(() => tool.output()).toContain("still running after SIGTERM");
       expect(await holderOf(signal)).toBeDefined();
       tool.finish();
-      expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([1, 1, undefined]);
+      expect([await tool.ended, tool.signals(), await holderOf(signal)]).toEqual([
+        143,
+        1,
+        undefined,
+      ]);
     });
 
   test("under nested locks, only the inner tool forwards SIGTERM to its command", async ({

@@ -11,7 +11,13 @@ import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
 import type { RunCommand, CommandContext, GlobalOptions } from "../context.ts";
-import { parseNodeIds, parseInteger, formatTableLines } from "../text.ts";
+import {
+  parseNodeIds,
+  parseInteger,
+  parseMemberId,
+  formatTableLines,
+  memberIdJson,
+} from "../text.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 /** The default timeout of `status` is short, because one paused node delays the whole table. */
@@ -35,13 +41,13 @@ export function addClusterCommands(program: Command, run: RunCommand): void {
   program
     .command("move-leader")
     .description("Transfer leadership to another voting member")
-    .argument("<node>", "ID of the new leader", parseInteger(1))
-    .action((nodeId: number) =>
+    .argument("<node>", "ID of the new leader", parseMemberId)
+    .action((nodeId: bigint) =>
       run(({ callCluster: callNodes }) =>
         callNodes(
-          (client) => client.moveLeader(BigInt(nodeId)),
+          (client) => client.moveLeader(nodeId),
           () => `Node ${nodeId} leads.`,
-          () => ({ leaderId: nodeId }),
+          () => ({ leaderId: memberIdJson(nodeId) }),
         ),
       ),
     );
@@ -93,31 +99,45 @@ function addMemberCommands(member: Command, run: RunCommand): void {
   member
     .command("promote")
     .description("Promote a learner to a voting member")
-    .argument("<node>", "member ID", parseInteger(1))
-    .action((id: number) => members((client) => client.memberPromote({ ID: BigInt(id) })));
+    .argument("<node>", "member ID", parseMemberId)
+    .action((ID: bigint) => members((client) => client.memberPromote({ ID })));
   member
     .command("voters")
     .description("Set the voting members in one joint consensus change; all others become learners")
     .argument("<nodes>", "comma-separated member IDs, such as 1,2,3", parseNodeIds)
     .action((ids: readonly number[]) =>
-      members(async (client) => {
-        const changed = await client.setVoters({ nodeIds: ids.map(BigInt) });
-        return changed.outcome === "ok" ? client.memberList({ linearizable: true }) : changed;
-      }),
+      run(({ callCluster }) =>
+        callCluster(
+          (client) => setVoters(client, ids),
+          (listed) => (listed === null ? `The voters are ${ids.join()}.` : membersText(listed)),
+          (listed) => (listed === null ? {} : membersJson(listed)),
+        ),
+      ),
     );
   member
     .command("update")
     .description("Update the address of a member, before or after it moves")
-    .argument("<node>", "member ID", parseInteger(1))
+    .argument("<node>", "member ID", parseMemberId)
     .argument("<address>", "new host:port of the member; separate multiple addresses with commas")
-    .action((id: number, address: string) =>
-      members((client) => client.memberUpdate({ ID: BigInt(id), peerURLs: urlsOf(address) })),
+    .action((ID: bigint, address: string) =>
+      members((client) => client.memberUpdate({ ID, peerURLs: urlsOf(address) })),
     );
   member
     .command("remove")
     .description("Remove a member from the cluster")
-    .argument("<node>", "member ID", parseInteger(1))
-    .action((id: number) => members((client) => client.memberRemove({ ID: BigInt(id) })));
+    .argument("<node>", "member ID", parseMemberId)
+    .action((ID: bigint) => members((client) => client.memberRemove({ ID })));
+}
+
+/** Returns the resulting members, or null if the change succeeded but they cannot be read. */
+async function setVoters(
+  client: RaftClient,
+  ids: readonly number[],
+): Promise<Outcome<Members | null>> {
+  const changed = await client.setVoters({ nodeIds: ids.map(BigInt) });
+  if (changed.outcome !== "ok") return changed;
+  const listed = await client.memberList({ linearizable: true });
+  return listed.outcome === "ok" ? listed : { ...changed, value: null };
 }
 
 function urlsOf(addresses: string): string[] {
@@ -200,19 +220,20 @@ const membersText = ({ members }: Members): string =>
 
 const membersJson = ({ members }: Members): object => ({
   members: members.map(({ ID, name, peerURLs, isLearner }) => {
-    return { nodeId: Number(ID), name, peerURLs, learner: isLearner };
+    return { nodeId: memberIdJson(ID), name, peerURLs, learner: isLearner };
   }),
 });
 
 /** Prints the status of each endpoint. Returns `EXIT_CODE.failed` if no endpoint responds. */
 function status(
-  { io, options, withClient, json, line }: CommandContext,
+  { io, options, withClient, json, line, createStopSignal }: CommandContext,
   watch: boolean,
 ): Promise<ExitCode> {
   // The timeout also covers the login, which is a request of its own.
   const requestCount = options.user === undefined ? 1 : 2;
   const timeoutMs = options.waitMsMax ?? requestCount * STATUS_TIMEOUT_MS;
   const usesDefaultEndpoints = options.endpoints === DEFAULT_ENDPOINTS;
+  const signal = createStopSignal();
   return withClient(async (client) => {
     for (;;) {
       const allStatuses = await client.status({ timeoutMs });
@@ -220,15 +241,15 @@ function status(
         ? await withoutUnusedPorts(client, allStatuses)
         : allStatuses;
       // Print nothing more if Ctrl-C interrupted the requests.
-      if (watch && io.signal.aborted) return EXIT_CODE.ok;
+      if (watch && signal.aborted) return EXIT_CODE.ok;
       if (watch && io.terminal && options.output === "text") io.write(CLEAR_SCREEN);
       if (options.output === "json") json(statuses.map(statusJson));
       else line([...statusTable(statuses), ...nodeErrors(statuses)].join("\n"));
       const anyResponded = statuses.some(({ outcome }) => outcome.outcome === "ok");
       if (!watch) return anyResponded ? EXIT_CODE.ok : EXIT_CODE.failed;
       // Ignore the timer's rejection on abort, because the next line checks the signal.
-      await setTimeout(WATCH_INTERVAL_MS, null, { signal: io.signal }).catch(() => null);
-      if (io.signal.aborted) return EXIT_CODE.ok;
+      await setTimeout(WATCH_INTERVAL_MS, null, { signal }).catch(() => null);
+      if (signal.aborted) return EXIT_CODE.ok;
     }
   });
 }
@@ -259,9 +280,9 @@ function statusJson({ endpoint, outcome }: StatusOfEndpoint): object {
   const { header, leader, ...node } = outcome.value;
   return {
     endpoint,
-    nodeId: Number(header?.memberId ?? 0n),
+    nodeId: memberIdJson(header?.memberId),
     leader: leader !== 0n && leader === header?.memberId,
-    leaderId: Number(leader),
+    leaderId: memberIdJson(leader),
     learner: node.isLearner,
     term: Number(node.raftTerm),
     commitIndex: Number(node.raftIndex),
@@ -269,11 +290,12 @@ function statusJson({ endpoint, outcome }: StatusOfEndpoint): object {
     revision: Number(header?.revision ?? 0n),
     diskBytes: Number(node.dbSize),
     errors: node.errors,
+    release: node.raftariumVersion || undefined,
   };
 }
 
 function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
-  const header = ["ENDPOINT", "NODE", "ROLE", "TERM", "COMMITTED", "APPLIED", "REVISION", "DISK"];
+  const header = "ENDPOINT NODE ROLE TERM COMMITTED APPLIED REVISION DISK RELEASE".split(" ");
   const rows = statuses.map(({ endpoint, outcome }) => {
     if (outcome.outcome !== "ok") return [endpoint, "-", formatCallFailure(outcome)];
     const { header: about, leader, isLearner, ...node } = outcome.value;
@@ -282,7 +304,8 @@ function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
     const role = leader !== 0n && leader === memberId ? "leader" : nonLeaderRole;
     const { raftTerm, raftIndex, raftAppliedIndex, dbSize } = node;
     const disk = formatSize(Number(dbSize));
-    return [endpoint, memberId, role, raftTerm, raftIndex, raftAppliedIndex, revision, disk];
+    const position = [raftTerm, raftIndex, raftAppliedIndex, revision];
+    return [endpoint, memberId, role, ...position, disk, node.raftariumVersion || "-"];
   });
   return formatTableLines(header, rows);
 }

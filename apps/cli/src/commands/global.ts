@@ -73,7 +73,7 @@ export function addGlobalOptions(program: Command): void {
       new Option(
         "--timeout <duration>",
         "timeout for a request including its retries, such as 500ms, 5s or 1m; if given, it " +
-          "also limits how long lock, elect and watch wait",
+          "also limits how long lock and elect wait, and how long watch waits for its first response",
       )
         .argParser(parseTimeout)
         .default(DEFAULT_TIMEOUT, "30s"),
