@@ -27,12 +27,17 @@ function findMasks(args: readonly string[], at: number): Mask[] {
   });
 }
 
+export function maskArguments(args: readonly string[]): string[] {
+  return args.map((arg, at) =>
+    findMasks(args, at).reduce((text, mask) => text.replace(...mask), arg),
+  );
+}
+
 /** Returns a line with the command, quoted for a POSIX shell. */
 export function suggestCommand(name: string, args: readonly string[]): string {
-  const words = args.map((arg, at) => {
-    const word = findMasks(args, at).reduce((text, mask) => text.replace(...mask), arg);
-    return /^[\w./:,=@-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`;
-  });
+  const words = maskArguments(args).map((word) =>
+    /^[\w./:,=@-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`,
+  );
   return `Run: ${escapeControlCharacters([name, ...words].join(" "))}`;
 }
 
