@@ -1,8 +1,8 @@
 /**
  * Merges the lines of several sources, usually one per node, into one sequence. Lines are ordered
  * by timestamp, corrected by causality: a message is never received before it was sent. That
- * sequence is only one of those that the files allow, so each line also gets a vector clock. The
- * sources pass the boundaries between runs together.
+ * sequence is only one of those that the files allow, so each line also gets a vector clock.
+ * `RunBoundaries` decides when the sources pass from one run to the next.
  */
 import { dropOldest } from "@raftarium/observer";
 import { clockOffsets, type LinkTimestamp } from "./clock-skew.ts";
@@ -14,8 +14,7 @@ import { LIBRARY_LINE_LENGTH_MAX } from "./libraries/library-logs.ts";
 import { isAddress } from "./membership.ts";
 import { formatValues } from "./rpc/in-flight.ts";
 import { parseMessage } from "./rpc/messages.ts";
-import { RunBoundaries } from "./runs/run-boundaries.ts";
-import type { TestMarker } from "./runs/test-markers.ts";
+import { RunBoundaries, type Line } from "./runs/run-boundaries.ts";
 import type { InputPosition } from "./skips.ts";
 import type { ProgramVocabulary } from "./vocabulary.ts";
 
@@ -30,19 +29,12 @@ export interface MergedLine extends Pick<InputPosition, "past"> {
   readonly eventUs?: number;
 }
 
-interface BufferedLine {
+interface BufferedLine extends Line {
   readonly line: string;
   readonly number: number;
-  readonly us: number;
-  /** False if `us` is that of an earlier line. */
-  readonly hasTime: boolean;
-  readonly events: readonly JsonObject[];
-  readonly marker: TestMarker | null;
   /** The lines of text that were printed with this line's event, before it. */
   readonly introduction: readonly BufferedLine[];
-  /** True while the line waits at a boundary. It is set when the line is next in its source. */
-  isHeld?: boolean;
-  /** The links on which the source sends from this held line on. */
+  /** The links on which the source sends from this line on. */
   laterLinks?: ReadonlySet<string>;
   /** Parsed when the line is next in its source, because earlier lines may define its names. */
   messages?: readonly LineMessage[];
@@ -62,7 +54,6 @@ interface Link {
 
 interface Source {
   readonly waiting: BufferedLine[];
-  readonly boundaries: RunBoundaries;
   /** Number of lines at the start of `waiting` that were already emitted. */
   from: number;
   count: number;
@@ -83,6 +74,7 @@ const RESULT_KINDS: ReadonlySet<unknown> = new Set(["state", "send", "applied"])
 export class LineMerger {
   readonly #onLine: (merged: MergedLine) => void;
   readonly #sources: readonly Source[];
+  readonly #boundaries: RunBoundaries<Source>;
   readonly #vocabulary: ProgramVocabulary;
   readonly #links = new Map<string, Link>();
   /** Nodes that have printed a `send` event. */
@@ -92,19 +84,18 @@ export class LineMerger {
   /** The nodes that have printed an event, by name and by address. */
   readonly #nodes = new Map<string, string>();
   #nowUs = -Infinity;
-  /** True from the marker that begins a run until the start of its cluster. */
-  #isAnnounced = false;
 
   constructor(count: number, vocabulary: ProgramVocabulary, onLine: (merged: MergedLine) => void) {
     this.#vocabulary = vocabulary;
     const past = Array.from({ length: count }, () => 0);
     this.#onLine = onLine;
     const blank = { from: 0, count: 0, lastUs: 0, shiftUs: 0, isOver: false, past };
-    this.#sources = Array.from({ length: count }, () => ({
-      ...blank,
-      waiting: [],
-      boundaries: new RunBoundaries(vocabulary),
-    }));
+    this.#sources = Array.from({ length: count }, () => ({ ...blank, waiting: [] }));
+    this.#boundaries = new RunBoundaries(this.#sources, vocabulary, {
+      head: headOf,
+      upcoming: upcomingLines,
+      awaits: (receiver, sender) => this.#awaits(receiver, sender),
+    });
   }
 
   /** Returns the index of the source to read next, or null if all sources have ended. */
@@ -116,7 +107,7 @@ export class LineMerger {
 
   /** Returns a source with operations of clients that cannot be assigned to runs, or null. */
   findUnassignedCalls(): number | null {
-    const at = this.#sources.findIndex(({ boundaries }) => boundaries.hasUnassignedCalls);
+    const at = this.#sources.findIndex((source) => this.#boundaries.hasUnassignedCalls(source));
     return at === -1 ? null : at;
   }
 
@@ -131,7 +122,7 @@ export class LineMerger {
     const printedUs = parseMicroseconds(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
     source.lastUs = printedUs ?? source.lastUs;
     const { waiting, count: number, lastUs: us } = source;
-    const marker = source.boundaries.read(events, rest);
+    const marker = this.#boundaries.read(source, events, rest);
     const introduction = RESULT_KINDS.has(own[0]?.["raft"]) ? removeLastText(source) : [];
     waiting.push({ line, number, us, hasTime: printedUs !== null, events, marker, introduction });
     this.#drain();
@@ -183,77 +174,56 @@ export class LineMerger {
     while (!this.#sources.some(lacksLines)) {
       const sources = this.#sources.filter((source) => !isEmpty(source));
       if (sources.length === 0) return;
-      const held = sources.filter(isHeld);
-      const ready = sources.filter((source) => !held.includes(source));
-      if (held.length > 0 && !ready.some(({ boundaries }) => boundaries.isDivisible)) {
-        this.#passBoundary(held);
-        continue;
-      }
-      const awaited = held.find((source) => ready.some((other) => this.#awaits(other, source)));
-      if (awaited !== undefined) {
-        headOf(awaited).isHeld = false;
-        continue;
-      }
-      const delays = ready.map((source) => this.#delayOf(source));
-      const next = ready
-        .filter((_, at) => delays[at] === Math.min(...delays))
-        .reduce((first, other) => (atUs(other) < atUs(first) ? other : first));
-      // Adjust the source's clock offset in two cases: its clock is behind the merged time, or its
-      // clock is ahead but causality requires its line to come first.
-      const isForced = ready.some((other) => atUs(other) < atUs(next));
-      if (this.#nowUs !== -Infinity && (isForced || atUs(next) < this.#nowUs)) {
-        next.shiftUs = this.#nowUs - headOf(next).us;
-      }
-      this.#emit(next);
+      const step = this.#boundaries.nextStep(sources);
+      if (step.does === "merge") this.#emitEarliest(step.files);
+      else if (step.does === "pass marker") this.#emitMarker(step.file, step.copies);
+      else this.#beginCluster();
     }
   }
 
-  /** Returns true if a message that `source` sends after its boundary shows that the run continues. */
-  #awaits(receiver: Source, source: Source): boolean {
-    const head = headOf(source);
-    if (head.marker !== null && receiver.boundaries.hasMarkers) return false;
+  #emitEarliest(ready: readonly Source[]): void {
+    const delays = ready.map((source) => this.#delayOf(source));
+    const next = ready
+      .filter((_, at) => delays[at] === Math.min(...delays))
+      .reduce((first, other) => (atUs(other) < atUs(first) ? other : first));
+    // Adjust the source's clock offset in two cases: its clock is behind the merged time, or its
+    // clock is ahead but causality requires its line to come first.
+    const isForced = ready.some((other) => atUs(other) < atUs(next));
+    if (this.#nowUs !== -Infinity && (isForced || atUs(next) < this.#nowUs)) {
+      next.shiftUs = this.#nowUs - headOf(next).us;
+    }
+    this.#emit(next);
+  }
+
+  #awaits(receiver: Source, sender: Source): boolean {
+    const head = headOf(sender);
     return this.#nextMessages(receiver).some(({ link, isSent }) => {
       if (isSent || this.#links.has(link)) return false;
-      const sent = (): LineMessage[] => this.#sampleMessages(source).filter((each) => each.isSent);
+      const sent = (): LineMessage[] => this.#sampleMessages(sender).filter((each) => each.isSent);
       return (head.laterLinks ??= new Set(sent().map((each) => each.link))).has(link);
     });
   }
 
   #sampleMessages(source: Source): LineMessage[] {
-    const lines = source.boundaries.takeCluster(upcomingLines(source));
+    const lines = this.#boundaries.takeCluster(upcomingLines(source));
     return lines.flatMap((line) => this.#parseMessages(line));
   }
 
-  /** Emits one marker for all sources that have it, or else lets the waiting nodes start. */
-  #passBoundary(held: readonly Source[]): void {
-    const starting = held.filter((source) => headOf(source).marker === null);
-    // A file that has only markers would otherwise end a run before its nodes have started.
-    const isEarly = ({ hasTime, us }: BufferedLine): boolean =>
-      this.#isAnnounced && hasTime && starting.some((source) => headOf(source).us <= us);
-    const marked = held.filter((source) => !starting.includes(source) && !isEarly(headOf(source)));
-    const first = marked.find((source) => headOf(source).marker!.does !== "begin") ?? marked[0];
-    if (first === undefined) return this.#startNodes(starting);
-    const text = JSON.stringify(headOf(first).marker);
-    for (const source of marked) {
-      const { marker, events } = headOf(source);
-      if (source === first || JSON.stringify(marker) !== text) continue;
-      if (events.every(({ raft }) => raft === "run")) source.from += 1;
-      else if (marker!.does === "begin") removeMarker(source);
+  /** Emits one marker for all sources that have it. */
+  #emitMarker(source: Source, copies: readonly Source[]): void {
+    for (const copy of copies) {
+      const { marker, events } = headOf(copy);
+      if (events.every(({ raft }) => raft === "run")) copy.from += 1;
+      else if (marker!.does === "begin") removeMarker(copy);
     }
-    this.#emit(first);
+    this.#emit(source);
   }
 
-  #startNodes(starting: readonly Source[]): void {
-    for (const source of starting) headOf(source).isHeld = false;
-    // One node that restarts after the other files have ended is no new cluster.
-    if (starting.length === 1 && !starting[0]!.boundaries.isAnnounced) return;
-    [this.#nowUs, this.#isAnnounced] = [-Infinity, false];
+  #beginCluster(): void {
+    this.#nowUs = -Infinity;
     this.#links.clear();
     const shifts = clockOffsets(this.#sources.map((source) => this.#sampleMessages(source)));
-    for (const [at, source] of this.#sources.entries()) {
-      source.shiftUs = shifts[at] ?? 0;
-      source.boundaries.beginCluster();
-    }
+    for (const [at, source] of this.#sources.entries()) source.shiftUs = shifts[at] ?? 0;
   }
 
   /**
@@ -277,11 +247,7 @@ export class LineMerger {
       const position = { source: at, number: text.number, past: source.past };
       this.#onLine({ ...position, line: text.line, shiftUs, eventUs: us + shiftUs });
     }
-    source.boundaries.take(head);
-    if (head.marker?.does === "begin") {
-      this.#isAnnounced = true;
-      for (const { boundaries } of this.#sources) boundaries.isAnnounced = true;
-    }
+    this.#boundaries.take(source, head);
     source.past = source.past.with(at, number);
     for (const message of this.#nextMessages(source)) this.#trackMessage(message, source);
     this.#nowUs = Math.max(this.#nowUs, us + source.shiftUs);
@@ -322,14 +288,9 @@ function* upcomingLines({ waiting, from }: Source): Generator<BufferedLine> {
   for (let at = from; at < end; at += 1) yield waiting[at]!;
 }
 
-function isHeld(source: Source): boolean {
-  const head = headOf(source);
-  return (head.isHeld ??= source.boundaries.isBoundary(head, () => upcomingLines(source)));
-}
-
 /** Keeps only the events of the next line, if a test's name precedes them, as cargo and pytest print it. */
 function removeMarker(source: Source): void {
-  const { isHeld: _, ...head } = headOf(source);
+  const head = headOf(source);
   const name = splitLine(head.line).rest.trimEnd();
   if (name === "" || !head.line.startsWith(name)) return;
   source.waiting[source.from] = { ...head, line: head.line.slice(name.length), marker: null };
