@@ -41,6 +41,46 @@ test("a stale read violates linearizability", () => {
   ]);
 });
 
+/** Prints the operations of one client on one key, each as its request and its response. */
+function operate(...operations: readonly (readonly [object, object])[]): PrintedCluster {
+  const cluster = new PrintedCluster();
+  for (const [request, response] of operations) {
+    cluster.print("call", 0, { client: "a", key: "x", ...request });
+    cluster.print("return", 0, { client: "a", ...response });
+  }
+  return cluster;
+}
+
+test.each([
+  [{ op: "put", value: "b" }, { value: "OK" }, "b"],
+  [{ op: "put", value: "b" }, { value: null }, "b"],
+  [{ op: "put", value: "b" }, { value: "a" }, "b"],
+  [{ op: "cas", expected: "a", value: "b" }, { swapped: true, value: "a", expected: null }, "b"],
+  [{ op: "cas", expected: "c", value: "b", swapped: true }, { value: "a" }, "a"],
+  [{ op: "delete" }, { value: "a" }, undefined],
+])(
+  "after the request %j with the response %j, a get must return %s",
+  (request, response, value) => {
+    const findingsOf = (read: string | undefined): readonly string[] =>
+      findings(
+        operate(
+          [{ op: "put", value: "a" }, {}],
+          [request, response],
+          [{ op: "get", value: "unused" }, { value: read }],
+        ),
+      );
+    expect(findingsOf(value)).toEqual([]);
+    expect(findingsOf(value === "a" ? "b" : "a")).toHaveLength(1);
+  },
+);
+
+test.each(["put", "cas"])("a %s whose request has no value is skipped, and not guessed", (op) => {
+  const { runs } = operate([{ op }, { value: "a" }], [{ op: "get" }, { value: "a" }]);
+  expect(runs).toMatchObject([
+    { findings: [], skipped: [{ reason: expect.stringContaining("without its value") }] },
+  ]);
+});
+
 test.each([
   { isTraced: true, snapshot: false, index: 5, isProven: true },
   // A program need not print every entry.

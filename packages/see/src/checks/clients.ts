@@ -34,27 +34,24 @@ function valueOf(value: unknown): string | null {
   return value === null || value === undefined ? null : canonicalCommandText(value);
 }
 
-/** Parses the action of a call, or returns null if the checker does not support it. */
-function actionOf(fields: JsonObject): Action | null {
-  const key = canonicalCommandText(fields["key"]);
-  switch (fields["op"]) {
+/**
+ * Parses the action of a call, or returns null if the checker does not support it. A response may
+ * have any `value`, such as "OK" or the previous one, which counts only for a get.
+ */
+function parseAction(request: JsonObject, response: JsonObject): Action | null {
+  const key = canonicalCommandText(request["key"]);
+  const value = valueOf(request["value"]);
+  switch (request["op"]) {
     case "put":
-      return { kind: "put", key, value: valueOf(fields["value"]) ?? "" };
+      return value === null ? null : { kind: "put", key, value };
     case "get":
-      return { kind: "get", key, value: valueOf(fields["value"]) };
+      return { kind: "get", key, value: valueOf(response["value"]) };
     case "delete":
       return { kind: "delete", key };
     case "cas": {
-      const { swapped } = fields;
-      const expected = valueOf(fields["expected"]);
-      const value = valueOf(fields["value"]) ?? "";
-      return {
-        kind: "cas",
-        key,
-        expected,
-        value,
-        swapped: typeof swapped === "boolean" ? swapped : null,
-      };
+      const expected = valueOf(request["expected"]);
+      const swapped = typeof response["swapped"] === "boolean" ? response["swapped"] : null;
+      return value === null ? null : { kind: "cas", key, expected, value, swapped };
     }
     default:
       return null;
@@ -87,7 +84,7 @@ export class ClientHistory {
       this.#clients.set(name, client);
       this.#finish(this.#open.get(key), {}, null);
       this.#open.set(key, { client, fields: event, call: atUs, source });
-      return actionOf(event) === null ? SKIP_REASONS.unknownCall : null;
+      return parseAction(event, {}) === null ? SKIP_REASONS.unknownCall : null;
     }
     const pending = this.#open.get(key);
     if (pending === undefined) return SKIP_REASONS.unmatchedReturn;
@@ -99,7 +96,7 @@ export class ClientHistory {
   #finish(pending: PendingCall | undefined, response: JsonObject, returnedUs: number | null): void {
     if (pending === undefined) return;
     const { client, fields, call, source } = pending;
-    const action = actionOf({ ...fields, ...response, op: fields["op"], key: fields["key"] });
+    const action = parseAction(fields, response);
     const printed = response["outcome"] ?? "ok";
     const isKnown = returnedUs !== null && (printed === "ok" || printed === "fail");
     const outcome = isKnown ? printed : "unknown";
