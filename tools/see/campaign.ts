@@ -43,16 +43,17 @@ export function falseAlarms(seed: number, variations: readonly string[]): readon
   const hasAbsentMember = hasUnstartedPeer(events);
   const varied = variations.flatMap((name) => {
     const printed = OUTPUT_VARIATIONS[name]!(events);
+    const mayLackEvidence = hasAbsentMember || WITHOUT_EVIDENCE.has(name) || !hasLeader(printed);
     const inputs = Object.entries(CLOCKS).map(
       ([clocks, clock]) =>
         [`${name} in files with ${clocks} clocks`, splitByNode(printed, clock)] as const,
     );
     return [[name, [printed]] as const, ...inputs].flatMap(([condition, files]) => {
-      const alarm = alarmIn(readFiles(files), hasAbsentMember || WITHOUT_EVIDENCE.has(name));
+      const alarm = alarmIn(readFiles(files), mayLackEvidence);
       return alarm === null ? [] : [`if ${condition}, ${alarm}`];
     });
   });
-  return [alarmIn(runs, hasAbsentMember) ?? [], varied].flat();
+  return [alarmIn(runs, hasAbsentMember || !hasLeader(events)) ?? [], varied].flat();
 }
 
 function readFiles(files: readonly (readonly PrintedEvent[])[]): readonly Run[] {
@@ -61,6 +62,11 @@ function readFiles(files: readonly (readonly PrintedEvent[])[]): readonly Run[] 
     for (const event of events) reader.read(`${JSON.stringify(event)}\n`, source);
   reader.end();
   return reader.runs();
+}
+
+/** The faults of a seed may prevent every election, and a pass needs a leader. */
+function hasLeader(events: readonly PrintedEvent[]): boolean {
+  return events.some(({ role }) => role === "leader");
 }
 
 function hasUnstartedPeer(events: readonly PrintedEvent[]): boolean {

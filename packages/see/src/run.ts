@@ -120,10 +120,10 @@ export interface OutputCoverage {
 /**
  * Says whether a run's output can support a pass.
  *
- * - `sufficient`: it has logs, messages and the state of every node.
- * - `lacking`: it lacks one of those, although the cluster has elected a leader.
- * - `idle`: it lacks one of those, but without a leader there may have been nothing to print. Such
- *   a run neither supports nor prevents a pass.
+ * - `sufficient`: it has a leader, logs, messages and the state of every node.
+ * - `lacking`: it has a leader, but lacks one of the others.
+ * - `idle`: it has no leader, so there may have been nothing to print or to check. Such a run
+ *   neither supports nor prevents a pass.
  */
 export type Evidence = "sufficient" | "lacking" | "idle";
 

@@ -75,8 +75,8 @@ export function explainInconclusive(runs: readonly Run[], hasFailed: boolean): s
   if (runs.some(({ findings }) => findings.some(({ name }) => name === "panic")))
     return but("the program panicked");
   const kinds = new Set(runs.map(({ evidence }) => evidence));
-  if (kinds.has("sufficient") && !kinds.has("lacking")) return null;
-  return but("a pass needs logs, messages and the state of every node");
+  if (kinds.has("lacking")) return but("a pass needs logs, messages and the state of every node");
+  return kinds.has("sufficient") ? null : but("no node became leader in this output");
 }
 
 /** Says what was in order in runs without a violation, or returns null if that is not known. */

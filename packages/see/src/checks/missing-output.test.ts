@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { createReader } from "../reader.ts";
 import { PrintedCluster, runsOf } from "../testing/cluster.ts";
-import { verdictOf } from "../verdict.ts";
+import { explainInconclusive, verdictOf } from "../verdict.ts";
 
 function completeRun(): PrintedCluster {
   const cluster = new PrintedCluster();
@@ -59,9 +59,18 @@ test("a pass needs the state of a founding node from which no message has arrive
   expect(verdictOf(runsOf(lines.join("\n")))).toBe("inconclusive");
 });
 
-test("a run without a leader or messages neither supports nor prevents a pass", () => {
-  const { runs } = new PrintedCluster();
-  expect(verdictOf(runs)).toBe("inconclusive");
+test.each([
+  { requests: "absent", missing: ["all messages", "a leader"] },
+  { requests: "lost", missing: ["all received messages", "a leader"] },
+  { requests: "received", missing: ["a leader"] },
+])("a run without a leader neither supports nor prevents a pass: %j", ({ requests, missing }) => {
+  const cluster = new PrintedCluster();
+  cluster.state(0, { role: "Candidate", term: 1, vote: 0 });
+  const request = { Term: 1, CandidateId: 0, LastLogIndex: 0, LastLogTerm: 0 };
+  if (requests !== "absent") cluster.send(0, 1, request, requests === "received");
+  const { runs } = cluster;
+  expect(runs[0]?.missing).toEqual(missing);
+  expect(explainInconclusive(runs, false)).toContain("no node became leader");
   expect(verdictOf([...runs, ...completeRun().runs])).toBe("no violation");
 });
 

@@ -74,11 +74,18 @@ export class MissingOutput {
     if (lacksMessages) missing.push("all messages");
     else if (!isSingle) missing.push(...this.#describeRpcs(silentCount));
     if (isTraced && !this.#hasVotes) missing.push("the stored votes");
+    if (!this.#hasLeader) {
+      if (this.#printedParts.size > 0 && this.#senderIds.size === 0)
+        missing.push("all received messages");
+      return { missing: [...missing, "a leader"], evidence: "idle" };
+    }
     // The first part of a lab implements only elections, and needs no log.
     const lacksLogs = !this.#hasLogs && (!isTraced || this.#hasEntries);
     const lacksState = silentCount > silentIds.filter((id) => this.#isAbsentNewcomer(id)).length;
-    if (!lacksState && !lacksLogs && !lacksMessages) return { missing, evidence: "sufficient" };
-    return { missing, evidence: this.#hasLeader ? "lacking" : "idle" };
+    return {
+      missing,
+      evidence: lacksState || lacksLogs || lacksMessages ? "lacking" : "sufficient",
+    };
   }
 
   /** A node that was added, but from which no message has arrived, has had no effect on the run. */

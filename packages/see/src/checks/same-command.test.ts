@@ -8,7 +8,7 @@ import { verdictOf } from "../verdict.ts";
 /** Prints one event for each node. */
 function runsWith(raft: string, events: readonly object[]): readonly Run[] {
   const cluster = new PrintedCluster();
-  cluster.send(0, 1, { Term: 0, CandidateId: 0, LastLogIndex: 0, LastLogTerm: 0 }, false);
+  cluster.elect(2, 1, [0, 1]);
   for (const [node, event] of events.entries()) cluster.print(raft, node, event);
   return cluster.runs;
 }
