@@ -541,10 +541,13 @@ test("a test's name separates the runs of nodes that print no start events", () 
   expect(summarize(states)).toEqual(["no violation", 2]);
 });
 
-test("no violation is reported if nodes print the word ok in files with markers", () => {
+test.each([
+  [RUN, "no violation"],
+  // Cargo reports a pass with this word, so it ends the run, as it does in one file.
+  ["test case ... ", "inconclusive"],
+])("if nodes print the word ok after the marker %j, the verdict is: %s", (marker, verdict) => {
   const texts = split(playRun(0), SHARED).map(
-    (text, node) => RUN + (node === 0 ? text : text.replace(/"got".*\n/, "$&ok\n")),
+    (text, node) => marker + (node === 0 ? text : text.replace(/"got".*\n/, "$&ok\n")),
   );
-  // The word ends the announced run, as it does in one file.
-  expect(summarize(texts)).toEqual(["inconclusive", 1]);
+  expect(summarize(texts)).toEqual([verdict, 1]);
 });

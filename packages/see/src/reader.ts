@@ -20,6 +20,7 @@ import {
   markerOfRunEvent,
   parseTestMarker,
   parseTimeoutUs,
+  TestMarkerParser,
   type TestMarker,
 } from "./runs/test-markers.ts";
 import { RunBuilder } from "./run-builder.ts";
@@ -104,6 +105,7 @@ class TextReader implements RaftLogReader {
   readonly #runByInstance = new Map<string, RunBuilder>();
   /** The run for each value of the `run` field. */
   readonly #runByLabel = new Map<string, RunBuilder>();
+  readonly #markers = new TestMarkerParser();
   readonly #joinedRuns = new JoinedRuns();
   readonly #vocabulary = new ProgramVocabulary();
   /** The test whose start was announced last, until it ends. */
@@ -208,7 +210,7 @@ class TextReader implements RaftLogReader {
       if (libraryLine.isHumanReadable) this.#takePrinted(rest);
       return;
     }
-    const marker = parseTestMarker(rest);
+    const marker = this.#markers.parse(rest);
     this.#hasParallelTests ||= rest.startsWith("=== PAUSE ");
     // One line can hold both a test's name and its first event, or both its last event and its
     // outcome. Handle names before events, and outcomes after them.

@@ -8,7 +8,7 @@ import { integerOf, nodeNameOf } from "../fields.ts";
 import { NODES_MAX } from "../node-names.ts";
 import type { ProgramVocabulary } from "../vocabulary.ts";
 import { isBlank, type TermAndVote } from "./run-separation.ts";
-import { markerOfRunEvent, parseTestMarker, type TestMarker } from "./test-markers.ts";
+import { TestMarkerParser, markerOfRunEvent, type TestMarker } from "./test-markers.ts";
 
 export interface Line {
   readonly us: number;
@@ -49,6 +49,7 @@ type Phase = "initial" | "announced" | "running";
 type Gate = "held" | "free";
 
 interface FileState {
+  readonly markers: TestMarkerParser;
   hasMarkers: boolean;
   hasNodes: boolean;
   hasUnlabeledCalls: boolean;
@@ -68,7 +69,9 @@ export class RunBoundaries<File> {
     this.#vocabulary = vocabulary;
     this.#lookahead = lookahead;
     const blank = { hasMarkers: false, hasNodes: false, hasUnlabeledCalls: false, examined: null };
-    this.#files = new Map(files.map((file) => [file, { ...blank, nodes: new Map() }]));
+    this.#files = new Map(
+      files.map((file) => [file, { ...blank, markers: new TestMarkerParser(), nodes: new Map() }]),
+    );
   }
 
   /** Returns true if a file has operations of clients, and does not say to which run they belong. */
@@ -79,8 +82,8 @@ export class RunBoundaries<File> {
   /** Returns the marker in a line. Must be called for each line as it is read. */
   read(file: File, events: readonly JsonObject[], rest: string): TestMarker | null {
     const state = this.#stateOf(file);
-    let marker = rest === "" ? null : parseTestMarker(rest);
-    // A node may print a word such as "ok" for its own reasons.
+    let marker = rest === "" ? null : state.markers.parse(rest);
+    // A node may print a word such as "ERROR" for its own reasons.
     if (marker?.does === "result" && !state.hasMarkers) marker = null;
     for (const event of events) {
       const { raft, run } = event;

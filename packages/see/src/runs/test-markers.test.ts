@@ -119,3 +119,29 @@ test.each([
     expect(verdictOf(runsOf(text))).toBe(verdict);
   },
 );
+
+test.each([
+  "Running election",
+  "Running election...",
+  "[INFO] Running Election",
+  "Running COMMIT",
+  "Running node.py",
+  "ok",
+])("the program's own line %j does not split a run", (line) => {
+  const cluster = new PrintedCluster();
+  cluster.lines.push(line);
+  cluster.start(2);
+  cluster.elect(0, 1, [1, 2]);
+  for (const marker of ["", '{"raft":"run","name":"one"}\n', "=== RUN   TestOne\n"]) {
+    expect(runsOf(marker + cluster.text)).toMatchObject([
+      { outcome: null, skipped: [], evidence: "sufficient" },
+    ]);
+  }
+});
+
+test.each(["edu.raft.Elections", "TestRaft", "RaftIT", "RaftTest$Votes"])(
+  "Maven's line for the class %s begins a run",
+  (name) => {
+    expect(runs(`Running ${name}\n${nodes()}`)).toEqual([`${name} -`]);
+  },
+);

@@ -75,7 +75,13 @@ const RULES: readonly Rule[] = [
     does: "end",
     pattern: /^(?<name>\S.* > .+?)(?: ::)? (PASSED|SUCCESSFUL|FAILED|SKIPPED)$/,
   },
-  { substring: "Running ", does: "begin", pattern: /^(?:\[INFO\] )?Running ([\w.$]+)$/ },
+  // The name must be that of a test class, because programs print lines such as "Running election".
+  {
+    substring: "Running ",
+    does: "begin",
+    pattern:
+      /^(?:\[INFO\] )?Running ((?:[a-z]\w*\.)+[A-Z][\w$]*|(?=.*(?:Test|Spec|Suite|[a-z]IT|IT[A-Z][a-z]))[A-Z][\w$]*)$/,
+  },
   { substring: "Tests run: ", does: "end", pattern: /^(?:\[\w+\] )?(Tests run: .*) -+ in / },
   // Lines printed by GoogleTest.
   { substring: "[ RUN ", does: "begin", pattern: /^\[ RUN +\] (\S+)/ },
@@ -112,6 +118,19 @@ export function parseTestMarker(text: string): TestMarker | null {
   const captures = (found ?? []).slice(1).filter((group) => group !== undefined && group !== name);
   const outcome = FAILED.test(captures[0] ?? "") ? "failed" : "passed";
   return does === "end" ? { does, name: name ?? null, outcome } : { does, outcome };
+}
+
+/** Finds the markers in the successive lines of one output. */
+export class TestMarkerParser {
+  /** True once cargo or unittest has announced a test. Only they report a pass as "ok". */
+  #expectsOk = false;
+
+  parse(text: string): TestMarker | null {
+    const marker = parseTestMarker(text);
+    this.#expectsOk ||= marker?.does === "begin" && text.includes(" ... ");
+    const isOk = marker?.does === "result" && marker.outcome === "passed";
+    return isOk && !this.#expectsOk ? null : marker;
+  }
 }
 
 /**
