@@ -1,7 +1,7 @@
 /** Tests the checks that need optional events: applied commands and client histories. */
 import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
-import { PrintedCluster } from "../testing/cluster.ts";
+import { PrintedCluster, runsOf } from "../testing/cluster.ts";
 
 function findings({ runs: [run] }: PrintedCluster): readonly string[] {
   expect(run?.skipped).toEqual([]);
@@ -23,6 +23,25 @@ test("applying different commands at one index, or one index twice, violates sta
     "No two nodes apply different commands at the same index.",
     "A node applies each committed entry once, in log order.",
   ]);
+});
+
+test.each([
+  { repeated: /^.+$/gm, time: "us" },
+  { repeated: /^.+$/gm, time: "ignored" },
+  { repeated: /^.*"applied".*$/gm, time: "us" },
+])("lines that are printed twice are no violation: $repeated, $time", ({ repeated, time }) => {
+  const cluster = new PrintedCluster();
+  cluster.print("applied", 0, { index: 1, command: "x=1" });
+  const text = cluster.text.replaceAll('"us"', `"${time}"`).replaceAll(repeated, "$&\nINFO:$&");
+  expect(runsOf(text)).toMatchObject([
+    { findings: [], skipped: [{ reason: "an event that is printed twice" }] },
+  ]);
+});
+
+test("a restart is no repeated line, even if the clock stands still", () => {
+  const cluster = new PrintedCluster();
+  cluster.start(0);
+  expect(runsOf(cluster.text.replaceAll(/"us":\d+/g, '"us":1'))[0]?.skipped).toEqual([]);
 });
 
 test("a stale read violates linearizability", () => {

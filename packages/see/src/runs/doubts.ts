@@ -1,6 +1,7 @@
 /** Collects the reasons to distrust all findings of a run, including those that came earlier. */
+import { dropOldest } from "@raftarium/observer";
 import type { JsonObject } from "../events.ts";
-import { integerOf, nodeNameOf } from "../fields.ts";
+import { canonicalCommandText, integerOf, nodeNameOf, parseMicroseconds } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
 import { NODES_MAX } from "../node-names.ts";
 import { SKIP_REASONS, skipReasonOfWarning, type InputPosition } from "../skips.ts";
@@ -25,6 +26,9 @@ export class InstrumentationWarnings {
   readonly #terms = new Map<string | null, number>();
   /** The first line at which each of those nodes may have begun again without its state. */
   readonly #newStarts = new Map<string | null, InputPosition>();
+  /** The text of each node's last `start` and `applied` events. */
+  readonly #lastEvents = new Map<string, string>();
+  #repetition: Ambiguity | null = null;
   #hasMembershipChanges = false;
   #hasMessageToSelf = false;
 
@@ -37,6 +41,7 @@ export class InstrumentationWarnings {
     const { raft, node, peers, to, about, reason } = event;
     if (raft === "start" || raft === "state") this.#takeSource(nodeNameOf(node), position);
     if (raft === "state" && event["library"] === true) this.#takeLibraryState(event, position);
+    if (event["library"] !== true) this.#detectRepetition(event, position);
     if (raft === "doubt") {
       const text = nodeNameOf(reason) ?? "the instrumentation doubts its own output";
       // Omit the excerpt of the line, because it would only repeat the reason.
@@ -52,6 +57,21 @@ export class InstrumentationWarnings {
     } else if (raft === "send") this.#hasMessageToSelf ||= nodeNameOf(to) === nodeNameOf(node);
     else if (raft === "start") this.#takeStart(nodeNameOf(node) ?? "", peers, position);
     else this.#hasMembershipChanges ||= Array.isArray(peers);
+  }
+
+  /** A copy of a `start` or an `applied` event would look like a restart or a second application. */
+  #detectRepetition(event: JsonObject, position: InputPosition): void {
+    const { raft, node, us, life } = event;
+    const hasTime = parseMicroseconds(us) !== null;
+    // A real restart follows a state, and its event is identical unless it has a time and an id.
+    if (raft === "state" && (!hasTime || life === undefined))
+      this.#lastEvents.delete(`start ${nodeNameOf(node)}`);
+    if (raft !== "start" && (raft !== "applied" || !hasTime)) return;
+    const [key, text] = [`${raft} ${nodeNameOf(node)}`, canonicalCommandText(event)];
+    if (this.#lastEvents.get(key) === text)
+      this.#repetition ??= { skip: SKIP_REASONS.repeatedEvent, position };
+    this.#lastEvents.set(key, text);
+    dropOldest(this.#lastEvents, 2 * NODES_MAX);
   }
 
   #takeSource(name: string | null, position: InputPosition): void {
@@ -88,6 +108,7 @@ export class InstrumentationWarnings {
    */
   first(hasViolation: boolean, isMixed: boolean): Ambiguity | null {
     if (this.#mapping !== null) return this.#mapping;
+    if (this.#repetition !== null) return this.#repetition;
     const position = this.#hasMembershipChanges || isMixed ? null : this.#disagreement;
     if (position !== null && this.#hasMessageToSelf)
       return { skip: SKIP_REASONS.peersIncludeSelf, position };
