@@ -38,6 +38,7 @@ public class See {
         this.log = now; last = state;
         print("state", state, same ? Map.of() : Map.of("from", from, "log", log.subList(from - first, log.size()))); // print only the log suffix that changed
     }
+    /** Call sent before you send a message, and got before you handle it. */
     public void sent(Object to, Object message) { print("send", Map.of("to", to, "message", message)); }
     public void got(Object from, Object message) { print("got", Map.of("from", from, "message", message)); }
     /** Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index. */

@@ -71,7 +71,7 @@ func (s *See) State(role, term, vote, commit interface{}, first int, log interfa
 	s.print("state", state)
 }
 
-// Sent and Got take a request or a reply. They and Stop need no lock.
+// Sent must be called before you send a request or a reply, and Got before you handle it. They and Stop need no lock.
 func (s *See) Sent(to, m interface{})  { s.print("send", seeEvent{"to": to, "message": m}) }
 func (s *See) Got(from, m interface{}) { s.print("got", seeEvent{"from": from, "message": m}) }
 

@@ -64,6 +64,7 @@ public:
     if (changed + state != last) print("state", state + changed);
     last = state, log = now;
   }
+  // Call sent before you send a message, and got before you handle it.
   // Pass a message as field names and values: see.sent(1, "term", args.term, "candidateId", args.candidateId, "lastLogIndex", args.lastLogIndex)
   template <class... Fields> void sent(long to, const Fields &...all) const { print("send", json("to", to, "message", "{" + json(all...).substr(1) + "}")); }
   template <class... Fields> void got(long from, const Fields &...all) const { print("got", json("from", from, "message", "{" + json(all...).substr(1) + "}")); }

@@ -96,9 +96,11 @@ class See:
                 self._write("state", {**state, **changed})
 
     def sent(self, to, message):
+        """Call before you send a request or a reply."""
         self._print("send", to=to, message=message)
 
     def got(self, source, message):
+        """Call before you handle a request or a reply."""
         self._print("got", **{"from": source, "message": message})
 
     def applied(self, index, command):

@@ -70,6 +70,7 @@ impl See {
         }
         (self.last, self.first, self.log) = (state, first, now);
     }
+    /// Call sent before you send a message, and got before you handle it.
     pub fn sent(&self, to: usize, message: Fields) { self.print("send", format!(",\"to\":{},\"message\":{}", to, object(message))); }
     pub fn got(&self, from: usize, message: Fields) { self.print("got", format!(",\"from\":{},\"message\":{}", from, object(message))); }
     /// Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index.

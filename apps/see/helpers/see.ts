@@ -78,6 +78,7 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
       // Only the log suffix that changed is printed.
       print("state", { ...state, first, ...(!isSame && { from, log: log.slice(from - first) }) });
     },
+    /** Call sent before you send a message, and got before you handle it. */
     sent: (to: Name, message: object) => print("send", { to, message }),
     got: (from: Name, message: object) => print("got", { from, message }),
     /** Call for each entry that the state machine applies, in that order. */

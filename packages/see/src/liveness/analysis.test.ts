@@ -396,3 +396,12 @@ lab/raft.(*Raft).AppendEntries(0x1)
     expect(namesIn(print(STALLS["missing commit"]), end)).toEqual([name]);
   });
 });
+
+test("a request that is printed just before the candidate's state is not missing", () => {
+  const text = print((cluster, Term) => {
+    for (const voter of [1, 2])
+      cluster.send(0, voter, { Term, LastLogIndex: 0, LastLogTerm: 0 }, false);
+    campaign(cluster, 0, Term);
+  });
+  expect(namesIn(text)).toEqual([]);
+});

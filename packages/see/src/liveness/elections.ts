@@ -102,7 +102,7 @@ function* uncountedVotes(
       each.nodeId === attempt.nodeId &&
       each.isSent &&
       !each.summary.reply &&
-      each.term === attempt.term,
+      each.summary.term === attempt.term,
   );
   const sentence = `${period.naming.Node(attempt.nodeId)} received a vote from ${period.naming.nodes(distinct.map(({ peerId }) => peerId))} in term ${attempt.term}. With its own, that is a majority, but it never became leader.`;
   yield { name: "uncounted votes", sentence, evidence: [attempt, request, ...distinct] };
@@ -126,7 +126,8 @@ function* missingRequests(
       (each) =>
         each.nodeId === attempt.nodeId &&
         each.summary.term === attempt.term &&
-        (each.term === attempt.term || each.role !== "candidate"),
+        // The state of a candidacy may be printed after its requests.
+        (each.term <= attempt.term || each.role !== "candidate"),
     );
     const askedIds = new Set([attempt.nodeId, ...own.map(({ peerId }) => peerId)]);
     const unasked = peerIds.filter((nodeId) => !askedIds.has(nodeId));
