@@ -76,8 +76,9 @@ public class See {
         if (value.getClass().isArray()) return list(IntStream.range(0, Array.getLength(value)).mapToObj(i -> json(Array.get(value, i))));
         if (value instanceof Set<?> all) return list(all.stream().map(See::json).sorted());
         if (value instanceof Iterable<?> all && (all instanceof Collection || isProtobuf(all.getClass()))) return list(StreamSupport.stream(all.spliterator(), false).map(See::json));
-        if (value instanceof Map<?, ?> all) return all.entrySet().stream().map(e -> quote(e.getKey() instanceof String key ? key : json(e.getKey())) + ":" + json(e.getValue())).collect(Collectors.joining(",", "{", "}"));
-        if (value instanceof Enum || !hasOwnFields(value.getClass())) return quote(value.toString());
+        if (value instanceof Map<?, ?> all) return all.entrySet().stream().map(e -> key(e.getKey()) + ":" + json(e.getValue())).collect(Collectors.joining(",", "{", "}"));
+        if (value instanceof Enum<?> constant) return quote(constant.name());
+        if (!hasOwnFields(value.getClass())) return quote(value.toString());
         Map<String, Object> fields = new TreeMap<>();
         for (Class<?> type = value.getClass(); hasOwnFields(type); type = type.getSuperclass()) {
             for (Field field : type.getDeclaredFields()) {
@@ -89,6 +90,11 @@ public class See {
             }
         }
         return json(fields);
+    }
+    /** An enum, a character or a UUID is the same key as the string that JSON delivers. */
+    private static String key(Object key) {
+        String json = json(key);
+        return json.startsWith("\"") ? json : quote(json);
     }
     private static boolean isProtobuf(Class<?> type) { return type.getName().startsWith("com.google.protobuf."); }
     private static boolean hasOwnFields(Class<?> type) { return !type.isArray() && !type.getName().startsWith("java.") && !isProtobuf(type); }

@@ -2,6 +2,7 @@
 import enum
 import inspect
 import json
+import math
 import os
 import re
 import sys
@@ -37,12 +38,26 @@ def _fields(value, errors):
     return fields
 
 
+def _key(name):
+    """Returns the key of a dictionary as JSON delivers it."""
+    is_scalar = name is None or isinstance(name, (int, float, str))
+    return next(iter(json.loads(json.dumps({name: None})))) if is_scalar and type(name) is not str else str(name)
+
+
+def _with_enum_names(value):
+    """Replaces the enums in a role or a message with their names, by which roles and message types are recognized."""
+    if isinstance(value, dict):
+        return {name: _with_enum_names(each) for name, each in value.items()}
+    return value.name if isinstance(value, enum.Enum) else value
+
+
 def _plain(value, errors):
     """Converts a message or an entry to JSON: a protobuf message, a named tuple, or any object with fields."""
+    # An enum that is also a number or a string equals its value, which is what JSON prints and delivers.
+    if value is None or isinstance(value, (int, str)) or isinstance(value, float) and math.isfinite(value):
+        return value
     if isinstance(value, enum.Enum):
         return value.name
-    if value is None or isinstance(value, (bool, int, str)):
-        return value
     if hasattr(value, "DESCRIPTOR") and hasattr(value, "ListFields"):
         # ListFields omits the fields that have their default value, but a term of 0 or a false reply matters.
         present = {field.name for field, _ in value.ListFields()}
@@ -52,9 +67,9 @@ def _plain(value, errors):
     if hasattr(value, "_asdict"):
         value = value._asdict()
     if callable(getattr(value, "items", None)):
-        return {str(name): _plain(each, errors) for name, each in value.items() if name not in IGNORED_FIELDS}
+        return {_key(name): _plain(each, errors) for name, each in value.items() if name not in IGNORED_FIELDS}
     if isinstance(value, (set, frozenset)):
-        return sorted((_plain(each, errors) for each in value), key=repr)
+        return sorted((_plain(each, errors) for each in value), key=json.dumps)
     if isinstance(value, (bytes, bytearray, memoryview)):
         return repr(bytes(value))
     if _is_synchronization(value):
@@ -131,7 +146,8 @@ class See:
     def _write(self, kind, fields):
         event = {"raft": kind, **fields, "node": self.node, "life": self.life, "us": time.time_ns() // 1000}
         # A role or a node's name may be an object that only its text identifies.
-        text = json.dumps({name: self._data(each) if name in ("message", "command") else _plain(each, None) for name, each in event.items()})
+        event = {name: self._data(each) if name in ("message", "command") else _plain(each, None) for name, each in event.items()}
+        text = json.dumps({name: _with_enum_names(each) if name in ("role", "message") else each for name, each in event.items()})
         if self.errors:
             error, self.errors = self.errors[0], []
             self._write("error", {"error": error})

@@ -35,6 +35,9 @@ function toPlain(this: Record<string, unknown>, key: string, value: unknown): un
     return items.flatMap((item) => JSON.parse(item) as unknown[]);
   }
   if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  // JSON delivers a Buffer as this object.
+  if ("type" in value && value.type === "Buffer" && "data" in value && Array.isArray(value.data))
+    return `0x${Buffer.from(value.data).toString("hex")}`;
   const fields: Record<string, unknown> = {};
   for (const name in value) fields[name] = Reflect.get(value, name);
   for (const name of privateFieldsOf(value)) {

@@ -74,6 +74,7 @@ ${expressions.map((each) => `run(func(n, node int) interface{} { return ${each} 
       "new Derived(n, node)",
       "Optional.of(new Derived(n, node))",
       "Map.of(n, new Put(Double.NaN))",
+      'node == 0 ? Map.of(Op.GET, Op.values()[n]) : Map.of("GET", Op.values()[n].name())',
       "new LinkedHashSet<>(node == 0 ? List.of(0, n) : List.of(n, 0))",
       'new Put(n == 1 ? null : "null")',
       '"" + (char) n',
@@ -85,6 +86,7 @@ class Program {
     record Entry(int term, Object command) { }
     record Put(Object key) { }
     record Delete(Object key) { }
+    enum Op { GET, PUT, DELETE; public String toString() { return "operation"; } }
     static class Base { private int key; Base(int key) { this.key = key; } }
     static class Derived extends Base { int key; transient int arrival; Derived(int n, int node) { super(n); arrival = node; } }
     static class Cycle { Cycle next = this; }
@@ -125,9 +127,19 @@ ${expressions.map((each) => `run((n, node) -> ${each});`).join("\n")}
       "Put(key=n, _arrival=node, _done=threading.Event())",
       "Put(key=n, done=[threading.Condition(), None][node])",
       "Put(items=[n / 3])",
+      "[float, int][node](n)",
+      'deliver(node, {"op": Text(str(n)), "key": Number(n)})',
+      "deliver(node, {Text(str(n)): 1, True: 2, None: 3})",
+      'deliver(node, Pair("put", Pair(Number(1), n)))',
+      'Pair("put", n) if node == 0 else Pair("put", n)._asdict()',
+      '{Text("1"), "0", n} if node == 0 else {"1", "0", n}',
     ],
     refused: { "Put(key=1, _secret=n)": "list it in IGNORED_FIELDS", "Cycle()": "is cyclic" },
-    programOf: (expressions) => `import see, threading
+    programOf: (expressions) => `import collections, enum, json, see, threading
+Text = enum.Enum("Text", {"ONE": "1", "TWO": "2"}, type=str)
+Number = enum.IntEnum("Number", "ONE TWO")
+Pair = collections.namedtuple("Pair", "op key")
+def deliver(node, command): return json.loads(json.dumps(command)) if node else command
 see.IGNORED_FIELDS = ["_arrival"]
 class Put:
     def __init__(self, **fields): self.__dict__ = fields
@@ -157,6 +169,7 @@ ${expressions.map((each) => `run(lambda n, node: ${each})`).join("\n")}`,
     twoClasses: ["new [Put, Delete][n - 1](1)"],
     printed: [
       "[Buffer, Uint8Array][node].from([n])",
+      "node === 0 ? Buffer.of(n) : JSON.parse(JSON.stringify(Buffer.of(n)))",
       "Uint8Array.of(n).buffer",
       "new Put(new Map([[0, { n }]]))",
       "new Set(node === 0 ? [0, n] : [n, 0])",
@@ -258,3 +271,14 @@ test.for(Object.entries(LANGUAGES))(
     }
   },
 );
+
+test("the Python helper prints roles and message types by name, and nodes by value", (context) => {
+  const program = `import enum, see
+Name = enum.IntEnum("Name", "LEADER REQUEST_VOTE")
+helper = see.See(0, 3)
+helper.state(Name.LEADER, 1, Name(2), 0, [])
+helper.sent(1, {"body": {"type": Name.REQUEST_VOTE}})`;
+  const language = { ...LANGUAGES["python"]!, program };
+  skipIfMissing(context, missingCompiler(language));
+  expect(compileAndRun(language)).toMatch(/"role": "LEADER".*"vote": 2,.*"type": "REQUEST_VOTE"/s);
+});

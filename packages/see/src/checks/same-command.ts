@@ -1,4 +1,4 @@
-/** Recognizes the copies of a command that differ only because protobuf has transported them. */
+/** Recognizes the copies of a command that differ only because protobuf or JSON has transported them. */
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { DEPTH_MAX, canonicalCommandText } from "../fields.ts";
@@ -22,6 +22,9 @@ function omitsOnlyDefaults(sparse: unknown, full: unknown, depth: number): boole
     return canonicalCommandText(sparse) === canonicalCommandText(full);
   }
   if (!isOmitted && typeof sparse !== "object") return false;
+  // JSON delivers a named tuple of Python as the list of its values.
+  if (!isOmitted && Array.isArray(sparse) !== Array.isArray(full))
+    return omitsOnlyDefaults(Object.values(sparse), Object.values(full), depth);
   const sparseFields = new Map(Object.entries(sparse ?? {}));
   const fullFields = new Map(Object.entries(full));
   // Protobuf omits no element of a list.
