@@ -80,6 +80,14 @@ describe("verdicts", () => {
     });
   });
 
+  test("if the value of a failed write was read, the report names that write's line", async () => {
+    const failed = { ...put(1, "2", 21, 22), outcome: "fail" };
+    const { exitCode, output } = await check(lines(put(1, "1", 1, 2), failed, get(2, "2", 30, 40)));
+    expect(exitCode).toBe(1);
+    expect(output).toMatch(/^Illegal: x = "2" was read, but its write is recorded as failed\./);
+    expect(output).toMatch(/on line 2, client 1 put x = "2" .* timed out has the outcome unknown/);
+  });
+
   test("a check that times out prints Unknown and exits with 2", async () => {
     const many = Array.from({ length: 2000 }, (_, at) => put(1, `${at}`, at * 2, at * 2 + 1));
     const { exitCode, output } = await check(lines(...many), "--timeout", "1ms");

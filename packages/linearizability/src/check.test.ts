@@ -92,7 +92,13 @@ describe("linearizable histories", () => {
   test("a failed write has no effect", () => {
     const failed: Operation = { ...okOperation(1, 0, 1, put("1")), outcome: "fail" };
     expect(checkLinearizable([failed, okOperation(2, 2, 3, get(null))]).verdict).toBe("ok");
-    expect(checkLinearizable([failed, okOperation(2, 2, 3, get("1"))]).verdict).toBe("illegal");
+    expect(checkLinearizable([failed, okOperation(2, 2, 3, get("1"))])).toMatchObject({
+      verdict: "illegal",
+      explanation: expect.stringContaining('recorded as failed: client 1 put x = "1"'),
+      failedWrite: failed,
+    });
+    const { sentence } = checkLinearizable([failed, okOperation(2, 2, 3, get("2"))]);
+    expect(sentence).toBe('x = "2" was read, but no client wrote it');
   });
 });
 

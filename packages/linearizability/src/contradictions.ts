@@ -3,6 +3,7 @@
  * proof. Values that were written more than once, and deletions, are left to the search.
  */
 import { formatValue } from "./describe.ts";
+import type { KeyValue } from "./history.ts";
 import { ABSENT_VALUE, UNOBSERVED_VALUE } from "./steps.ts";
 import type { KeyValueCell, KeyGroup, NormalizedOperation } from "./steps.ts";
 
@@ -12,6 +13,8 @@ export interface Contradiction {
   readonly steps: readonly NormalizedOperation[];
   /** The operation whose result is impossible. */
   readonly impossible: NormalizedOperation;
+  /** Set if that operation has read a value that none of the steps writes. */
+  readonly unwritten?: KeyValue;
 }
 
 interface WriteRecord {
@@ -53,8 +56,10 @@ function checkSlot({ keys, steps }: KeyGroup, slot: number): Contradiction | nul
   }
   for (const { step, cell } of readers) {
     const written = writers.get(cell);
-    if (written === undefined)
-      return contradiction(`${formatCell(key, cell)} was read, but no client wrote it`, step);
+    if (written === undefined) {
+      const sentence = `${formatCell(key, cell)} was read, but no client wrote it`;
+      return { ...contradiction(sentence, step), unwritten: { key, value: cell.text } };
+    }
     if (written === "many") continue;
     if (written.step.call > step.return) {
       return contradiction(

@@ -15,5 +15,6 @@ export function downgradeIfIncomplete(
   if (result.verdict !== "illegal" || doubts.length === 0) return result;
   const sentence = `the recorded history is not linearizable, but ${doubts.join("; ")}`;
   const none = { window: [], isSmallest: false, impossible: null };
-  return { ...result, ...none, verdict: "unknown", explanation: sentence, sentence };
+  const { visitedCount, groups } = result;
+  return { visitedCount, groups, ...none, verdict: "unknown", explanation: sentence, sentence };
 }

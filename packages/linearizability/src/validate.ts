@@ -30,6 +30,21 @@ export function validateHistory(history: readonly ReportedOperation[]): readonly
   });
 }
 
+/** Returns a failed operation that would have written `value`. A malformed one is passed over. */
+export function findFailedWrite(
+  history: readonly ReportedOperation[],
+  { key, value }: KeyValue,
+): Operation | undefined {
+  return history
+    .map(normalizeOutcome)
+    .find(
+      ({ outcome, action }) =>
+        outcome === "fail" &&
+        findActionProblem(action, true) === null &&
+        effectsOf(action, true).writes.some((cell) => cell.key === key && cell.value === value),
+    );
+}
+
 function findProblem(operation: ReportedOperation): string | null {
   if (Object(operation) !== operation) return expected("an object", operation);
   const { action, call, return: returned, outcome } = operation;
