@@ -3,7 +3,7 @@ import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { createReader, type RaftLogReader } from "./reader.ts";
 import type { Run } from "./run.ts";
-import { PrintedCluster } from "./testing/cluster.ts";
+import { PrintedCluster, runsOf } from "./testing/cluster.ts";
 import { formatCheckedParts, formatMissingOutput, listSuspicions, verdictOf } from "./verdict.ts";
 
 /** Splits the output into one source per node, each with its own clock offset. */
@@ -393,13 +393,21 @@ function summarize(texts: readonly string[]): readonly [verdict: string, runCoun
   return [verdictOf(runs), runs.length];
 }
 
-test("joined logs with markers are inconclusive, but a repeated test in one log passes", () => {
-  const joined = readRuns([splitTwoRuns(SHARED, "=== RUN   TestA\n").join("")]);
-  expect(verdictOf(joined)).toBe("inconclusive");
-  expect(joined.flatMap(({ skipped }) => skipped)).toMatchObject([
-    { reason: expect.stringMatching("as cat joins them") },
-    { reason: expect.stringMatching("as cat joins them") },
-  ]);
+test.each([
+  ["TestA", "TestB"],
+  ["TestA", "TestA"],
+])("joined logs list the runs %s and %s once, and neither as passed", (...names) => {
+  const runs = names.map((name, leader) =>
+    split(playRun(leader), SHARED).map((text) => `=== RUN   ${name}\n${text}--- PASS: ${name}\n`),
+  );
+  const joined = appendRuns(...runs).join("");
+  const skipped = [{ reason: expect.stringMatching("as cat joins them") }];
+  const expected = names.map((name, at) => ({ id: at + 1, name, outcome: null, skipped }));
+  expect(runsOf(joined)).toMatchObject(expected);
+  expect(runsOf(joined, { only: 3 })).toMatchObject(expected);
+});
+
+test("a repeated test in one log is not taken for joined logs", () => {
   const repeated = [playRun(0), playRun(1)];
   const text = repeated.map((cluster) => `=== RUN   TestA\n${cluster.text}`).join("");
   expect(summarize([text])).toEqual(["no violation", 2]);

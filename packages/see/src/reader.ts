@@ -70,6 +70,9 @@ const OPEN_RUNS_MAX = 64;
 /** Maximum number of outcomes remembered for tests whose output may follow later. */
 const OUTCOMES_MAX = 10_000;
 
+/** The id of a run's copy in joined logs, which takes its node's lines but is neither checked nor listed. */
+const COPY_ID = 0;
+
 const SKIPPABLE = /"raft": ?"(?:state|send|got)"/;
 /** Matches U+FFFD, which the JSON encoder of Go prints as an escape. */
 const REPLACEMENT = /\ufffd|\\ufffd/i;
@@ -84,6 +87,8 @@ class TextReader implements RaftLogReader {
     this.#takeLine(line);
   });
   readonly #runs: RunBuilder[] = [];
+  /** The start of the first run that is only a copy of another, because logs were joined. */
+  #seam: InputPosition | null = null;
   /**
    * The runs that have not ended yet. New program output is assigned to the last run in this list.
    */
@@ -178,6 +183,7 @@ class TextReader implements RaftLogReader {
     if (parallelFrom !== null) for (const run of this.#runs) run.distrust(parallelFrom);
     const source = this.#runs.length > 1 ? this.#merger.findUnassignedCalls() : null;
     if (source !== null) for (const run of this.#runs) run.distrustClients(source);
+    if (this.#seam !== null) for (const run of this.#runs) run.markJoined(this.#seam);
     return this.#runs.map((run) => run.run());
   }
 
@@ -195,6 +201,7 @@ class TextReader implements RaftLogReader {
    */
   #canSkip(line: string): boolean {
     if (this.#open.length === 0 || this.#open.some(({ id }) => this.#isWanted(id))) return false;
+    if (this.#open.some(({ name }) => this.#joinedRuns.needs(name, line))) return false;
     return (
       line.startsWith("{") && line.endsWith("}") && SKIPPABLE.test(line) && !line.includes('"run"')
     );
@@ -270,8 +277,7 @@ class TextReader implements RaftLogReader {
       this.#runByInstance.set(key, run);
       dropOldest(this.#runByInstance, INSTANCES_MAX);
     }
-    if (run.isNamed && this.#joinedRuns.isSeam(run, event))
-      run.recordSkipped(SKIP_REASONS.joinedLogs, this.#position);
+    this.#joinedRuns.take(run, event);
     run.takeEvent(event, this.#position, parseMicroseconds(us), this.#shiftUs);
   }
 
@@ -280,21 +286,22 @@ class TextReader implements RaftLogReader {
    * next run. Other events stay in the current run even after the next test is announced, because
    * old nodes may keep running for a while.
    */
-  #runOf({ raft, run: printed }: JsonObject, key: string | null): RunBuilder | null {
-    const isStart = raft === "start";
+  #runOf(event: JsonObject, key: string | null): RunBuilder | null {
+    const isStart = event["raft"] === "start";
     this.#hasStarts ||= isStart;
-    const label = nodeNameOf(printed);
-    if (label !== null) return this.#runLabeled(label, isStart);
+    const label = nodeNameOf(event["run"]);
+    if (label !== null) return this.#runLabeled(label, event);
     const open = this.#open.at(-1);
-    if (isStart) return open === undefined || this.#next !== null ? this.#begin() : open;
+    if (isStart) return open === undefined || this.#next !== null ? this.#begin(event) : open;
     const known = key === null ? undefined : this.#runByInstance.get(key);
     if (known !== undefined && (this.#hasStarts || !known.isOver)) return known;
-    if (open === undefined) return this.#hasStarts ? null : this.#begin();
-    return this.#next !== null && !this.#hasStarts ? this.#begin() : open;
+    if (open === undefined) return this.#hasStarts ? null : this.#begin(event);
+    return this.#next !== null && !this.#hasStarts ? this.#begin(event) : open;
   }
 
   /** Returns the run that the `run` field of an event names. */
-  #runLabeled(label: string, isStart: boolean): RunBuilder {
+  #runLabeled(label: string, event: JsonObject): RunBuilder {
+    const isStart = event["raft"] === "start";
     const known = this.#runByLabel.get(label);
     // Our instrumentation helpers give all clusters of one test the same label, so a newly
     // announced cluster closes the previous run.
@@ -313,7 +320,7 @@ class TextReader implements RaftLogReader {
     const labeled = new Set(this.#runByLabel.values());
     const open = this.#open.find((run) => run.name === name && !labeled.has(run));
     this.#next = { name, isAlone: false };
-    const run = open ?? this.#begin();
+    const run = open ?? this.#begin(event);
     this.#next = null;
     this.#runByLabel.set(label, run);
     dropOldest(this.#runByLabel, OPEN_RUNS_MAX * 4);
@@ -397,13 +404,15 @@ class TextReader implements RaftLogReader {
     }
   }
 
-  #begin(): RunBuilder {
+  #begin(event: JsonObject): RunBuilder {
     this.#justFailed = undefined;
-    const id = this.#runs.length + 1;
-    const { onObservation } = this.#options;
-    const emit = (observation: Observation): void => onObservation?.(observation, id);
     const { name, isAlone } = this.#next ?? { name: "", isAlone: true };
     this.#next = null;
+    const isCopy = this.#joinedRuns.begin(name, event);
+    if (isCopy) this.#seam ??= this.#position;
+    const id = isCopy ? COPY_ID : this.#runs.length + 1;
+    const { onObservation } = this.#options;
+    const emit = (observation: Observation): void => onObservation?.(observation, id);
     for (const other of isAlone ? this.#open : this.#open.slice(0, -OPEN_RUNS_MAX))
       this.#close(other);
     const run = new RunBuilder({
@@ -418,7 +427,7 @@ class TextReader implements RaftLogReader {
     this.#assignSkipped(run);
     const ended = name === "" ? undefined : this.#outcomeOf(name);
     if (ended !== undefined) run.setOutcome(ended);
-    this.#runs.push(run);
+    if (!isCopy) this.#runs.push(run);
     this.#open.push(run);
     return run;
   }
@@ -435,6 +444,6 @@ class TextReader implements RaftLogReader {
   }
 
   #isWanted(runId: number): boolean {
-    return this.#options.only === undefined || this.#options.only === runId;
+    return runId !== COPY_ID && (this.#options.only ?? runId) === runId;
   }
 }

@@ -142,7 +142,7 @@ export interface Run {
   readonly id: number;
   /** Name of the test, or empty if the output names none. */
   readonly name: string;
-  /** The outcome that the program reported, or null if it has not reported one. */
+  /** The outcome that the program reported, or null if it reported none, or a pass in joined logs. */
   readonly outcome: "passed" | "failed" | null;
   readonly isOver: boolean;
   readonly nodes: readonly NamedNode[];

@@ -3,6 +3,7 @@ import { dropOldest } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import type { JsonObject } from "../events.ts";
 import { nodeNameOf } from "../fields.ts";
+import { NODES_MAX } from "../node-names.ts";
 import type { InputPosition } from "../skips.ts";
 import type { NodeStep } from "../step.ts";
 
@@ -42,23 +43,51 @@ export class JoinedLogs {
   }
 }
 
-const KEYS_MAX = 10_000;
+const NAMES_MAX = 10_000;
+
+interface NamedRuns {
+  count: number;
+  /** The nodes whose messages have arrived in a run of this name. */
+  readonly heard: Set<string | null>;
+  /** For each node, the number of those runs and their copies in which it has started, and the last. */
+  readonly starts: Map<string | null, { readonly count: number; readonly run: object }>;
+}
 
 /** Detects joined logs that have the markers of their runs, so that each run appears once for each node. */
 export class JoinedRuns {
-  /** By the name of a run, the first run in which each node has started, or has been heard. */
-  readonly #runIds = new Map<string, number>();
+  readonly #byName = new Map<string, NamedRuns>();
+  /** The nodes whose logs follow those of others. */
+  readonly #laterNodes = new Set<string | null>();
 
-  /** Returns true at a node's start in the repetition of a run in which others only heard from it. */
-  isSeam(run: { readonly id: number; readonly name: string }, event: JsonObject): boolean {
-    const { raft, node, from } = event;
-    if (raft !== "start" && raft !== "got") return false;
-    const keyOf = (kind: string, name: unknown): string =>
-      `${kind} ${nodeNameOf(name)} ${run.name}`;
-    const key = keyOf(raft, raft === "start" ? node : from);
-    if (this.#runIds.has(key)) return false;
-    this.#runIds.set(key, run.id);
-    dropOldest(this.#runIds, KEYS_MAX);
-    return raft === "start" && (this.#runIds.get(keyOf("got", node)) ?? run.id) !== run.id;
+  /** Returns true if the run that begins with an event is only another node's copy of an earlier run. */
+  begin(name: string, { raft, node: printed }: JsonObject): boolean {
+    if (name === "") return false;
+    const runs = this.#byName.get(name) ?? { count: 0, heard: new Set(), starts: new Map() };
+    this.#byName.set(name, runs);
+    dropOldest(this.#byName, NAMES_MAX);
+    const node = nodeNameOf(printed);
+    const startCount = runs.starts.get(node)?.count ?? 0;
+    const isLater = this.#laterNodes.has(node) || (startCount === 0 && runs.heard.has(node));
+    const isCopy = raft === "start" && isLater && startCount < runs.count;
+    if (isCopy) this.#laterNodes.add(node);
+    else runs.count += 1;
+    return isCopy;
+  }
+
+  take(run: { readonly name: string }, { raft, node, from }: JsonObject): void {
+    const runs = this.#byName.get(run.name);
+    if (runs === undefined || runs.heard.size + runs.starts.size > 2 * NODES_MAX) return;
+    if (raft === "got") runs.heard.add(nodeNameOf(from));
+    if (raft !== "start") return;
+    const last = runs.starts.get(nodeNameOf(node));
+    if (last?.run !== run)
+      runs.starts.set(nodeNameOf(node), { count: (last?.count ?? 0) + 1, run });
+  }
+
+  /** Returns true if an unparsed line may name a sender that `take` has not seen in a run of this name. */
+  needs(name: string, line: string): boolean {
+    const heard = this.#byName.get(name)?.heard;
+    if (heard === undefined || !line.includes('"got"')) return false;
+    return !heard.has(/"from": ?"?([^",}]*)/.exec(line)?.[1] ?? "");
   }
 }
