@@ -75,7 +75,7 @@ test.each([
   [{ op: "put", value: "b" }, { value: null }, "b"],
   [{ op: "put", value: "b" }, { value: "a" }, "b"],
   [{ op: "cas", expected: "a", value: "b" }, { swapped: true, value: "a", expected: null }, "b"],
-  [{ op: "cas", expected: "c", value: "b", swapped: true }, { value: "a" }, "a"],
+  [{ op: "cas", expected: "c", value: "b" }, { swapped: false, value: "a" }, "a"],
   [{ op: "delete" }, { value: "a" }, undefined],
 ])(
   "after the request %j with the response %j, a get must return %s",
@@ -92,6 +92,13 @@ test.each([
     expect(findingsOf(value === "a" ? "b" : "a")).toHaveLength(1);
   },
 );
+
+test("a cas whose response lacks swapped is skipped, and not taken for a success", () => {
+  const { runs } = operate([{ op: "cas", expected: "a", value: "b" }, { value: null }]);
+  expect(runs).toMatchObject([
+    { findings: [], skipped: [{ reason: expect.stringContaining("has swapped") }] },
+  ]);
+});
 
 test.each(["put", "cas"])("a %s whose request has no value is skipped, and not guessed", (op) => {
   const { runs } = operate([{ op }, { value: "a" }], [{ op: "get" }, { value: "a" }]);

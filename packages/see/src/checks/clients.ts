@@ -8,7 +8,7 @@ import {
 import { richText } from "@raftarium/narration";
 import type { ViolationExplanation } from "../explain/causes.ts";
 import type { JsonObject } from "../events.ts";
-import { nodeNameOf, canonicalCommandText } from "../fields.ts";
+import { booleanOf, nodeNameOf, canonicalCommandText } from "../fields.ts";
 import type { Proof } from "../rules/absences.ts";
 import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 
@@ -50,7 +50,7 @@ function parseAction(request: JsonObject, response: JsonObject): Action | null {
       return { kind: "delete", key };
     case "cas": {
       const expected = valueOf(request["expected"]);
-      const swapped = typeof response["swapped"] === "boolean" ? response["swapped"] : null;
+      const swapped = booleanOf(response["swapped"]);
       return value === null ? null : { kind: "cas", key, expected, value, swapped };
     }
     default:
@@ -90,7 +90,10 @@ export class ClientHistory {
     if (pending === undefined) return SKIP_REASONS.unmatchedReturn;
     this.#open.delete(key);
     this.#finish(pending.source === source ? pending : { ...pending, source: null }, event, atUs);
-    return null;
+    const done = this.#done.at(-1);
+    const lacksResult =
+      done?.outcome === "ok" && done.action.kind === "cas" && done.action.swapped === null;
+    return lacksResult ? SKIP_REASONS.unknownSwap : null;
   }
 
   #finish(pending: PendingCall | undefined, response: JsonObject, returnedUs: number | null): void {
