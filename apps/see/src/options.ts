@@ -41,7 +41,7 @@ Examples:
 Exit codes with --check:
   0   no invariant or rule of Raft was violated
   1   an invariant or rule was violated
-  2   inconclusive: a test failed, the output lacks logs, messages or a node's state,
+  2   inconclusive: a test failed, the output lacks a leader, logs, messages or a node's state,
       events were skipped, runs could not be told apart, or the mapping is in doubt
   64  the input could not be read, or the lab could not be built
   130 interrupted without a violation`;
