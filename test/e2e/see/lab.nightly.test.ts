@@ -188,8 +188,9 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     edit(join(src, "raft/raft_test.go"), "func TestCorrect", `${source}\nfunc TestCorrect`);
     const before = contentsOf(src);
     const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Process"]);
-    expect(out).toMatch(/run result findings TestProcess passed no violation was found $/);
-    expect(code).toBe(0);
+    // The only node is killed before it campaigns, so the output lacks nothing but a leader.
+    expect(out).toMatch(/run result findings TestProcess passed .* the output lacks a leader\./);
+    expect(code).toBe(2);
     expect(contentsOf(src)).toEqual(before);
   });
 
