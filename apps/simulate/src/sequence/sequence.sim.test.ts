@@ -239,6 +239,20 @@ describe("an upgrade", () => {
     expect(explanation).toContain("found no items");
   });
 
+  test("the new version also gets commands of the earlier one, which were in flight at the switch", () => {
+    const inCents = {
+      ...next,
+      migrate: ({ items }: List) => ({ items: items.map((euros) => 100 * euros) }),
+      generateCommand: () => 500,
+      invariant: ({ items }: List) => items.every((cents) => cents % 100 === 0),
+    };
+    const { steps } = reduce({
+      ...adapt(inCents),
+      upgradeFrom: adapt({ ...list, generateCommand: () => 5 }),
+    });
+    expect(steps).toMatchObject([{ kind: "upgrade" }, { description: "5" }]);
+  });
+
   test("a release that repairs the effect of the earlier one's bug passes, with a warning about the removed items", () => {
     const warnings: string[] = [];
     const repaired = {
