@@ -1,6 +1,12 @@
 /** Applies a survivor's snapshot and its whole log to the state machine, without starting a node. */
 import { decodeResult, encodeResultWithin } from "@raftarium/kv";
-import { EntryContext, loggedState, runSteps, withSessions } from "@raftarium/node";
+import {
+  EntryContext,
+  FOUNDING_CLUSTER_VERSION,
+  loggedState,
+  runSteps,
+  withSessions,
+} from "@raftarium/node";
 import { Replica } from "@raftarium/state-machine/replica";
 import type { LogIndex, StateMachine, Storage } from "@raftarium/node";
 import type { DefinedReplica } from "@raftarium/state-machine";
@@ -66,6 +72,7 @@ export function withoutSessions(
     return withSessions(hosted.machine, { encode: encodeResultWithin, decode: decodeResult });
   const { machine, isDefined, replica: old } = hosted;
   const replica = new Replica(machine, { nodeId, isDefined, monotonicMs: () => performance.now() });
-  replica.adoptBackup(old.state.seed, index, old.state.timeMs);
+  const { seed, timeMs, clusterVersion } = old.state;
+  replica.adoptBackup(seed, index, timeMs, Math.max(clusterVersion, FOUNDING_CLUSTER_VERSION));
   return replica.replicated;
 }

@@ -39,10 +39,23 @@ export function describeHandlerError(thrown: unknown): string {
   return (code === undefined ? name : `${name}: ${code}`).slice(0, ERROR_CHARACTERS_MAX);
 }
 
-/** Returns the job as it is after the failure. Its `atMs` and `setMs` stay, because they identify it. */
-export function postponeJob(job: Timer, { error, delayMs }: FailedAttempt, timeMs: number): Timer {
+/**
+ * Returns the job as it is after the failure. Its `atMs` and `setMs` stay, because they identify it.
+ *
+ * @param storesDelay false before cluster version 7, where an earlier release would drop the delay and diverge
+ */
+export function postponeJob(
+  job: Timer,
+  { error, delayMs }: FailedAttempt,
+  timeMs: number,
+  storesDelay = true,
+): Timer {
   const retryMs = toStoredRetryTime(timeMs + delayMs);
-  return { ...job, failure: { retryMs, attempts: countFailures(job) + 1, error } };
+  const attempts = countFailures(job) + 1;
+  return {
+    ...job,
+    failure: { retryMs, attempts, error, delayMs: storesDelay ? delayMs : undefined },
+  };
 }
 
 /** Returns the command and the result for a postponed job. The command has only its type, because it may be large. */

@@ -19,6 +19,8 @@ export class TimerTable implements TimerQueue {
   #sequence = 0;
   /** The number of timers that have a `setMs`. */
   #datedCount = 0;
+  /** The number of jobs that have an `id`. */
+  #idCount = 0;
   /** The position in `#stored` up to which `indexAdded` has read. */
   #unindexed: Iterator<[string, string], undefined> | null = null;
 
@@ -74,12 +76,16 @@ export class TimerTable implements TimerQueue {
     return this.#datedCount > 0;
   }
 
+  /** True if a job has a form that releases before cluster version 7 cannot read. */
+  get hasJobIds(): boolean {
+    return this.#idCount > 0;
+  }
+
   /** Undefined without timers, so that hashes and snapshots stay those of the releases that had none. */
   get stored(): StoredTimers | undefined {
     return this.#stored.size === 0 ? undefined : this.#stored;
   }
 
-  /** Returns the timers in the order in which they were set. */
   all(): Timer[] {
     return Array.from(this.#items.values(), ({ timer }) => timer);
   }
@@ -136,7 +142,13 @@ export class TimerTable implements TimerQueue {
   releaseJob(key: string, command: Uint8Array, timeMs: number): void {
     const job = this.get(key);
     if (job === undefined || !isJob(job)) return;
-    const timer = { ...job, atMs: timeMs, command: fromUtf8(command), failure: null };
+    const timer = {
+      key,
+      atMs: timeMs,
+      command: fromUtf8(command),
+      setMs: job.setMs,
+      failure: null,
+    };
     this.commit(new Map([[key, timer]]));
   }
 
@@ -148,6 +160,7 @@ export class TimerTable implements TimerQueue {
     this.#items.delete(key);
     this.#selectHeap(item.timer).remove(item);
     if (item.timer.setMs > 0) this.#datedCount -= 1;
+    if (item.timer.id !== undefined) this.#idCount -= 1;
     return true;
   }
 
@@ -165,5 +178,6 @@ export class TimerTable implements TimerQueue {
     this.#items.set(timer.key, item);
     this.#selectHeap(timer).add(item);
     if (timer.setMs > 0) this.#datedCount += 1;
+    if (timer.id !== undefined) this.#idCount += 1;
   }
 }
