@@ -54,9 +54,9 @@ const released = once(process, "SIGWINCH").then(() => (isReleased = true));
 journal.work(
   "job",
   async (_command, job) => {
-    const { key, signal } = job;
-    // A handler of 0.20.0 has no such function.
-    if (key < "8" && !isReleased) (job as Partial<typeof job>).retryAfter?.(1000);
+    const { key, idempotencyKey, signal } = job;
+    print("attempted", [key, idempotencyKey]);
+    if (key < "8" && !isReleased) job.retryAfter(1000);
     await Promise.race([released, once(signal, "abort")]);
     if (!signal.aborted) print("handled", key);
   },
@@ -64,9 +64,7 @@ journal.work(
 );
 
 const PATIENT = { timeoutMs: 60_000 };
-// Release 0.20.0 lists jobs as timers.
-const list = Reflect.has(journal, "jobs") ? "jobs" : "timers";
-const listJobs = async () => (await journal[list](PATIENT)).map(({ key }) => key);
+const listJobs = async () => (await journal.jobs(PATIENT)).map(({ key }) => key);
 
 async function enqueueJobs(): Promise<void> {
   const keys = Array.from({ length: 20 }, () => crypto.randomUUID());
@@ -76,7 +74,7 @@ async function enqueueJobs(): Promise<void> {
 
 async function completeJobs(): Promise<void> {
   while ((await listJobs()).length > 0) await sleep(50);
-  print("completed", true);
+  print("completed", journal.status().clusterVersion);
 }
 
 let isWriting = true;

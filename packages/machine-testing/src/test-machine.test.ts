@@ -1,6 +1,6 @@
 /** Tests that `testMachine` runs a definition as a node does, in virtual time. */
 import { defineStateMachine } from "@raftarium/state-machine";
-import { expect, expectTypeOf, test } from "vitest";
+import { describe, expect, expectTypeOf, test } from "vitest";
 import { EPOCH_MS } from "./machine.ts";
 import { testMachine } from "./test-machine.ts";
 
@@ -163,4 +163,45 @@ test.each<[string, () => unknown]>([
   ],
 ])("an invalid argument is refused with '%s'", (message, call) => {
   expect(call).toThrow(message);
+});
+
+describe("arguments that would be ignored", () => {
+  const mailing = defineStateMachine({
+    name: "mailing",
+    initial: () => ({ count: 0 }),
+    apply(state, _command: { type: string }, { enqueue }) {
+      state.count += 1;
+      enqueue("a", { type: "mail" });
+    },
+  });
+  const ARGUMENTS: Record<string, unknown[]> = {
+    propose: [{ type: "order" }],
+    query: [null],
+    advance: [1],
+    timers: [{}],
+    jobs: [{}],
+    complete: ["a", { type: "mail" }],
+    upgrade: [mailing],
+  };
+
+  test("each method refuses an extra argument, and has no effect", () => {
+    const machine = testMachine(mailing);
+    machine.propose({ type: "order" });
+    const members = Object.getOwnPropertyNames(Object.getPrototypeOf(machine));
+    expect(members).toEqual(["constructor", "timeMs", ...Object.keys(ARGUMENTS)]);
+    for (const [name, args] of Object.entries(ARGUMENTS)) {
+      const call = () =>
+        Reflect.apply(Reflect.get(machine, name), machine, [...args, { key: "a" }]);
+      expect(call, name).toThrow("expected no further argument");
+    }
+    expect(machine.query()).toEqual({ count: 1 });
+  });
+
+  test.each([{ type: "mail" }, 5, AbortSignal.abort()])("%j is no filter and no option", (slip) => {
+    const machine = testMachine(mailing);
+    const message = /expected (only the )?options/;
+    expect(() => machine.timers(slip as never)).toThrow(message);
+    expect(() => machine.jobs(slip as never)).toThrow(message);
+    expect(() => testMachine(mailing, slip as never)).toThrow(message);
+  });
 });

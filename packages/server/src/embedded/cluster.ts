@@ -7,7 +7,8 @@ import { formatValue } from "@raftarium/state-machine";
 import { waitUntil } from "../base/wait-until.ts";
 import { listenForConnections } from "../net/port.ts";
 import type { ClusterOptions, NodeOrId, RequestOptions, TestCluster } from "./api.ts";
-import { RaftError, checkRequestOptions, createRequestError } from "@raftarium/services";
+import { RaftError, createRequestError } from "@raftarium/services";
+import { checkArguments } from "./arguments.ts";
 import { HostedNode } from "./node.ts";
 
 const NODES_MAX = 15;
@@ -76,9 +77,9 @@ export class LocalCluster implements TestCluster<HostedNode> {
     throw new RaftError("invalid", "failed", message);
   }
 
-  async leader(options: RequestOptions = {}): Promise<HostedNode> {
+  async leader(options: RequestOptions = {}, ...extra: unknown[]): Promise<HostedNode> {
     const action = "find the leader";
-    checkRequestOptions(action, options);
+    checkArguments(action, extra, options);
     const { signal, timeoutMs = LEADER_TIMEOUT_MS } = options;
     const isOver = (): boolean => signal?.aborted === true || this.#stopped !== null;
     await waitUntil(() => isOver() || this.#leader() !== undefined, performance.now() + timeoutMs);
@@ -94,8 +95,13 @@ export class LocalCluster implements TestCluster<HostedNode> {
     await HostedNode.internalsOf(this.#resolve(node)).crash();
   }
 
-  async restart(node: NodeOrId, changes?: { readonly stateMachine: unknown }): Promise<HostedNode> {
+  async restart(
+    node: NodeOrId,
+    changes?: { readonly stateMachine: unknown },
+    ...extra: unknown[]
+  ): Promise<HostedNode> {
     const { id } = this.#resolve(node);
+    checkArguments(`restart node ${id}`, extra, changes as object, ["stateMachine"]);
     if (this.#stopped !== null) throw createRequestError(`restart node ${id}`, "stopped", false);
     if (changes !== undefined) this.#changes.set(id, { stateMachine: changes.stateMachine });
     const restarted = this.#restarts.then(() => this.crash(id)).then(() => this.#startNode(id));

@@ -1,15 +1,17 @@
 /** Implements `node.commands` on a `CommandFeed`: it checks the options, and decodes the pages into records. */
-import { CommandFeed, FEED_ACTION, RaftError, checkRequestOptions } from "@raftarium/services";
+import { CommandFeed, FEED_ACTION } from "@raftarium/services";
 import type { Coroutine, FeedMonitor } from "@raftarium/services";
 import {
   decodeAnswer,
   decodeOutcome,
   decodeValue,
+  findArgumentProblem,
   formatValue,
   isRejection,
 } from "@raftarium/state-machine";
 import { formatCursor, type PageCache, type PastCommand } from "@raftarium/state-machine/replica";
 import type { CommandRecord, CommandsOptions } from "./api.ts";
+import { checkArguments, refuseArgument } from "./arguments.ts";
 import { encodeRequest } from "./encoding.ts";
 import { hasTimeLeft, takeTurn } from "./turns.ts";
 import { createAbortableIterator } from "./iterators.ts";
@@ -45,15 +47,15 @@ const cache: PageCache = (page, parse) => {
 export function followCommands(
   monitor: FeedMonitor | null,
   options: CommandsOptions,
+  extra: readonly unknown[],
   nodeOptions: ResolvedOptions,
 ): AsyncIterableIterator<CommandRecord> {
-  checkRequestOptions(FEED_ACTION, options);
+  checkArguments(FEED_ACTION, extra, options, ["after", "reload", "signal"]);
   const problem =
     monitor === null
       ? "expected the result of defineStateMachine as stateMachine, because the log has the results of no other"
       : findOptionsProblem(options);
-  if (problem !== null)
-    throw new RaftError("invalid", "failed", `cannot ${FEED_ACTION}: ${problem}`);
+  refuseArgument(FEED_ACTION, problem);
   const { after = null, reload } = options;
   const question = reload ? encodeRequest(FEED_ACTION, reload.query, nodeOptions, "") : null;
   return createAbortableIterator((signal) => {
@@ -64,17 +66,9 @@ export function followCommands(
 
 function findOptionsProblem(options: CommandsOptions): string | null {
   const { after = null, reload } = options;
-  // A misnamed cursor would make the feed repeat every retained command.
-  const unknown = Object.keys(options).find((key) => !["after", "reload", "signal"].includes(key));
-  if (unknown !== undefined)
-    return `expected only the options after, reload and signal, got ${formatValue(unknown)}`;
   if (after !== null && typeof after !== "string")
     return `expected after to be a record's cursor, got ${formatValue(after)}`;
-  const isReloadValid =
-    reload === undefined ||
-    (typeof reload === "object" &&
-      reload !== null &&
-      Object.keys(reload).every((key) => key === "query"));
+  const isReloadValid = findArgumentProblem([], reload, ["query"]) === null;
   return isReloadValid ? null : `expected reload to be { query }, got ${formatValue(reload)}`;
 }
 

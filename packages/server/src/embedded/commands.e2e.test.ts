@@ -322,7 +322,7 @@ test("invalid options are refused, but a malformed cursor only causes a reload",
       "expected reload to be { query }",
     );
   expect(() => node.commands({ cursor: "1-1" } as never)).toThrow(
-    'expected only the options after, reload and signal, got "cursor"',
+    'expected only the options { after, reload, signal }, got "cursor"',
   );
   expect(await take(node.commands({ after: "7", reload }))).toMatchObject({ kind: "reloaded" });
   await using store = await startAlone({ stateMachine: "kv" });

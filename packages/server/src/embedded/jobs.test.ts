@@ -3,7 +3,8 @@ import { once } from "node:events";
 import type { HandlerOutcome, JobRunner, StartHandler } from "@raftarium/services";
 import { expect, test, vi } from "vitest";
 import type { JobAttempt } from "./api.ts";
-import { addJobHandler, deriveIdempotencyKey } from "./jobs.ts";
+import { findIdempotencyKey } from "./idempotency-keys.ts";
+import { addJobHandler } from "./jobs.ts";
 
 const JOB = { key: "a", atMs: 8.7e15 + 7, setMs: 2e12, command: '{"type":"mail"}', failure: null };
 const GIVE_UP = { type: "declined" };
@@ -56,6 +57,11 @@ test.each<[string, Handler, object]>([
   ["calls retryAfter", (job) => job.retryAfter(5000), { delayMs: 5000 }],
   ["catches retryAfter", (job) => ignoreThrow(() => job.retryAfter(5000)), { delayMs: 5000 }],
   [
+    "catches retryAfter with a delay that cannot be read",
+    (job) => ignoreThrow(() => job.retryAfter(Symbol() as never)),
+    { delayMs: NaN },
+  ],
+  [
     "gives up in the catch block around retryAfter",
     (job) => {
       ignoreThrow(() => job.retryAfter(5000));
@@ -99,12 +105,21 @@ test.each<[string, Handler, string]>([
 });
 
 test.each<[string, Handler, object]>([
-  ["returns", () => {}, { kind: "bug" }],
+  ["returns", () => {}, { kind: "failure", error: { code: "RAFTARIUM_LATE_RETURN" } }],
   ["throws", ({ signal }) => signal.throwIfAborted(), { error: { name: "TimeoutError" } }],
   ["calls completeWith", (job) => job.completeWith(GIVE_UP), { kind: "success" }],
 ])("the outcome of a handler that %s after its timeout", async (_name, end, expected) => {
   const outcome = run((job) => once(job.signal, "abort").then(() => end(job)), 1);
   expect(await outcome).toMatchObject(expected);
+});
+
+test.each([
+  ["TimeoutError: RAFTARIUM_LATE_RETURN", "bug"],
+  ["TimeoutError: 23", "failure"],
+])("a late return after the error %s is a %s", async (error, kind) => {
+  const start = register((job) => once(job.signal, "abort").then(() => {}), 1);
+  const job = { ...JOB, failure: { attempts: 1, retryMs: 0, error } };
+  expect(await new Promise((resolve) => void start(job, 1, resolve))).toMatchObject({ kind });
 });
 
 test("a call after the handler's end throws", async () => {
@@ -131,13 +146,13 @@ test("the event loop turns between handlers that compute", async () => {
   expect(events.slice(0, 5)).toEqual(["handler", "turn", "handler", "turn", "handler"]);
 });
 
-test("the idempotency key is a frozen UUID of the cluster and the job, whatever its attempts and command", () => {
-  const key = deriveIdempotencyKey("default", JOB);
+test("a key that is not stored is a frozen UUID of the cluster and the job, whatever its attempts and command", () => {
+  const key = findIdempotencyKey("default", JOB);
   expect(key).toBe("9575d241-4bc2-861c-84d8-498532843609");
   const failure = { attempts: 2, retryMs: 0, error: "Error" };
-  expect(deriveIdempotencyKey("default", { ...JOB, command: "{}", failure })).toBe(key);
+  expect(findIdempotencyKey("default", { ...JOB, command: "{}", failure })).toBe(key);
   const others = [{ key: "b" }, { atMs: JOB.atMs + 1 }, { setMs: JOB.setMs + 1 }].map((change) =>
-    deriveIdempotencyKey("default", { ...JOB, ...change }),
+    findIdempotencyKey("default", { ...JOB, ...change }),
   );
-  expect(new Set([key, deriveIdempotencyKey("other", JOB), ...others]).size).toBe(5);
+  expect(new Set([key, findIdempotencyKey("other", JOB), ...others]).size).toBe(5);
 });
