@@ -18,36 +18,60 @@ type Submit = (key: unknown, request: object) => Promise<unknown>;
 const timing = { requestTimeoutMs: 120_000 };
 const POLL = { timeout: 60_000, interval: 10 };
 
-test("the shop's handler retries after a failure and a rate limit, and gives up on a refusal", async () => {
-  const statuses: Record<string, number[]> = { ann: [500], bob: [429], cy: [422], di: [] };
+test("the shop's handler follows no redirect, obeys Retry-After, and gives up only on a refusal", async () => {
+  const inAnHour = new Date(Date.now() + 3_600_000).toUTCString();
+  const responses: Record<string, [number, object?][]> = {
+    ann: [[500]],
+    bob: [[429, { "retry-after": "600" }]],
+    cy: [[410]],
+    di: [],
+    ed: [[301, { location: "/moved" }]],
+    flo: [[422]],
+    gus: [[503, { "retry-after": inAnHour }]],
+  };
   const requests: { to: string; key: unknown }[] = [];
   await using mailer = createServer((request, response) => {
+    if (request.method === "GET") return void response.end("a page");
     void json(request).then((body) => {
       const { to } = body as { to: string };
       requests.push({ to, key: request.headers["idempotency-key"] });
-      response.writeHead(statuses[to]!.shift() ?? 200, { "retry-after": "60" }).end('{"type":"x"}');
+      const [status, headers] = responses[to]!.shift() ?? [200];
+      response.writeHead(status, { ...headers }).end('{"type":"x"}');
     });
   });
   await once(mailer.listen(0, "127.0.0.1"), "listening");
   const stateMachine = await runExample<Definition>("job-machine", { defineStateMachine }, "shop");
   await using cluster = await startCluster({ nodes: 1, stateMachine, timing });
   const node = cluster.node(1);
-  await Promise.all(Object.keys(statuses).map((to) => node.propose({ type: "order", id: to, to })));
+  await Promise.all(
+    Object.keys(responses).map((to) => node.propose({ type: "order", id: to, to })),
+  );
   const MAILER_URL = `http://127.0.0.1:${(mailer.address() as AddressInfo).port}`;
   await runExample("job-handler", { node, MAILER_URL });
   await expect
     .poll(() => node.jobs(), POLL)
-    .toMatchObject([{ key: "confirm/bob", attempts: 1, error: "RetryAfter" }]);
-  const [limited] = await node.jobs();
-  expect(limited!.retryAtMs! - limited!.enqueuedMs).toBeGreaterThanOrEqual(60_000);
-  expect(requests.map(({ to }) => to).toSorted()).toEqual(["ann", "ann", "bob", "cy", "di"]);
-  expect(new Set(requests.map(({ key }) => key)).size).toBe(4);
+    .toMatchObject(
+      ["bob", "gus"].map((to) => ({ key: `confirm/${to}`, attempts: 1, error: "RetryAfter" })),
+    );
+  const [limited, unavailable] = await node.jobs();
+  expect(limited!.retryAtMs! - limited!.enqueuedMs).toBeGreaterThanOrEqual(600_000);
+  expect(unavailable!.retryAtMs).toBeGreaterThanOrEqual(Date.parse(inAnHour) - 1000);
+  expect(
+    requests
+      .map(({ to }) => to)
+      .toSorted()
+      .join(" "),
+  ).toBe("ann ann bob cy di ed ed flo flo gus");
+  expect(new Set(requests.map(({ key }) => key)).size).toBe(7);
   const orders = (await node.query()) as Map<string, { mail: string }>;
   expect(Array.from(orders.values(), ({ mail }) => mail)).toEqual([
     "sent",
     "pending",
     "undeliverable",
     "sent",
+    "sent",
+    "sent",
+    "pending",
   ]);
 });
 
