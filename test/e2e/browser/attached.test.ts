@@ -29,7 +29,7 @@ test("the page marks a get on attached nodes, and invites no crash", async () =>
   await resultWith(/^✓ Committed/).waitFor();
   await button("Get").click();
   await page.locator("text.outcome", { hasText: "read pear" }).waitFor();
-  await guide().filter({ hasText: "so it is committed. Continue with the lessons" }).waitFor();
+  await guide().filter({ hasText: "promises to keep it. Continue with the lessons" }).waitFor();
 
   await page.getByRole("tab", { name: "Outages" }).click();
   await page.getByRole("heading", { name: "No outage has been observed." }).waitFor();

@@ -37,28 +37,71 @@ test("the first screen has one message, and a phone's guide can be hidden for go
   await guideWith(/^These servers/).waitFor();
 });
 
-test("a newcomer who types nothing sees one write survive and another get lost, and a typed value stays", async () => {
+const pendingEvents = () => page.getByRole("region", { name: "Pending events" });
+
+/** Reloads the page once the simulation, which is saved every second, has been saved again. */
+async function reloadRun(): Promise<void> {
+  // The first save may have begun before the last action.
+  for (let save = 0; save < 2; save += 1) {
+    await page.evaluate('sessionStorage.removeItem("raftarium.simulated")');
+    await expect.poll(() => page.evaluate('"raftarium.simulated" in sessionStorage')).toBe(true);
+  }
+  await page.reload();
+}
+
+const GUIDED_BUTTONS = [
+  "Put",
+  "Crash the leader",
+  "Get",
+  "Freeze",
+  "Partition",
+  "Put",
+  "Unfreeze",
+  "Heal all",
+];
+
+/** Follows the guide to its end, and calls `beforePress` at each step that names a button. */
+async function followGuide(beforePress: (name: string) => Promise<void>): Promise<void> {
   await open(frozenUrl(5), { viewport: { width: 1280, height: 720 } });
   await unfreezeAtLowestSpeed(page);
-  const position = await button("Put").boundingBox();
-  for (const name of [
-    "Put",
-    "Crash the leader",
-    "Get",
-    "Freeze",
-    "Partition",
-    "Put",
-    "Unfreeze",
-    "Heal all",
-  ]) {
+  for (const name of GUIDED_BUTTONS) {
+    const highlighted = button(name).and(page.locator("[data-highlight]"));
     // The put must reach the leader that is cut off, so no time passes in the frozen steps.
     if (["Crash the leader", "Get", "Freeze", "Heal all"].includes(name))
       await advanceUntil(guideWith(`press ${name}`));
-    await button(name).and(page.locator("[data-suggested]")).waitFor();
-    expect(await button("Put").boundingBox(), name).toEqual(position);
-    await button(name).click();
+    await highlighted.waitFor();
+    expect(await pendingEvents().or(button("Heal the partition")).count(), name).toBe(0);
+    await beforePress(name);
+    await highlighted.click();
   }
-  await advanceUntil(guideWith(/fruit = plum is lost.*fruit = pear was committed/));
+  await advanceUntil(guideWith(/fruit = pear was committed.*fruit = plum is lost/));
+}
+
+test("a reload during the guide changes neither its step nor the suggested value, and only Step opens the pending events", async () => {
+  await followGuide(async (name) => {
+    if (!["Freeze", "Unfreeze"].includes(name)) return;
+    const [step, value] = [await guide().innerText(), await valueField().inputValue()];
+    await reloadRun();
+    await expect.poll(() => guide().innerText()).toBe(step);
+    expect(await valueField().inputValue()).toBe(value);
+    if (name !== "Unfreeze") return;
+    expect(await pendingEvents().count()).toBe(0);
+    await button("Step").click();
+    await pendingEvents().waitFor();
+  });
+});
+
+test("a newcomer who types nothing sees one write survive and another get lost, and a typed value stays", async () => {
+  const positions = new Set<number | undefined>();
+  await followGuide(async (name) => {
+    positions.add((await button("Put").boundingBox())?.y);
+    const isOverlap = ["Freeze", "Partition"].includes(name);
+    expect(await page.locator(".group-key").count(), name).toBe(isOverlap ? 2 : 0);
+    if (!isOverlap) return;
+    const [, nodeId] = /Nodes? (\d)[^.]* in both/.exec(await guide().innerText())!;
+    expect(await page.locator(`#node-description-${nodeId}`).textContent()).toContain("in both");
+  });
+  expect(positions.size).toBe(1);
   await story().getByRole("listitem").filter({ hasText: "Overwritten fruit = plum" }).waitFor();
   expect(await valueField().inputValue()).toBe("fig");
 

@@ -197,6 +197,7 @@ describe("panels on a simulated cluster", () => {
     const leaderId = await displayedLeaderId();
     await clickNodeMenuItem(leaderId, "Isolate");
     await page.locator(".wall-label").waitFor();
+    await page.getByRole("button", { name: "Hide the guide" }).click();
     await chooseNode(leaderId);
     await sendRequest("Put", "lost", "write");
     await expectResult(/^○ Waiting lost = write .*reaches 1 of 3.*Heal the partition/);

@@ -34,6 +34,7 @@ async function send(field: string, button: string, text: string): Promise<void> 
 test("the client form proposes and queries JSON, and the log and the table show the outcome", async () => {
   await visit();
   await guide().filter({ hasText: "Type a command, and press Propose." }).waitFor();
+  await clientForm().locator("[data-highlight]", { hasText: "Propose" }).waitFor();
   await send("Command", "Propose", "{item: bolt}");
   await expect.poll(() => clientResult().innerText()).toContain("The command is not valid JSON");
   await send("Command", "Propose", '{"item": "bolt", "count": 41}');
@@ -44,6 +45,8 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await resultWith('Failed {item: "bolt", count: -1}').waitFor();
   await send("Command", "Propose", '{"$map": 5}');
   await resultWith(/Failed a malformed command.*It could not be decoded/s).waitFor();
+  const step = guide().filter({ hasText: /^The last write failed\. .*count: 41/ });
+  await step.waitFor();
   await send("Query", "Query", '"bolt"');
   await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["41"]);
 
@@ -55,6 +58,7 @@ test("the client form proposes and queries JSON, and the log and the table show 
   expect(await clientForm().getByRole("button", { name: "Put" }).count()).toBe(0);
 
   await page.reload();
+  await step.waitFor();
   const rejected = story().getByRole("listitem").filter({ hasText: "count: -1" });
   await expect.poll(() => rejected.innerText()).toContain('expected at least 0 of "bolt", got -1');
   expect(await rejected.innerText()).toMatch(/^✗ Failed [^$]*$/);

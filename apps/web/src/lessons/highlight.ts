@@ -1,7 +1,4 @@
-/**
- * Highlights the control that a lesson's next task needs, and brings it into view. A control takes
- * part by having its label in a `data-control` attribute.
- */
+/** Highlights the control that a lesson's next task needs, and brings it into view. */
 import type { UiControl } from "@raftarium/lessons";
 import { useLayoutEffect, useRef, type RefObject } from "react";
 import { isZoomed } from "../state/framed.ts";
@@ -9,15 +6,10 @@ import { openPanelsStore } from "../state/open-panels.ts";
 import { fillClientForm } from "../state/client-form.ts";
 import { directionStore } from "../state/direction.ts";
 import { autoScrollTo } from "../ui/attention.ts";
+import { findControl as find, highlightControls } from "../ui/highlight.ts";
 
-/** How often to look for controls that have appeared or changed, such as the items of a menu. */
-const POLL_MS = 100;
 /** The space to leave around a control that is scrolled into view. */
 const MARGIN_PX = 14;
-
-function find(label: string): HTMLElement | null {
-  return document.querySelector(`[data-control="${label}"]`);
-}
 
 function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
   switch (control.kind) {
@@ -53,35 +45,21 @@ function scrollIntoView(element: HTMLElement, lesson: HTMLElement): void {
 
 /** Highlights the control until the returned function is called. */
 function highlight(control: UiControl, lesson: HTMLElement): () => void {
-  let marked: readonly HTMLElement[] = [];
-  const mark = (elements: readonly HTMLElement[]): void => {
-    for (const element of marked) element.toggleAttribute("data-highlight", false);
-    for (const element of elements) element.toggleAttribute("data-highlight", true);
-    marked = elements;
-  };
   let isFilled = false;
-  const update = (): void => {
+  const findElements = (): readonly (HTMLElement | null)[] => {
     // Fill in the form only once, so that the user can try other values.
     if (control.kind === "request") isFilled ||= fillClientForm(control.request);
-    const elements = elementsOf(control).filter((element) => element !== null);
-    // Scroll only for new controls, so that the user can scroll away to look at something else.
-    const added = elements.filter((element) => !marked.includes(element));
-    mark(elements);
+    return elementsOf(control);
+  };
+  // Scroll only for new controls, so that the user can scroll away to look at something else.
+  return highlightControls(findElements, (element) => {
     // A zoomed window cannot show both the control and the text that says what to do with it.
     if (isZoomed()) return;
-    for (const element of added) {
-      // Show a node together with the rest of the cluster. Menus need no scrolling.
-      const stage = element.closest<HTMLElement>(".stage");
-      if (stage !== null) scrollIntoView(stage, lesson);
-      if (element.closest("[role=menu], .lesson") === null) scrollIntoView(element, lesson);
-    }
-  };
-  update();
-  const timer = setInterval(update, POLL_MS);
-  return () => {
-    clearInterval(timer);
-    mark([]);
-  };
+    // Show a node together with the rest of the cluster. Menus need no scrolling.
+    const stage = element.closest<HTMLElement>(".stage");
+    if (stage !== null) scrollIntoView(stage, lesson);
+    if (element.closest("[role=menu], .lesson") === null) scrollIntoView(element, lesson);
+  });
 }
 
 /**

@@ -29,6 +29,7 @@ import { useSettingChange } from "../ui/use-setting-change.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { inspectClient, openPanelsStore } from "../state/open-panels.ts";
 import { withoutSymbols } from "../state/direction.ts";
+import { guidanceStore } from "../state/guide.ts";
 import { uiStore } from "../state/ui.ts";
 import { useFrame, useMediaQuery, useSelector, isJsonEqual, useTimeline } from "../state/hooks.ts";
 import { ClientButtons } from "./clients.tsx";
@@ -39,6 +40,7 @@ import { pointerPositionIn, renderedScaleOf, useSize } from "./measure.ts";
 import { NodeControls } from "./node-controls.tsx";
 import { usePopup } from "./use-popup.ts";
 import { NodeDescriptions, useOutcomes } from "./outcomes.tsx";
+import { listMajorities, markOverlap } from "./overlap.ts";
 import { createStagePainter, type StagePainter } from "./painter.ts";
 import { SiteButtons } from "./sites.tsx";
 import { useDragToCutLinks } from "./use-cutting.ts";
@@ -143,12 +145,15 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const [stageFor] = useState(createStageComputer);
   const stage = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
   const isBrief = useSelector(openPanelsStore, (state) => state.isBrief);
-  const outcomes = useOutcomes({ marksElections: !isBrief });
+  const overlap = useSelector(guidanceStore, (state) => state.overlap);
+  const usual = useOutcomes({ marksElections: !isBrief });
+  const outcomes = overlap ? markOverlap(usual, overlap) : usual;
   const marks = directed === undefined ? withCaptions(stage, outcomes) : stage;
   const painter = usePainter(canvas, stageFor, size, marks.nodes, palette, directed?.hidden);
   const popup = usePopup();
   const { open, show, close } = popup;
   const voters = useTimeline(({ view }) => voterGroupsOf(view), isJsonEqual);
+  const groups = directed?.groups ?? (overlap ? listMajorities(overlap) : voters);
 
   const cutting = useDragToCutLinks(element, marks.links, (crossed) => {
     change((view) => [
@@ -205,7 +210,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
         <ClientButtons layout={marks.layout} onPress={pressClient} />
         <StageSvgLayer
           marks={marks}
-          groups={directed?.groups ?? voters}
+          groups={groups}
           palette={palette}
           selectedNodeId={selected}
           stroke={cutting.stroke}
@@ -214,7 +219,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
         <canvas ref={canvas} aria-hidden="true" />
         <NodeDescriptions outcomes={outcomes} />
         {directed === undefined ? (
-          <Legend layout={marks.layout} groups={voters} popup={popup} />
+          <Legend layout={marks.layout} groups={groups} popup={popup} />
         ) : (
           directed.overlay(marks.layout)
         )}

@@ -71,6 +71,7 @@ export default function MachinePanel({ children }: PropsWithChildren) {
           </label>
           <Button
             className={kind === "command" ? "primary" : ""}
+            data-control={button}
             aria-disabled={unavailable !== null}
             onClick={() => submit(kind)}
           >

@@ -2,7 +2,8 @@
 import type { RequestLine } from "@raftarium/narration";
 import { assessWrites, proposalsOf, type ClusterView } from "@raftarium/observer";
 import { combineResults } from "../../commands/types.ts";
-import { useCommands, useIsNarrow } from "../../state/hooks.ts";
+import { guidanceStore } from "../../state/guide.ts";
+import { useCommands, useIsNarrow, useStore } from "../../state/hooks.ts";
 import type { TrackedRequest } from "../../state/page-requests.ts";
 import { Button } from "../../ui/button.tsx";
 import { useCommandClick } from "../../ui/use-command-click.ts";
@@ -21,6 +22,7 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
   const click = useCommandClick();
   const isNarrow = useIsNarrow();
   const { isFrozen, toggle } = useFreeze();
+  const { isLeading = false, button } = useStore(guidanceStore);
   const request = view.requests.get(line.id);
   // A node may still hold a request after its client has given up.
   const isHeld = line.outcome === "unknown" && request?.outcome === null && !request.abandoned;
@@ -36,10 +38,12 @@ export default function RemedyButton({ line, view, tracked }: RequestProps) {
     view,
     holderIds.filter((id) => typeof id === "number"),
   );
-  // On a narrow screen, Unfreeze has scrolled out of view.
-  if (remedy === null && isFrozen && isNarrow)
-    return <Button onClick={toggle}>Let time run</Button>;
-  if (remedy === null) return null;
+  // The guide says when to heal links and nodes, but it says nothing about disks.
+  if (remedy === null || (isLeading && remedy.actions.some(({ kind }) => kind !== "disk"))) {
+    // On a narrow screen, Unfreeze has scrolled out of view.
+    const offersThaw = isFrozen && isNarrow && (!isLeading || button === "Unfreeze");
+    return offersThaw ? <Button onClick={toggle}>Let time run</Button> : null;
+  }
   const repair = () => combineResults(remedy.actions.map((action) => commands.act(action)));
   return <Button onClick={(event) => click(event, repair)}>{remedy.label}</Button>;
 }

@@ -7,6 +7,7 @@ import type { ClientResponse, ClusterCommands } from "../../commands/types.ts";
 import { challengeNavigation } from "../../state/challenge-navigation.ts";
 import type { AppServices } from "../../state/hooks.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { unloadedIds } from "./unloaded-requests.ts";
 
 const abortControllers = new Map<string, AbortController>();
 
@@ -19,6 +20,22 @@ function isGuided(): boolean {
   return (
     lessonNavigation.get().shown === "lesson" || challengeNavigation.get().shown === "challenge"
   );
+}
+
+/**
+ * Prevents the retries of the writes that were pending before a reload, until the returned function
+ * is called. A reload ends a real client's calls, but a simulated client outlasts it.
+ */
+export function cancelUnloadedRetries({ timeline, source, simulation }: AppServices): () => void {
+  const openIds = new Set(simulation === null ? [] : unloadedIds);
+  return timeline.subscribe(() => {
+    if (isGuided() || simulation?.state.get().isLoading !== false) return;
+    for (const requestId of openIds) {
+      if (!isDueForResend(timeline.recording().glance().requests.get(requestId))) continue;
+      openIds.delete(requestId);
+      void source.commands.act({ kind: "cancel-request", requestId });
+    }
+  });
 }
 
 /**

@@ -6,7 +6,7 @@ import { pageRequests } from "../../state/page-requests.ts";
 
 const KEY = "raftarium.unloaded";
 
-const unloadedIds = JSON.parse(readSessionStorage(KEY) ?? "[]") as readonly string[];
+export const unloadedIds = JSON.parse(readSessionStorage(KEY) ?? "[]") as readonly string[];
 
 export function saveUnloadedRequests(): void {
   const pending = pageRequests.get().filter(({ response }) => response === null);

@@ -11,7 +11,7 @@ import type { Timeline } from "../../state/timeline.ts";
 import { showFailure } from "../../state/failures.ts";
 import { createStore } from "../../base/store.ts";
 import { admitRequest } from "./client-model.ts";
-import { sendUntilCanceled, stopWaiting } from "./send-request.ts";
+import { cancelUnloadedRetries, sendUntilCanceled, stopWaiting } from "./send-request.ts";
 import { saveUnloadedRequests } from "./unloaded-requests.ts";
 
 /** The user's choice of target node, read consistency and retry mode. */
@@ -34,7 +34,9 @@ function setRequests(update: (before: readonly TrackedRequest[]) => readonly Tra
 
 /** Forgets the page's requests when the run is replaced, because they never happened in the new one. */
 export function useRequestsReset(): void {
-  const { simulation } = useServices();
+  const services = useServices();
+  const { simulation } = services;
+  useEffect(() => cancelUnloadedRetries(services), [services]);
   useEffect(() => {
     let seenCount = simulation?.state.get().restartCount;
     const unsubscribe = simulation?.state.subscribe(() => {
@@ -147,25 +149,21 @@ export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
     setRequests((before) => before.map((other) => (other === tracked ? completed : other)));
   };
 
-  /**
-   * Sends the form's input, unless it is `invalid` or the page cannot take another request. Returns
-   * true if it was sent.
-   */
+  /** Sends the form's input, unless it is `invalid` or the page cannot take another request. */
   const submit = (
     fields: Omit<RequestInput, keyof RequestSettings>,
     invalid: Refusal | null,
-  ): boolean => {
+  ): void => {
     const admission = admitRequest(pageRequests.get());
     const refusal =
       unavailable === null
         ? (invalid ?? (admission.kind === "refused" ? admission : null))
         : { message: unavailable };
     refusalStore.set(refusal);
-    if (refusal !== null) return false;
+    if (refusal !== null) return;
     if (admission.kind === "giveUp")
       stopWaiting(admission.tracked.requestId, "a newer request took its place");
     void send({ ...fields, ...settings });
-    return true;
   };
   return {
     settings,

@@ -1,13 +1,16 @@
 /** Tests the guide on simulated clusters, with users who follow it, lag behind it or ignore it. */
 import { EXTRA_DELAY_MS, type ClusterAction } from "@raftarium/faults";
-import { reportedAccountOf, requestLineOf, spansToText } from "@raftarium/narration";
+import { Story, reportedAccountOf, requestLineOf, spansToText } from "@raftarium/narration";
 import {
   AvailabilityHistory,
   AvailabilityRecorder,
   EMPTY_VIEW,
   createFold,
   isDueForResend,
+  proposalsOf,
+  type BatchCommandView,
   type ClusterView,
+  type RequestView,
 } from "@raftarium/observer";
 import { ObservedCluster, PUT_REQUEST, createRng } from "@raftarium/sim-cluster/testing";
 import { expect, test } from "vitest";
@@ -22,8 +25,11 @@ class Page {
   readonly sim: ObservedCluster;
   readonly #history = new AvailabilityHistory();
   readonly #recorder = new AvailabilityRecorder(EMPTY_VIEW, (event) => this.#history.take(event));
+  readonly #story = new Story();
   readonly #fold = createFold();
   #isFrozen = false;
+  /** The value that the user has typed, if any. */
+  value: string | undefined;
   #putCount = 0;
   #getCount = 0;
 
@@ -33,14 +39,20 @@ class Page {
 
   step(change = (view: ClusterView) => view): GuideStep {
     for (const observation of this.sim.observations.splice(0)) {
+      this.#story.take(observation, () => this.#fold.glance());
       this.#fold.apply(observation);
       this.#recorder.take(observation, () => this.#fold.glance());
     }
     const view = change({ ...this.sim.view, frozen: this.#isFrozen });
-    const lines = [...view.requests.values()].map((each) =>
+    const requests = [...view.requests.values()].map((each) =>
       requestLineOf(view, reportedAccountOf(each)),
     );
-    return guideStepOf(view, lines.toReversed(), this.#history.outages);
+    return guideStepOf({
+      view,
+      requests,
+      events: this.#story.linesAt(view),
+      availability: this.#history,
+    });
   }
 
   get text(): string {
@@ -63,7 +75,10 @@ class Page {
     const { view, leaderId, cluster } = this.sim;
     if (name === "Put") {
       const value = `v${(this.#putCount += 1)}`;
-      cluster.ask({ ...PUT_REQUEST, value, requestId: `page-${value}` }, () => {});
+      cluster.ask(
+        { ...PUT_REQUEST, value: this.value ?? value, requestId: `page-${value}` },
+        () => {},
+      );
     } else if (name === "Get") {
       cluster.ask(
         { ...PUT_REQUEST, operation: "get", requestId: `page-${(this.#getCount += 1)}` },
@@ -86,11 +101,11 @@ class Page {
     return true;
   }
 
-  /** Presses the first button that each step names, after a reaction time. Returns the steps' texts. */
+  /** Presses the button that each step names, after a reaction time. Returns the steps' texts. */
   follow(reactionSeconds: number): string[] {
     const texts = [this.text];
     for (let turn = 0; turn < 300 && this.step().isLast !== true; turn += 1) {
-      const name = this.step().text.find(({ strong }) => strong)?.text;
+      const name = this.step().button;
       if (name !== undefined) expect(this.press(name), `${name} in "${texts.at(-1)}"`).toBe(true);
       this.wait(reactionSeconds);
       if (this.text !== texts.at(-1)) texts.push(this.text);
@@ -110,9 +125,9 @@ const matching = (patterns: readonly RegExp[]): unknown[] =>
 test("a user sees one write survive a crash, and another get lost in a partition", () => {
   expect(new Page().follow(0.05)).toEqual(
     matching([
-      /^These servers, or nodes, keep the same data.* Press Put/,
+      /^These servers, or nodes, use Raft to keep the same data.* Press Put/,
       /^The leader can commit fruit = v1 once a majority has stored it/,
-      /^The leader copied fruit = v1 to a majority, at least 3 of 5,.* Press Crash the leader/,
+      /^The leader copied fruit = v1 to a majority, at least 3 of 5, so it is committed: Raft promises.* Press Crash the leader/,
       /^There is no leader.* Watch the rings/,
       /Did fruit = v1 survive\? Press Get/,
       /Did fruit = v1 survive\? Watch the read/,
@@ -123,9 +138,78 @@ test("a user sees one write survive a crash, and another get lost in a partition
       /accepted fruit = v2, but cannot commit it.* Watch/,
       /never got fruit = v2\. Press Heal all/,
       /never got fruit = v2\. Watch node \d's log/,
-      /^fruit = v2 is lost.* fruit = v1 was committed/,
+      /^fruit = v1 was committed.* fruit = v2 is lost.* nobody was told that it had succeeded\.$/,
     ]),
   );
+});
+
+/** Returns a page whose first write has been read after a crash of the leader. */
+function afterFailover(seed = 1): Page {
+  const page = new Page({ seed });
+  for (const name of ["Put", "Crash the leader", "Get"]) {
+    page.press(name);
+    page.wait(2);
+  }
+  return page;
+}
+
+test.each([1, 2, 3])(
+  "the overlap has the write's majority and the new leader's, and the text names their common nodes (seed %i)",
+  (seed) => {
+    const page = afterFailover(seed);
+    const { storedBy, electedBy, leaderId } = page.step().overlap!;
+    const { nodes } = page.sim.view;
+    expect([storedBy.length, electedBy.length, leaderId]).toEqual([3, 3, page.sim.leaderId]);
+    expect(storedBy).toContain(nodes.find(({ health }) => health === "crashed")!.nodeId);
+    for (const nodeId of electedBy) expect(page.sim.node(nodeId).votedFor).toBe(leaderId);
+    const named = /Nodes? (.*) (?:is|are) in both/.exec(page.text)![1]!.match(/\d/g)!;
+    expect(named.map(Number)).toEqual(storedBy.filter((nodeId) => electedBy.includes(nodeId)));
+  },
+);
+
+/** Changes each of the view's requests. */
+const withRequests =
+  (change: (request: RequestView) => RequestView) =>
+  (view: ClusterView): ClusterView => ({
+    ...view,
+    requests: new Map([...view.requests].map(([id, request]) => [id, change(request)])),
+  });
+
+test("the guide names and outlines no nodes if the write's majority was not reported", () => {
+  const step = afterFailover().step(
+    withRequests((request) => ({
+      ...request,
+      proposals: proposalsOf(request).map(({ commit: _, ...proposal }) => proposal),
+    })),
+  );
+  expect(step.overlap).toBeUndefined();
+  expect(spansToText(step.text)).toMatch(/^fruit = v1 survived\D*$/);
+});
+
+test("a value that is put twice is told apart by its entry, and a later put does not change the end", () => {
+  const page = new Page();
+  page.value = "pear";
+  const end = page.follow(0.1).at(-1);
+  expect(end).toMatch(/^fruit = pear \(entry 3\) was committed.* pear \(entry 5\) is lost/);
+  page.press("Put");
+  expect(page.wait(1).text).toBe(end);
+});
+
+test("a rejected command is said to have failed, and is not the one that survives", () => {
+  const page = new Page();
+  const rejecting = (rejectedId: string): string => {
+    const command = { error: "RangeError" } as BatchCommandView;
+    const reject = withRequests((request) =>
+      request.requestId === rejectedId
+        ? { ...request, proposals: proposalsOf(request).map((each) => ({ ...each, command })) }
+        : request,
+    );
+    return spansToText(page.wait(2).step(reject).text);
+  };
+  page.press("Put");
+  expect(rejecting("page-v1")).toMatch(/^fruit = v1 failed, so it changed nothing/);
+  for (const name of ["Put", "Crash the leader", "Get"]) page.wait(2).press(name);
+  expect(rejecting("page-v2")).toMatch(/^The last write failed\. fruit = v1 survived/);
 });
 
 test("a slow reader's put is said to have reached the new leader, and the next try freezes time", () => {
@@ -139,7 +223,7 @@ test("a slow reader's put is said to have reached the new leader, and the next t
     matching([
       /^fruit = v2 reached the new leader, .* Press Heal all to try again/,
       /press Freeze/,
-      /^fruit = v3 is lost.* fruit = v2 was committed/,
+      /^fruit = v2 was committed.* fruit = v3 is lost/,
     ]),
   );
 });
@@ -157,7 +241,7 @@ test("a write that is healed before the election is said to be committed", () =>
     page.wait(0.1);
   }
   expect(page.wait(1).text).toMatch(
-    /fruit = v2 to a majority.* so it is committed\. To see a write get lost/,
+    /fruit = v2 to a majority.* so it is committed.* To see a write get lost/,
   );
 });
 
@@ -172,7 +256,8 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])(
     const [lost, kept] = page
       .follow(seed % 2 === 0 ? 0.1 : 1)
       .at(-1)!
-      .match(/v\d+/g)!;
+      .match(/v\d+/g)!
+      .toReversed();
     page.press("Heal all");
     const { sim } = page.wait(3);
     const values = sim
@@ -191,7 +276,7 @@ test("attached nodes get no invitation to a fault", () => {
     nodes: view.nodes.map((node) => ({ ...node, clockErrorUs: 0 })),
   }));
   expect([spansToText(step.text), step.isLast]).toEqual([
-    expect.stringMatching(/committed\.$/),
+    expect.stringMatching(/promises to keep it\.$/),
     true,
   ]);
 });
@@ -211,7 +296,7 @@ test("a custom state machine gets a command instead of a put, and no get", () =>
     page.press(name);
     page.wait(2);
   }
-  expect(textOf()).toMatch(/survived.* press Freeze\.$/);
+  expect(textOf()).toMatch(/survived.* press Freeze/);
   page.press("Partition");
   expect(textOf()).toContain("Press Propose now");
 });

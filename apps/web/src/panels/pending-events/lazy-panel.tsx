@@ -1,7 +1,9 @@
 /** Loads and shows the 'Pending events' panel while the cluster is frozen. */
-import { useEffect } from "react";
+import { useEffect, useLayoutEffect } from "react";
 import { actionRecorder } from "../../commands/action-recorder.ts";
-import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
+import { guidanceStore } from "../../state/guide.ts";
+import { isJsonEqual, useSelector, useTimeline } from "../../state/hooks.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 
 const PendingEvents = lazyComponent(() => import("./pending-events.tsx"));
@@ -13,5 +15,14 @@ export function LazyPendingEventsPanel() {
   useEffect(() => actionRecorder.setSpeed(frozen ? 0 : speed, performance.now()), [frozen, speed]);
   const nodeIds = useTimeline(({ view }) => view.nodes.map(({ nodeId }) => nodeId), isJsonEqual);
   useEffect(() => actionRecorder.setNodeIds(nodeIds), [nodeIds]);
-  return frozen ? <PendingEvents /> : null;
+  useLayoutEffect(() => {
+    const update = (): void => {
+      if (!frozen || guidanceStore.get().ownsFreeze !== true)
+        openPanelsStore.change({ pendingOpen: frozen });
+    };
+    update();
+    return guidanceStore.subscribe(update);
+  }, [frozen]);
+  const isOpen = useSelector(openPanelsStore, ({ pendingOpen }) => pendingOpen);
+  return frozen && isOpen ? <PendingEvents /> : null;
 }

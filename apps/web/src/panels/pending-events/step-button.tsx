@@ -2,6 +2,7 @@
 import { useRef } from "react";
 import { useCommands, useSelector, useTimeline } from "../../state/hooks.ts";
 import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { openPanelsStore } from "../../state/open-panels.ts";
 import { uiStore } from "../../state/ui.ts";
 import { createStore } from "../../base/store.ts";
 import { ActionButton } from "../../ui/action-button.tsx";
@@ -25,6 +26,7 @@ export function StepButton() {
   const next = () => {
     if (isBusy.current || activeRunUntilStore.get().run !== null) return;
     isBusy.current = true;
+    openPanelsStore.change({ pendingOpen: true });
     const stepped = commands.act({ kind: "step", step: { what: "next" } });
     reportResult(stepped);
     void stepped.finally(() => (isBusy.current = false));
