@@ -43,8 +43,6 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await expect.poll(() => clientResult().innerText()).toContain("RangeError: negative count");
   expect(await clientResult().innerText()).toMatch(/^✗ Failed/);
   await resultWith('Failed {item: "bolt", count: -1}').waitFor();
-  await send("Command", "Propose", '{"$map": 5}');
-  await resultWith(/Failed a malformed command.*It could not be decoded/s).waitFor();
   const step = guide().filter({ hasText: /^The last write failed\. .*count: 41/ });
   await step.waitFor();
   await send("Query", "Query", '"bolt"');
@@ -62,6 +60,9 @@ test("the client form proposes and queries JSON, and the log and the table show 
   const rejected = story().getByRole("listitem").filter({ hasText: "count: -1" });
   await expect.poll(() => rejected.innerText()).toContain('expected at least 0 of "bolt", got -1');
   expect(await rejected.innerText()).toMatch(/^✗ Failed [^$]*$/);
+
+  await send("Command", "Propose", '{"$map": 5}');
+  await resultWith(/Failed a malformed command.*It could not be decoded/s).waitFor();
 });
 
 test("What happened reports a timer that fires, and the error of one that fails", async () => {
