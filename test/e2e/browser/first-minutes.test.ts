@@ -165,8 +165,8 @@ test("a crash appears in all panels at once, a drag cuts links, and the autopilo
   await button("Autopilot is on · Stop").waitFor({ state: "detached" });
 });
 
-test("a lesson replaces the playground at once, Back shows each earlier step even after a reload, and the list marks it as finished", async () => {
-  await open(newcomerUrl());
+test("a lesson replaces the playground at once, has a link, Back shows each earlier step even after a reload, and the list marks it as finished", async () => {
+  await open(newcomerUrl(), { permissions: ["clipboard-read", "clipboard-write"] });
   await button("Lessons").click();
   const link = page.getByRole("link", { name: "Log replication" });
   await link.waitFor();
@@ -180,6 +180,10 @@ test("a lesson replaces the playground at once, Back shows each earlier step eve
   finishDownload();
   await page.getByText(/Lesson \d+ of/).waitFor();
   expect(await page.getByRole("link", { name: "Exit lesson" }).getAttribute("href")).toBe(".");
+  await button("Share").click();
+  await page.getByRole("menuitem", { name: "Copy link" }).click();
+  await page.getByText("it opens this lesson").waitFor();
+  expect(await page.evaluate("navigator.clipboard.readText()")).toMatch(/\/\?lesson=a-write$/);
 
   const marks = () => page.locator(".scene .mark").allInnerTexts();
   await button("Do it for me").waitFor();

@@ -67,6 +67,8 @@ test.each(FAULTS)("with %s, looking at a frozen cluster does not change it", asy
   await visit();
   const { id: leaderId } = await playground.leader();
   const followerId = leaderId === "1" ? "2" : "1";
+  // After the earlier tests' faults, the guide may ask for this freeze, which would then open no panel.
+  await button("Hide the guide").click();
   await button("Freeze").click();
   await page.getByLabel("Run until").waitFor();
   await inject(leaderId, followerId);

@@ -103,21 +103,35 @@ describe("a simulated cluster", () => {
       await button("Share").click();
       await page.getByRole("menuitem", { name }).click();
     };
+    const savePicture = async () => {
+      const [download] = await Promise.all([page.waitForEvent("download"), share("Save as SVG")]);
+      const svg = readFileSync(await download.path(), "utf8");
+      const text = svg.replaceAll(/<style>.*<\/style>|<[^>]*>/gs, "").replaceAll("\n", " ");
+      return { svg, text };
+    };
     await button("Put").click();
     await advanceUntil(clientResult().getByText("took"));
     await button(/ without writes$/).click();
+    await page.locator(".outages h2").first().waitFor();
+    expect((await savePicture()).text).toMatch(
+      /Last request: Committed fruit = pear, took \d.*Writes stopped for.*added to each Raft message/,
+    );
     await simulateFirstCrashes(4);
     await button("Faults and settings").click();
     await page.getByRole("combobox", { name: "Random range" }).selectOption({ label: "600 ms" });
     await page.getByText("A follower campaigns after 300 to 900 ms").waitFor();
     await simulateFirstCrashes(8);
     const sentences = await page.locator(".outages h2").allInnerTexts();
-    const [download] = await Promise.all([page.waitForEvent("download"), share("Save as SVG")]);
-    const svg = readFileSync(await download.path(), "utf8");
-    const text = svg.replaceAll(/<style>.*<\/style>|<[^>]*>/gs, "").replaceAll("\n", " ");
-    for (const part of [...sentences, "300–600 ms timeouts: median", "300–900 ms timeouts: median"])
+    const { svg, text } = await savePicture();
+    for (const part of [
+      sentences[1]!,
+      "Election timeouts: 300–900 ms",
+      "300–600 ms timeouts: median",
+      "300–900 ms timeouts: median",
+    ])
       expect(text).toContain(part);
-    expect(text).toMatch(/Last request: Committed fruit = pear, took \d/);
+    // The put and the outage had the earlier timeouts.
+    for (const part of ["Last request", sentences[0]!]) expect(text).not.toContain(part);
     expect(svg.match(/class="curve"/g)).toHaveLength(2);
 
     await share("Copy link");
@@ -132,10 +146,11 @@ describe("a simulated cluster", () => {
     await page.getByText("The link's curves are damaged").waitFor();
     await button("Crash the leader").click();
     const recovery = page.getByRole("link", { name: "Recover from a permanent loss" });
-    const address = await recovery.getAttribute("href");
-    expect(await page.evaluate(async (url) => (await fetch(url)).text(), address!)).toContain(
-      "## Recover from the loss of a majority",
-    );
+    const [manual] = await Promise.all([page.context().waitForEvent("page"), recovery.click()]);
+    await manual.getByRole("heading", { name: "Recover a playground" }).waitFor();
+    const shown = await manual.getByRole("main").innerText();
+    expect(shown).toContain("--recover --accept-data-loss");
+    expect(shown, "no Markdown is left").not.toMatch(/[`*#|]|\]\(|\b_/);
   });
 });
 

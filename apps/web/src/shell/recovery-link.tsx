@@ -1,11 +1,10 @@
 /** The link to the manual's recovery from the loss of a majority. */
-import sourceUrl from "../../../../docs/guides/backup.md?url";
 
-/** A playground has no website of the manual, so it serves that page's source, as text. */
+/** A playground has no website of the manual, so the web UI renders that section. */
 const RECOVERY_URL =
   import.meta.env["HAS_MANUAL"] === true
     ? "manual/guides/backup.html#recover-from-the-loss-of-a-majority"
-    : `${sourceUrl}#:~:text=Recover%20from%20the%20loss%20of%20a%20majority`;
+    : "?recovery";
 
 export default function RecoveryLink() {
   return (

@@ -1,6 +1,6 @@
 /** The items of the Share menu, which load when it is first opened. */
 import { useSentRequests, type SentRequests } from "../panels/client/client-result.tsx";
-import { copyLink } from "../share/link.ts";
+import { copyLink, linkToLesson } from "../share/link.ts";
 import { slideItemsOf, type ShareItem } from "../slides/menu-items.ts";
 import { useServices, type AppServices } from "../state/hooks.ts";
 import { isThirdPartyCluster } from "../state/node-names.ts";
@@ -17,7 +17,11 @@ const moments = () => import("../slides/moments.ts");
  * the clipboard write as a user gesture.
  */
 const itemsOf = (services: AppServices, requests: SentRequests): readonly ShareItem[] => [
-  { name: "Copy link", hint: "to this moment", run: () => copyLink(services, addTabToLink) },
+  {
+    name: "Copy link",
+    hint: linkToLesson() === null ? "to this moment" : "to this lesson",
+    run: () => copyLink(services, addTabToLink),
+  },
   {
     name: "Save recording",
     hint: "all of it, as a file",

@@ -1,14 +1,19 @@
 /** Turns moments of the timeline into slides, as the playground, a lesson or a challenge shows them. */
 import { spansToText } from "@raftarium/narration";
-import type { ClusterView } from "@raftarium/observer";
+import { conditionsKey, readConditions, type ClusterView } from "@raftarium/observer";
 import * as scene from "@raftarium/scene";
 import { drawClientMotion, drawClients } from "@raftarium/scene/clients";
 import { formatResult } from "../panels/client/client-model.ts";
 import type { SentRequests } from "../panels/client/client-result.tsx";
+import { describeHops } from "../panels/outages/experiment-model.ts";
+import { selectOutage } from "../panels/outages/outage-model.ts";
+import { outageChoice } from "../panels/outages/outage-link.tsx";
 import { requestLinesOf } from "../panels/what-happened/story-panel.tsx";
 import { outcomesOf } from "../stage/outcomes.tsx";
+import { listMajorities, markOverlap } from "../stage/overlap.ts";
 import { DRAWN_MESSAGES_MAX } from "../stage/painter.ts";
 import { directionStore, withoutSymbols, type Direction } from "../state/direction.ts";
+import { guidanceStore, type Overlap } from "../state/guide.ts";
 import { pageHeadlineOf } from "../state/headline.ts";
 import type { AppServices } from "../state/hooks.ts";
 import { withCustomNodeNames } from "../state/node-names.ts";
@@ -19,6 +24,7 @@ import type { UiRecording } from "../state/recording.ts";
 import { viewAt } from "../state/seek.ts";
 import type { Timeline, TimelineFrame } from "../state/timeline.ts";
 import { captureOutages } from "./outages.ts";
+import { listSettings } from "./settings.ts";
 import { stageSizeOf, type Slide, type SlideAnswers } from "./slide.ts";
 import type { Clip } from "./video.ts";
 
@@ -42,15 +48,25 @@ function slideOf(
   recording: UiRecording,
   direction: Direction,
   answers: SlideAnswers = {},
+  overlap?: Overlap,
 ): Slide {
   const { timeUs, flightUs, playbackRate } = frame;
   const directed = direction.hasAllControls ? null : direction.view;
   const view = withoutSymbols(frame.view, directed?.hidden);
   const declared = directed?.marksOf(frame.view) ?? [];
   const voters = declared.some(({ kind }) => kind === "group") ? [] : scene.voterGroupsOf(view);
-  const marks = [...declared, ...voters.map((group) => ({ ...group, kind: "group" as const }))];
+  // A slide has no key to the outlines, so its notes join each label and its detail.
+  const majorities =
+    overlap &&
+    listMajorities(overlap).map(({ nodeIds, text, detail }) => ({
+      nodeIds,
+      text: `${text} ${detail}`,
+    }));
+  const outlined = (majorities ?? voters).map((group) => ({ ...group, kind: "group" as const }));
+  const marks = [...declared, ...outlined];
   const options = { expectedFlightUs: flightUs, marksMax: DRAWN_MESSAGES_MAX, playbackRate };
-  const outcomes = directed === null ? outcomesOf(view, recording) : [];
+  const usual = directed === null ? outcomesOf(view, recording) : [];
+  const outcomes = overlap ? markOverlap(usual, overlap) : usual;
   const moment = scene.sceneOf(view, timeUs, stageSizeOf(view, answers.panel), options, outcomes);
   return {
     ...headlineAt(frame.view, direction, recording),
@@ -66,26 +82,61 @@ function slideOf(
       drawClients(pen, moment.clients, palette);
     },
     drawMotion(pen, palette) {
-      drawClientMotion(pen, withoutCanceled(moment.clientMotion, view), palette);
+      // Above a panel, a request would seem to come from the divider, where no client is drawn.
+      if (answers.panel === undefined || moment.stage.layout.hasColumn)
+        drawClientMotion(pen, withoutCanceled(moment.clientMotion, view), palette);
       scene.drawMotion(pen, moment, palette);
     },
   };
 }
 
-/** Returns the picture of a frame. Outside lessons and challenges, it has the page's answers too. */
-export function pictureOf(
+/** Returns true if a description of the cluster was the same at an earlier time as it is in `view`. */
+async function isUnchangedSince(
+  timeline: Timeline,
+  fromUs: number,
+  view: ClusterView,
+  describe: (view: ClusterView) => string,
+): Promise<boolean> {
+  if (fromUs < timeline.recording().startUs()) return false;
+  return describe(await viewAt(timeline, fromUs)) === describe(view);
+}
+
+/**
+ * Returns the picture of a frame. Outside lessons and challenges, it has the page's answers too. A
+ * picture shows no order of events, so it omits what was measured under other conditions.
+ */
+export async function pictureOf(
   frame: TimelineFrame,
   services: AppServices,
   { sent }: SentRequests,
-): Slide {
-  const [recording, direction] = [services.timeline.recording(), directionStore.get()];
+): Promise<Slide> {
+  const { timeline, simulation } = services;
+  const [recording, direction] = [timeline.recording(), directionStore.get()];
   if (direction.view !== null) return slideOf(frame, recording, direction);
-  const { view } = frame;
-  const [line] = requestLinesOf(recording.story, { view, sent }, services.timeline.getState().live);
-  return slideOf(frame, recording, direction, {
-    result: line && `Last request: ${formatResult(line, view, sent[0])}`,
-    panel: openPanelsStore.get().tab === "outages" ? captureOutages(services) : undefined,
-  });
+  const [{ view }, state, { overlap }] = [frame, timeline.getState(), guidanceStore.get()];
+  const readOwn = (each: ClusterView) =>
+    readConditions(each, simulation === null ? undefined : true);
+  const [line] = requestLinesOf(recording.story, { view, sent }, state.live);
+  const isTimed = line?.outcome === "committed" || line?.outcome === "read";
+  const isOutdated =
+    isTimed &&
+    !(await isUnchangedSince(timeline, line.replay?.fromUs ?? line.atUs, view, (each) =>
+      conditionsKey(readOwn(each)),
+    ));
+  const last = line &&
+    !isOutdated && {
+      result: `Last request: ${formatResult(line, view, sent[0])}`,
+      footnote: isTimed ? (describeHops(readOwn(view).hopMs) ?? undefined) : undefined,
+    };
+  if (openPanelsStore.get().tab !== "outages")
+    return slideOf(frame, recording, direction, { ...last }, overlap);
+  // An outage's own fault, and its repair, are not among these settings.
+  const { shown } = selectOutage(recording.availability, state, outageChoice.get());
+  const hasOutage =
+    shown?.end === undefined ||
+    (await isUnchangedSince(timeline, shown.start.atUs, view, (each) => listSettings(each).join()));
+  const panel = captureOutages(services, hasOutage);
+  return slideOf(frame, recording, direction, { ...last, panel }, overlap);
 }
 
 /** Returns up to ten seconds from the displayed moment on, or the last ten seconds when live. */

@@ -114,15 +114,22 @@ function drawWrites(column: Column, writes: ReturnType<typeof selectWrites>): vo
   }
 }
 
-/** Captures what the tab shows now. Returns undefined if it has neither a measurement nor a curve. */
-export function captureOutages({
-  timeline,
-  source,
-  simulation,
-}: AppServices): SlidePanel | undefined {
+/**
+ * Captures what the tab shows now. Returns undefined if it has neither a measurement nor a curve.
+ * @param hasOutage false omits the selected outage.
+ */
+export function captureOutages(
+  { timeline, source, simulation }: AppServices,
+  hasOutage: boolean,
+): SlidePanel | undefined {
   const [state, recording] = [timeline.getState(), timeline.recording()];
   const history = recording.availability;
-  const { now, outages, chosen, shown, note } = selectOutage(history, state, outageChoice.get());
+  const { now, outages, chosen, note, ...selection } = selectOutage(
+    history,
+    state,
+    outageChoice.get(),
+  );
+  const shown = hasOutage ? selection.shown : undefined;
   const pastMs = state.live ? null : now.clusterMs;
   const writes = selectWrites(recording, chosen?.start.clusterMs ?? pastMs);
   const { curves } = experimentStore.get();

@@ -1,16 +1,9 @@
 /** Lays out a slide: the headline, notes such as the shared faults, the stage, and the logs or a panel. */
 import { sharedBugOf } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
-import {
-  commonLinkFault,
-  formatRoundTrip,
-  svgOf,
-  type Palette,
-  type Pen,
-  type Point,
-  type Size,
-} from "@raftarium/scene";
+import { svgOf, type Palette, type Pen, type Point, type Size } from "@raftarium/scene";
 import { drawLogs, type SlideLogs } from "./logs.ts";
+import { listSettings } from "./settings.ts";
 import { drawText, formatMark } from "./text.ts";
 
 export type Box = Point & Size;
@@ -27,6 +20,8 @@ export interface SlidePanel {
 export interface SlideAnswers {
   /** The last request's result and duration. */
   readonly result?: string | undefined;
+  /** The small print about that duration. */
+  readonly footnote?: string | undefined;
   readonly panel?: SlidePanel | undefined;
 }
 
@@ -62,19 +57,13 @@ function notesOf({ view, marks, result }: Slide): string {
   const general = marks
     .filter((mark) => !("nodeId" in mark) && mark.text !== "")
     .map((mark) => (mark.kind === "column" ? `Index ${mark.index}: ` : "") + formatMark(mark));
-  const notes = [
-    formatRoundTrip(view),
-    commonLinkFault(view),
-    bug && `A rule is missing: ${bug}`,
-    ...general,
-    result,
-  ];
+  const notes = [...listSettings(view), bug && `A rule is missing: ${bug}`, ...general, result];
   return notes.filter(Boolean).join(" · ");
 }
 
 /** @param style a style sheet with the fonts. */
 export function slideToSvg(slide: Slide, palette: Palette, style: string): string {
-  const { view, headline, isBroken, panel } = slide;
+  const { view, headline, isBroken, panel, footnote = "" } = slide;
   const { text, muted, broken, hairline } = palette;
   const logsTop = STAGE_TOP + stageSizeOf(view, panel).height;
   const keyTop = SLIDE_SIZE.height - KEY_HEIGHT;
@@ -94,11 +83,17 @@ export function slideToSvg(slide: Slide, palette: Palette, style: string): strin
     const area = band(logsTop + 5, keyTop);
     if (panel) panel.draw(pen, area, palette);
     else drawLogs(pen, { ...slide, nodes: view.nodes }, area, palette);
-    drawText(pen, "key", panel?.key ?? KEY, band(keyTop, SLIDE_SIZE.height - 6), {
-      ...note,
-      size: 12,
-      fill: muted,
-    });
+    drawText(
+      pen,
+      "key",
+      panel?.key ?? `${KEY} ${footnote}`.trim(),
+      band(keyTop, SLIDE_SIZE.height - 6),
+      {
+        ...note,
+        size: 12,
+        fill: muted,
+      },
+    );
   };
   return svgOf(SLIDE_SIZE, palette, draw, style);
 }
