@@ -46,9 +46,9 @@ const VARIABLES: readonly Variable[] = [
   ],
 ];
 
-/** Variables that our processes pass to each other, and the codes of process warnings. */
+/** Variables that our processes pass to each other, and the codes of process warnings and errors. */
 const INTERNAL =
-  /^RAFTARIUM_(AGENT|DRILL_NODE|LAB|LOCK_IDS|OPERATOR_KEY|DIVERGENCE|EXCEPTION|MISSING_FIELD|FAILING_TIMER|FAILING_JOB|HELD_JOB|BLOCKING_JOB|UNHANDLED_JOB|FROZEN_TIME|STUCK_TASK|SLOW_COMMAND|LOW_MEMORY)$/;
+  /^RAFTARIUM_(AGENT|DRILL_NODE|LAB|LOCK_IDS|OPERATOR_KEY|DIVERGENCE|EXCEPTION|MISSING_FIELD|FAILING_TIMER|FAILING_JOB|HELD_JOB|LATE_RETURN|BLOCKING_JOB|UNHANDLED_JOB|FROZEN_TIME|STUCK_TASK|SLOW_COMMAND|LOW_MEMORY)$/;
 
 /** @throws Error if the sources name a variable that the table lacks. */
 export function environmentTable(root: string): string {
