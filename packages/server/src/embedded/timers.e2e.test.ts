@@ -72,6 +72,12 @@ test("any node lists a failing timer, which is warned of, survives a restore, an
   await expect(follower.timers({ limit: -1 })).rejects.toMatchObject({ code: "invalid" });
   const restoreFrom = join(singleNodeOptions().dataDir, "backup");
   await follower.backup(restoreFrom);
+  for (const node of cluster.nodes) if (node !== follower) await cluster.crash(node);
+  {
+    // A node's own clock, which may be wrong, makes no timer overdue.
+    using _now = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 2e9);
+    expect(await follower.metrics()).toContain("raftarium_timers_overdue 0\n");
+  }
   await cluster.stop();
 
   const apply: typeof stateMachine.apply = (state, { key }) => void state.rung.push(key);

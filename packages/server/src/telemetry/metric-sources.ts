@@ -33,7 +33,10 @@ export interface MetricSources {
       }
     | {
         readonly kind: "custom";
-        readonly replica: Pick<Replica, "health" | "state" | "exceptions" | "timers">;
+        readonly replica: Pick<
+          Replica,
+          "health" | "state" | "exceptions" | "timers" | "clusterTimeMs"
+        >;
       };
 }
 
