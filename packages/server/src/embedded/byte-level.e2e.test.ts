@@ -53,7 +53,7 @@ test("a snapshot of strings fails, and corrected code finds the whole log", asyn
   await node.propose(PUT);
   await expect(node.backup(join(options.dataDir, "backup"))).rejects.toThrow("snapshot to yield");
   const failure = new Promise((resolve) => node.once("error", resolve));
-  await Promise.allSettled([node.snapshot()]);
+  await expectRaftError(node.snapshot());
   expect(String(await failure)).toContain('expected snapshot to yield a Uint8Array, got "two"');
   await node.stop();
   await using corrected = await startNode({ ...options, stateMachine: counter(() => ({})) });
