@@ -97,6 +97,13 @@ test.each([
   expect(restored.timers().get("a")!.failure!.delayMs).toBe(version === jobIds ? 1500 : undefined);
 });
 
+test("an earlier job that has stored a delay needs the later header too", () => {
+  const replica = createShop(separateJobs);
+  const failure = { error: "Error", delayMs: 1000 };
+  replica.replaceTimer(postponeJob(replica.timers().get("a")!, failure, EPOCH_MS));
+  expect(readSnapshot(replica).toString()).toMatch(/^raftarium state 4\n/);
+});
+
 test("a snapshot needs the later header only while a job with a key is pending", () => {
   const replica = createShop(jobIds);
   for (const [at, timerKey] of ["a", "b", "c"].entries()) {
@@ -140,6 +147,33 @@ test("a migration cannot enqueue a job that it has canceled, unless it replays c
   expect(() => migrate(jobIds)).toThrow('convert the job "a" with enqueue alone');
   migrate(separateJobs);
   expect(replica.timers().get("a")!.command).toBe('{"type":"letter"}');
+});
+
+test("in one switch, a later migration may use the key of a job that an earlier one has canceled", () => {
+  const second = upgradeWith(({ cancel }) => cancel("a"));
+  const third = defineStateMachine({
+    ...shop,
+    version: 3,
+    previous: second,
+    migrate: (state: object, { enqueue }: MigrationContext<Command>) => (
+      enqueue("a", { type: "letter" }),
+      state
+    ),
+  });
+  const replica = createReplica(third);
+  replica.versions.begin(1);
+  replica.apply(encodeValue({ type: "order", keys: ["a", "b"] }), 1, createContext(1, jobIds));
+  const { id } = replica.timers().get("a")!;
+  replica.versions.migrate(3, false, createContext(2, jobIds));
+  expect(
+    replica
+      .timers()
+      .all()
+      .map((job) => [job.key, job.id === id]),
+  ).toEqual([
+    ["b", false],
+    ["a", false],
+  ]);
 });
 
 test("a migration cannot pass a fourth argument to schedule, unless it replays cluster version 6", () => {

@@ -8,6 +8,8 @@ import { TimerHeap, type HeapItem } from "./timer-heap.ts";
 import { formatStoredTimer, parseStoredTimer } from "./timers.ts";
 import type { StoredTimers, Timer, TimerChanges, TimerQueue } from "./timers.ts";
 
+const isExtended = ({ id, failure }: Timer): boolean => (id ?? failure?.delayMs) !== undefined;
+
 /** Each change takes logarithmic time. */
 export class TimerTable implements TimerQueue {
   onChange: TimerQueue["onChange"] = null;
@@ -19,8 +21,8 @@ export class TimerTable implements TimerQueue {
   #sequence = 0;
   /** The number of timers that have a `setMs`. */
   #datedCount = 0;
-  /** The number of jobs that have an `id`. */
-  #idCount = 0;
+  /** The number of jobs that have an `id` or a `delayMs`. */
+  #extendedCount = 0;
   /** The position in `#stored` up to which `indexAdded` has read. */
   #unindexed: Iterator<[string, string], undefined> | null = null;
 
@@ -76,9 +78,9 @@ export class TimerTable implements TimerQueue {
     return this.#datedCount > 0;
   }
 
-  /** True if a job has a form that releases before cluster version 7 cannot read. */
-  get hasJobIds(): boolean {
-    return this.#idCount > 0;
+  /** True if a job has a field that releases before cluster version 7 would misread or drop. */
+  get hasExtendedJobs(): boolean {
+    return this.#extendedCount > 0;
   }
 
   /** Undefined without timers, so that hashes and snapshots stay those of the releases that had none. */
@@ -160,7 +162,7 @@ export class TimerTable implements TimerQueue {
     this.#items.delete(key);
     this.#selectHeap(item.timer).remove(item);
     if (item.timer.setMs > 0) this.#datedCount -= 1;
-    if (item.timer.id !== undefined) this.#idCount -= 1;
+    if (isExtended(item.timer)) this.#extendedCount -= 1;
     return true;
   }
 
@@ -178,6 +180,6 @@ export class TimerTable implements TimerQueue {
     this.#items.set(timer.key, item);
     this.#selectHeap(timer).add(item);
     if (timer.setMs > 0) this.#datedCount += 1;
-    if (timer.id !== undefined) this.#idCount += 1;
+    if (isExtended(timer)) this.#extendedCount += 1;
   }
 }

@@ -89,7 +89,7 @@ class Rig {
   }
 
   hash(): number {
-    return runSteps(this.machine.stateHash!() as Generator<undefined, number>);
+    return runSteps(this.machine.stateHash() as Generator<undefined, number>);
   }
 
   restore(chunks: Iterable<Uint8Array>): this {

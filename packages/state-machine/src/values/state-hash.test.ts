@@ -97,7 +97,7 @@ test("commands that are applied between the steps do not change the hash", () =>
       },
     }),
   );
-  const start = () => machine.stateHash!() as Steps<number>;
+  const start = () => machine.stateHash() as Steps<number>;
   const before = runSteps(start());
   const steps = start();
   let step = steps.next();
