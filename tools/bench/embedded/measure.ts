@@ -45,7 +45,7 @@ interface Report {
   readonly heapMb?: number;
   /** The process's highest resident memory so far. */
   readonly peakMb?: number;
-  /** The time from the last election to the first commit, or 0. Only `records:COUNT` measures it. */
+  /** The time from the last election to the first commit, or 0. Only `records` measures it. */
   readonly firstCommitMs?: number;
   /** The bytes that minor collections have moved to the old generation during the load. */
   readonly promotedBytes?: number;

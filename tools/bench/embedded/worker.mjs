@@ -80,11 +80,14 @@ const node = await startNode({
 
 /** The time from this node's last election to its first commit, if the leader proposes at once. */
 let firstCommitMs = 0;
-if (kind.includes(":")) {
+/** A new leader first copies a large state, which on a slow host outlasts a proposal's timeout. */
+let firstCommit;
+if (kind.startsWith("records")) {
   node.on("leadership", async ({ isLeader }) => {
     const electedMs = performance.now();
     if (!isLeader) return;
-    await node.propose({ data: "" }, { timeoutMs: Infinity }).catch(() => {});
+    firstCommit = node.propose({ data: "" }, { timeoutMs: Infinity }).catch(() => {});
+    await firstCommit;
     firstCommitMs = performance.now() - electedMs;
   });
 }
@@ -155,6 +158,7 @@ async function run({
   measuresStalls,
 }) {
   if (measuresStalls) measureStalls();
+  if (inFlight > 0) await firstCommit;
   const profiler = isProfiled ? new GCProfiler() : null;
   profiler?.start();
   const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
