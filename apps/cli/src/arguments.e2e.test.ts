@@ -37,6 +37,7 @@ test.each([
   ["watch a -- reload", "watch runs no program"],
   ["watch --rev 1 a c -- sh -c reload", "watch runs no program"],
   ["watch a b c", "got 3 arguments"],
+  ["put a --version", "expected --version without a command"],
   ["put a 1 --value 2", "a value or --value"],
   ["put a --ignore-value --value 2", "no value together with --ignore-value"],
   ["put a \uFFFD", "expected UTF-8 in argument"],

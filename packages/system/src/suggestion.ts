@@ -47,6 +47,9 @@ export function maskSecrets(text: string, args: readonly string[]): string {
   // Any unknown option may be a misspelled one for a secret.
   for (const arg of args.filter((each) => each.includes("=")))
     masks.unshift([`unknown option '${arg}'`, `unknown option '${arg.split("=")[0]}'`]);
+  // Other tools take a password or a user directly after the letter.
+  for (const arg of args.filter((each) => /^-[pu][^=]/.test(each)))
+    masks.unshift([`unknown option '${arg}'`, `unknown option '${arg.slice(0, 2)}…'`]);
   const result = masks.reduce((masked, [secret, placeholder]) => {
     // A short secret must not match within a word, or as another argument of a suggested command.
     const literal = secret.replace(/[^\w\s]/g, (character) => `\\${character}`);

@@ -115,6 +115,7 @@ describe("operations", () => {
     ["get a --prefx", "unknown option '--prefx'"],
     ["put a --prefix", "unknown option '--prefix'"],
     ["put a", "expected put KEY VALUE"],
+    ["put a --lease=abc", "expected put KEY VALUE"],
     ["put a b c", "too many arguments"],
     ['put a "b', 'expected a closing " in "b'],
     ["put a 'it's'", "expected a space after 'it', got s"],
