@@ -52,15 +52,16 @@ export function save(file: string, before = "", after = ""): void {
 export async function startOverWithEdit(label = "Start over with your edit"): Promise<void> {
   const offer = button(label);
   await offer.waitFor();
-  await Promise.all([page.waitForEvent("load"), offer.click()]);
+  // The new cluster is rendered in new elements.
+  await page.evaluate('document.querySelector(".page").dataset.isOld = ""');
+  await offer.click();
+  await page.locator("[data-is-old]").waitFor({ state: "detached" });
 }
 
 /** Runs the edit of one of the guide's experiments, and returns the new line and the leader's id. */
 export async function beginExperiment(number: number): Promise<{ line: string; leaderId: string }> {
   const [, before = "", line = ""] = EDITS[number - 1]!;
-  const reloaded = page.waitForEvent("load");
   save(CORE, before, line);
-  await reloaded;
   await startOverWithEdit();
   await page.getByText("The nodes run edited code").waitFor();
   const lastIndexes = async () =>
@@ -87,9 +88,12 @@ export async function expectCause(invariant: string, step: RegExp, line: string)
   const walkthrough = region("Walkthrough");
   await walkthrough.getByText("Broken rule").first().waitFor();
   expect(await walkthrough.locator("[aria-current=step]").textContent()).toMatch(step);
-  await walkthrough.getByRole("button", { name: "Code", exact: true }).click();
+  const code = walkthrough.getByRole("button", { name: "Code", exact: true });
+  await code.click();
   const listing = walkthrough.locator("pre").filter({ hasText: line });
   await listing.getByText(line).waitFor();
   expect(await listing.locator("mark").count()).toBe(0);
+  // The next walkthrough would begin with its code open.
+  await code.click();
   await button("Back to live").click();
 }

@@ -31,9 +31,7 @@ const setEndpoint = (nodeId: string) =>
 const leader = () => button(/^Node \d, leader, term \d+, running/);
 
 async function runBeforeWinning(code: string): Promise<void> {
-  const reloaded = page.waitForEvent("load");
   save(ELECTION, WIN, code + WIN);
-  await reloaded;
   await startOverWithEdit(code === "" ? "Start over" : undefined);
 }
 
@@ -82,6 +80,8 @@ test("an edit without a file event is found when the page regains the focus", as
 
 test("an exception while the core loads is shown until it is undone", async () => {
   save(CORE, "", "oops;");
+  await button("Start over with your edit").waitFor();
+  await page.reload();
   await page.getByText(/oops is not defined.*core\.ts/).waitFor();
   save(CORE);
   await leader().waitFor();
@@ -99,9 +99,7 @@ test("an exception and an endless loop are shown, and undoing them is enough", a
 });
 
 test("Elections keeps its setting after an edit that ends the nodes at their first vote", async () => {
-  const reloaded = page.waitForEvent("load");
   save(CORE, EDITS[0]![1], "noVote;");
-  await reloaded;
   await button("Start over with your edit").click();
   await region("What happened").getByText("noVote is not defined").first().waitFor();
   await region("What happened").getByText("as in the paper").waitFor();

@@ -38,7 +38,7 @@ const showsText = (selector: string, text: string): string =>
 const IS_SERVING = `${countNodes("(leader|follower), term [1-9].*running")} === ${NODES} && ${countNodes(", leader,")} === 1`;
 const IS_COMMITTED = showsText("[aria-label=Result]", "Committed");
 const IS_EDITED = showsText("b", "The nodes run edited code");
-const IS_RELOADED = "window.hasConfirmed !== true";
+const IS_REOPENED = "window.pageBefore?.isConnected !== true";
 
 /** A locator would poll at growing intervals, and its search by role costs much CPU time. */
 async function waitUntil(page: Page, condition: string): Promise<void> {
@@ -86,8 +86,10 @@ async function runSession(browser: Browser, clone: string, startName: string, ti
   context.setDefaultTimeout(TIMEOUT_MS);
   await limitFrameRate(context);
   const page = await context.newPage();
-  // Start over reloads the page, which may already show the new cluster before that.
-  await page.addInitScript("window.confirm = () => (window.hasConfirmed = true)");
+  // Start over ends by replacing the page, which may already show the new cluster before that.
+  await page.addInitScript(
+    `window.confirm = () => !!(window.pageBefore = document.querySelector(".page"))`,
+  );
 
   const playground = await time(startName, async () => {
     const started = stack.adopt(await startDev(clone), (each) => each.close());
@@ -112,13 +114,16 @@ async function runSession(browser: Browser, clone: string, startName: string, ti
   await startOver.waitFor();
   await time("Start over", async () => {
     await startOver.click();
-    await waitUntil(page, `${IS_RELOADED} && ${IS_SERVING}`);
+    await waitUntil(page, `${IS_REOPENED} && ${IS_SERVING}`);
   });
 
+  // A user edits beside a page that has long finished loading.
+  await click(page, "Put");
+  await waitUntil(page, IS_COMMITTED);
   await time("an edit", async () => {
     appendFileSync(join(clone, CORE), `console.log("${PROOF}");\n`);
     await click(page, "Start over with your edit");
-    await waitUntil(page, `${IS_RELOADED} && ${IS_EDITED} && ${IS_SERVING}`);
+    await waitUntil(page, `${IS_REOPENED} && ${IS_EDITED} && ${IS_SERVING}`);
     const countProofs = (): number => playground.running.output().split(PROOF).length - 1;
     await eventually("the edit's output from every node", () => countProofs() === NODES);
   });

@@ -5,9 +5,15 @@ import { hasDeliberateBug } from "@raftarium/narration";
 import type { ClusterNode } from "@raftarium/observer";
 import { useLayoutEffect, useRef, useState } from "react";
 import CODE from "virtual:rule-code";
+import { createStore } from "../base/store.ts";
 import { editsStore, isSourceNewer } from "../state/edits.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { TextButton } from "../ui/button.tsx";
+
+const codeStore = createStore(CODE);
+import.meta.hot?.accept("virtual:rule-code", (updated) => {
+  if (updated !== undefined) codeStore.set(updated["default"] as typeof CODE);
+});
 
 export interface CodeListingProps {
   /** Undefined if it is unknown which code a step ran. Only the edits are listed then. */
@@ -63,6 +69,7 @@ function Listing({ path, line, rows, isEdited }: RuleCode) {
 export default function CodeListing({ rule, step }: CodeListingProps) {
   const element = useRef<HTMLDivElement>(null);
   const edits = useStore(editsStore);
+  const code = useStore(codeStore);
   const isVariant = useTimeline(({ view }) => view.nodes.some(hasDeliberateBug));
   const isNewer = useTimeline(({ view }) =>
     (step?.nodes ?? view.nodes).some((node) => isSourceNewer(edits, node)),
@@ -83,10 +90,10 @@ export default function CodeListing({ rule, step }: CodeListingProps) {
         it is not shown.
       </p>
     );
-  const all = rule === undefined ? [] : functionsOf(CODE, rule, step);
+  const all = rule === undefined ? [] : functionsOf(code, rule, step);
   // A variant of Raft may have replaced the functions that the first one calls.
   const functions = isVariant ? all.slice(0, 1) : all;
-  const otherEdits = CODE.edits.filter((edit) => !functions.map(placeOf).includes(placeOf(edit)));
+  const otherEdits = code.edits.filter((edit) => !functions.map(placeOf).includes(placeOf(edit)));
   if (rule === undefined && otherEdits.length === 0) return <p>Your edit changes no function.</p>;
   return (
     <div ref={element} className="listings" role="group" aria-label="Source" tabIndex={0}>

@@ -2,6 +2,7 @@
 import { EDITED } from "@raftarium/observer";
 import { useEffect } from "react";
 import { IS_CORE_EDITED } from "../base/edited-core.ts";
+import { createLiveSource } from "../sources/live.ts";
 import { editsStore } from "../state/edits.ts";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
@@ -9,7 +10,7 @@ import { startProcessesOver } from "./start-over.ts";
 import { useCanStartOver } from "./use-can-start-over.ts";
 
 export default function EditNotice(): null {
-  const { timeline, source } = useServices();
+  const { timeline, source, open } = useServices();
   const { commands } = source;
   const { staleNodeIds, error } = useStore(editsStore);
   const canStartOver = useCanStartOver();
@@ -27,10 +28,21 @@ export default function EditNotice(): null {
         .view()
         .nodes.some(({ bug }) => bug === EDITED),
   );
+  // The nodes run the core for this page, so an edit of the core need not reload it.
+  const offersEdits = canStartOver && commands.startOver !== undefined;
+  useEffect(() => {
+    import.meta.hot?.send("raftarium:offers-edits", offersEdits);
+    return () => import.meta.hot?.send("raftarium:offers-edits", false);
+  }, [offersEdits]);
   useEffect(() => {
     // A simulation already runs the edit, and Vite's overlay shows a compile error.
     if (subject === null || commands.startOver === undefined || error !== null) return;
-    const run = (): void => void startProcessesOver(commands, timeline.recording().view());
+    // A reload from the development server would take as long as the start of the nodes.
+    const reopen = (): void => {
+      history.replaceState(null, "", location.pathname);
+      open(createLiveSource(new URLSearchParams()));
+    };
+    const run = (): void => void startProcessesOver(commands, timeline.recording().view(), reopen);
     const advice = isUndone ? " Restart them." : " Restart them to run your edit.";
     const text = `${subject} run older code.${canStartOver ? "" : advice}`;
     const label = isUndone ? "Start over" : "Start over with your edit";
@@ -40,6 +52,6 @@ export default function EditNotice(): null {
     };
     showNotice(text, canStartOver ? { label, run } : { label: "OK", run: dismiss });
     return dismiss;
-  }, [subject, isUndone, error, canStartOver, commands, timeline]);
+  }, [subject, isUndone, error, canStartOver, commands, timeline, open]);
   return null;
 }
