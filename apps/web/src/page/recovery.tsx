@@ -1,53 +1,31 @@
 /** The page of `?recovery`, which shows one section of the manual where its website is missing. */
-import type { ReactNode } from "react";
+import Markdown from "markdown-to-jsx/react";
+import type { ComponentProps, ReactNode } from "react";
 import source from "../../../../docs/guides/backup.md?raw";
 import "./recovery.css";
 
 const TITLE = "Recover from the loss of a majority";
 
-/** Renders code, bold and italic text. A link leads into the manual, so it only names its file. */
-function renderInline(text: string): ReactNode {
-  const unlinked = text.replaceAll(/\[([^\]]+)\]\(([^)#]*)[^)]*\)/gu, (_, label, path) =>
-    path === "" ? label : `${label} (\`${String(path).split("/").at(-1)}\`)`,
-  );
-  return unlinked.split(/(`[^`]+`|\*\*[^*]+\*\*|\b_[^_]+_\b)/u).map((part, at) => {
-    if (at % 2 === 0) return part;
-    if (part.startsWith("**")) return <b key={at}>{part.slice(2, -2)}</b>;
-    const Name = part.startsWith("`") ? "code" : "i";
-    return <Name key={at}>{part.slice(1, -1)}</Name>;
-  });
-}
-
-/** Renders the kinds of blocks that this section has. */
-function renderBlock(block: string, key: number): ReactNode {
-  if (block.startsWith("### ")) return <h2 key={key}>{block.slice(4)}</h2>;
-  if (block.startsWith("```"))
-    return (
-      <pre key={key} translate="no">
-        {block.split("\n").slice(1, -1).join("\n")}
-      </pre>
-    );
-  if (!block.startsWith("- ")) return <p key={key}>{renderInline(block)}</p>;
-  const items = block.split(/^- /mu).slice(1);
+/** A link leads into the manual, so it only names its file. */
+function FileName({ href = "", children }: ComponentProps<"a">): ReactNode {
+  const file = href.split("#")[0]!.split("/").at(-1);
+  if (file === "") return children;
   return (
-    <ul key={key}>
-      {items.map((item) => (
-        <li key={item}>{renderInline(item)}</li>
-      ))}
-    </ul>
+    <>
+      {children} (<code>{file}</code>)
+    </>
   );
 }
 
-export function RecoveryPage() {
-  const section = source.split(/^## /mu).find((text) => text.startsWith(TITLE)) ?? "";
-  const blocks = section
-    .trim()
-    .split(/\r?\n\r?\n/u)
-    .slice(1);
+const overrides = { a: FileName, h2: "h1", h3: "h2", pre: { props: { translate: "no" } } } as const;
+
+export function RecoveryPage(): ReactNode {
+  const section = source.split(/^(?=## )/mu).find((text) => text.startsWith(`## ${TITLE}`)) ?? "";
+  // The words after a code block's language are meant for the manual's tests.
+  const text = section.replaceAll(/^(```\w+) .*/gmu, "$1");
   return (
     <main className="recovery">
-      <h1>{TITLE}</h1>
-      {blocks.map(renderBlock)}
+      <Markdown options={{ overrides, wrapper: null }}>{text}</Markdown>
       <p className="muted">
         This is a section of <code>docs/guides/backup.md</code> in Raftarium's manual.
       </p>
