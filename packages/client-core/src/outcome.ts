@@ -97,6 +97,7 @@ export function causeOfAttempt(error: AttemptError): FailureCause {
     isTooLargeForNode(error) ||
     isTooLargeForClient(error) ||
     code === Status.DATA_LOSS ||
+    error.trailers[REASON_HEADER] === "no-result" ||
     REJECTION_CODES.has(code);
   return isPermanent ? "permanent" : "temporary";
 }

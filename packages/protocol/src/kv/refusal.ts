@@ -27,8 +27,14 @@ export const ADVICE_HEADER = "raftarium-advice";
  * - `removed`: the node has left the cluster, but other endpoints may still be members.
  * - `members-silent`: the leader is in contact with too few voters of the proposed configuration.
  * - `stale`: the node is not keeping up with the cluster, so the call should continue at another one.
+ * - `no-result`: the command was applied, but its result was not bytes, which no retry can change.
  */
-export type RefusalReason = "session-not-open" | "removed" | "members-silent" | "stale";
+export type RefusalReason =
+  | "session-not-open"
+  | "removed"
+  | "members-silent"
+  | "stale"
+  | "no-result";
 
 /**
  * Returns true if the error carries the given reason. Accepts Connect's metadata or any `Headers`

@@ -1,5 +1,6 @@
 /** Tests that a node contains the slips of a byte-level state machine, and gives it its own files. */
 import { join } from "node:path";
+import { openSession } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import type { CreateContext, StateMachine } from "@raftarium/state-machine";
 import { expect, onTestFinished, test } from "vitest";
@@ -34,12 +35,20 @@ test("a result that is not bytes is unknown on every path, and its command is ap
   const message = expect.stringMatching(/the command was applied, .*expected apply to return/);
   for (const node of cluster.nodes) {
     const errors = await Promise.all([1, 2].map(() => expectRaftError(node.propose(PUT))));
-    for (const error of errors) expect(error).toMatchObject({ outcome: "unknown", message });
+    for (const error of errors)
+      expect(error).toMatchObject({ code: "invalid", outcome: "unknown", message });
   }
   const { client, close } = connectNodes([...cluster.endpoints]);
   onTestFinished(close);
   expect(await client.propose({ command: "a" })).toMatchObject({ outcome: "unknown", message });
-  for (const node of cluster.nodes) expect(await node.query(PUT)).toEqual(Uint8Array.of(7));
+  // Without a timeout, a session that retried this error would never end.
+  const opened = await openSession(client);
+  const session = opened.outcome === "ok" ? opened.value : expect.fail(opened.message);
+  expect(await session.propose({ command: "a" }, { timeoutMs: Infinity })).toMatchObject({
+    outcome: "unknown",
+    message,
+  });
+  for (const node of cluster.nodes) expect(await node.query(PUT)).toEqual(Uint8Array.of(8));
 });
 
 test("a snapshot of strings fails, and corrected code finds the whole log", async () => {

@@ -3,7 +3,7 @@ import { withFakeDateAdvice, type CommandRejection } from "@raftarium/state-mach
 
 /**
  * - `rejected`: the state machine threw; `cause` has the name, message and code of its error
- * - `invalid`: an argument cannot be encoded, is too large, or does not fit this node
+ * - `invalid`: an argument cannot be encoded, is too large, or does not fit this node, or a result is not bytes
  * - `refused`: the cluster does not allow the request in its current state
  * - `no-leader`: no leader was elected or reachable before the timeout
  * - `timeout`: the request reached a leader, but no response arrived in time
