@@ -130,12 +130,54 @@ test.each<[string, object, Use]>([
     restoreOne,
   ],
   ["restore().end to be synchronous", { restore: () => ({ write() {}, end: reject }) }, restoreOne],
+  [
+    "restore().end to do its work at once",
+    { restore: () => ({ write() {}, end: returnLater }) },
+    restoreOne,
+  ],
+  [
+    "queryInSteps to return a Uint8Array, got undefined",
+    { queryInSteps: () => returnLater(undefined) },
+    (machine) => runSteps(machine.queryInSteps!(ONE)!),
+  ],
+  ["apply in m.js to be a plain function", { apply: returnLater }, () => {}],
   ["stateHash to return a number", { stateHash: () => null }, (machine) => machine.stateHash!()],
   ["rows to return an array", { rows: () => new Map() }, (machine) => machine.rows(1)],
   ["maintenance to return a", { maintenance: () => "a" }, (machine) => machine.maintenance!()],
   ["snapshotBytes to return a", { snapshotBytes: () => 1n }, (machine) => machine.snapshotBytes!()],
 ])("a value of the wrong type fails with 'expected %s'", (message, members, use) => {
   expect(() => use(createMachine(members), ONE)).toThrow(`expected ${message}`);
+});
+
+test("a generator that returns null leaves the work to apply or query", () => {
+  const returnNull = () => returnLater(null);
+  const machine = createMachine({ applyInSteps: returnNull, queryInSteps: returnNull });
+  expect(runSteps(machine.applyInSteps!(ONE, 1)!)).toMatchObject({
+    result: ONE,
+    invalid: undefined,
+  });
+  expect(runSteps(machine.queryInSteps!(ONE)!)).toEqual(ONE);
+});
+
+test("an unknown size of the snapshot counts as a missing estimate", () => {
+  expect(createMachine({ snapshotBytes: () => null }).snapshotBytes!()).toBe(
+    Number.MAX_SAFE_INTEGER,
+  );
+});
+
+test("observers get only intents and rows that they can encode", () => {
+  const readIntent = (intent: () => unknown) => createMachine({ intent }).intent!(ONE);
+  const writes = [{ key: "a", scope: "one", deletes: false, value: "b" }];
+  expect(readIntent(() => ({ writes }))).toEqual({ writes, conditional: false });
+  expect(readIntent(() => expect.fail())).toBeUndefined();
+  for (const intent of [["a"], { writes: [{ ...writes[0], value: 1 }] }])
+    expect(readIntent(() => intent)).toMatchObject({
+      writes: [],
+      label: expect.stringContaining("expected intent"),
+    });
+  expect(createMachine({ rows: () => [{ key: "a", value: 1 }] }).rows(1)).toEqual([
+    { key: "a", value: "1" },
+  ]);
 });
 
 test("a machine needs nothing for the web UI, which then reads its rows after each command", () => {

@@ -4,7 +4,7 @@
  */
 import { EMPTY } from "@raftarium/bytes";
 import { InvalidResponse, type Applied, type StateMachine, type Steps } from "@raftarium/node";
-import type { Change, Restore, StateHash } from "@raftarium/node";
+import type { Change, Restore, StateHash, StateRow } from "@raftarium/node";
 import { formatValue } from "../values/display.ts";
 import type { StateMachine as ByteLevelMachine } from "./byte-level.ts";
 import { isSteps, useLoggedGlobals } from "./logged-globals.ts";
@@ -13,6 +13,8 @@ import { isSteps, useLoggedGlobals } from "./logged-globals.ts";
 const COMMANDS_PER_INDEX_CHECK = 128;
 const NO_CHANGES: readonly Change[] = [];
 const DONE = { done: true, value: undefined } as const;
+
+type CommandIntent = NonNullable<ReturnType<NonNullable<StateMachine["intent"]>>>;
 
 export interface CheckedApplied extends Applied<Uint8Array> {
   /** Takes the place of the empty `result` for the client, if `apply` has returned no valid one. */
@@ -39,14 +41,21 @@ export function createBoundary(machine: ByteLevelMachine): StateMachine {
       applyInSteps(command, index, context) {
         stored.beforeCommand(index);
         const steps = machine.applyInSteps!(new Uint8Array(command), index, context!);
-        return steps ? readSteps("applyInSteps", steps, readApplied) : null;
+        if (!steps) return null;
+        // A generator can return null only as the value of its steps.
+        return readSteps("applyInSteps", steps, (member, applied) =>
+          applied === null ? boundary.apply(command, index, context) : readApplied(member, applied),
+        );
       },
     }),
-    query: (query) => readAnswer("query", machine.query(new Uint8Array(query))),
+    query: (query) => copyBytes("query", "return", machine.query(new Uint8Array(query)) ?? EMPTY),
     ...(machine.queryInSteps && {
       queryInSteps(query) {
         const steps = machine.queryInSteps!(new Uint8Array(query));
-        return steps ? readSteps("queryInSteps", steps, readAnswer) : null;
+        if (!steps) return null;
+        return readSteps("queryInSteps", steps, (member, answer) =>
+          answer === null ? boundary.query(query) : copyBytes(member, "return", answer),
+        );
       },
     }),
     snapshot: () => readSnapshot(machine.snapshot()),
@@ -64,10 +73,15 @@ export function createBoundary(machine: ByteLevelMachine): StateMachine {
     }),
     close: () => machine.close?.(),
     describe: (command) => describe(machine, command),
-    intent: (command) => machine.intent?.(new Uint8Array(command)),
+    intent: (command) => readIntent(machine, command),
     rows(rowsMax) {
       const rows = machine.rows ? machine.rows(rowsMax) : [];
-      return Array.isArray(rows) ? rows : refuse("rows", "return an array", rows);
+      if (!Array.isArray(rows)) return refuse("rows", "return an array", rows);
+      // The encoder of observations would throw outside the node, where that ends the process.
+      return rows.map(({ key, value }: Record<keyof StateRow, unknown>) => ({
+        key: String(key),
+        value: String(value),
+      }));
     },
     maintenance() {
       const command = machine.maintenance?.() ?? null;
@@ -75,7 +89,7 @@ export function createBoundary(machine: ByteLevelMachine): StateMachine {
     },
     ...(machine.snapshotBytes && {
       snapshotBytes() {
-        const size = machine.snapshotBytes!();
+        const size = machine.snapshotBytes!() ?? Number.MAX_SAFE_INTEGER;
         return typeof size === "number" ? size : refuse("snapshotBytes", "return a number", size);
       },
     }),
@@ -162,10 +176,6 @@ function isChange(change: Partial<Change> | null | undefined): boolean {
   return isBytes(change?.key) && (change.value === null || isBytes(change.value));
 }
 
-function readAnswer(member: string, answer: unknown): Uint8Array {
-  return copyBytes(member, "return", answer ?? EMPTY);
-}
-
 /** A hash needs no copy, because its reader reduces it before the machine runs again. */
 function readHash(member: string, hash: unknown): StateHash {
   refusePromise(member, hash);
@@ -215,8 +225,8 @@ function readRestore(restoring: Restore): Restore {
   if (typeof restoring?.write !== "function" || typeof restoring.end !== "function")
     return refuse("restore", "return { write, end }", restoring);
   return {
-    write: (chunk) => refusePromise("restore().write", restoring.write(new Uint8Array(chunk))),
-    end: () => refusePromise("restore().end", restoring.end()),
+    write: (chunk) => refuseDeferred("restore().write", restoring.write(new Uint8Array(chunk))),
+    end: () => refuseDeferred("restore().end", restoring.end()),
     abort: () => restoring.abort?.(),
   };
 }
@@ -230,6 +240,30 @@ function describe(machine: ByteLevelMachine, command: Uint8Array): string {
   } catch {
     return bySize;
   }
+}
+
+/** Like a description, an intent must not stop the node. */
+function readIntent(machine: ByteLevelMachine, command: Uint8Array): CommandIntent | undefined {
+  try {
+    const intent = machine.intent?.(new Uint8Array(command)) ?? undefined;
+    if (intent === undefined) return undefined;
+    const { writes, conditional } = intent as Partial<CommandIntent>;
+    if (Array.isArray(writes) && writes.every(isKeyWrite))
+      return { writes, conditional: conditional === true };
+    const label = formatProblem(
+      "intent",
+      "return { writes: [{ key, scope, deletes, value }] }",
+      intent,
+    );
+    return { writes: [], conditional: false, label };
+  } catch {
+    return undefined;
+  }
+}
+
+function isKeyWrite({ key, scope, deletes, value }: CommandIntent["writes"][number]): boolean {
+  const hasKey = typeof key === "string" && ["one", "prefix", "range"].includes(scope);
+  return hasKey && typeof deletes === "boolean" && (value === null || typeof value === "string");
 }
 
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value);
@@ -257,6 +291,15 @@ function refusePromise(member: string, value: unknown): void {
     ? "do the asynchronous work first, and put its outcome into the command"
     : "the node cannot wait for it, so use synchronous functions";
   throw new TypeError(`expected ${member} to be synchronous, got a promise; ${advice}`);
+}
+
+/** Nothing would run the body of a generator. */
+function refuseDeferred(member: string, value: unknown): void {
+  refusePromise(member, value);
+  if (tagOf(value).endsWith("Generator]"))
+    throw new TypeError(
+      `expected ${member} to do its work at once, got a generator; use a plain function`,
+    );
 }
 
 function formatProblem(member: string, expected: string, found: unknown): string {
