@@ -10,7 +10,7 @@ export function listMajorities({ storedBy, electedBy, leaderId }: Overlap): read
     {
       nodeIds: electedBy,
       text: "Voted",
-      detail: `for node ${leaderId}: ${formatNodes(electedBy)}`,
+      detail: `first for node ${leaderId}: ${formatNodes(electedBy)}`,
     },
   ];
 }
