@@ -89,6 +89,17 @@ describe("linearizable histories", () => {
     expect(checkLinearizable([...history, ...both]).verdict).toBe("illegal");
   });
 
+  test("only the last of a transaction's writes to a key takes effect", () => {
+    const check = (...values: Value[]): string => {
+      const writes = values.map((value) => ({ key: "x", value }));
+      const txn = { kind: "txn", compare: [], writes, reads: [], succeeded: true } as const;
+      return checkLinearizable([okOperation(1, 0, 1, txn), okOperation(2, 2, 3, get(null))])
+        .verdict;
+    };
+    expect(check("1", null)).toBe("ok");
+    expect(check(null, "1")).toBe("illegal");
+  });
+
   test("a failed write has no effect", () => {
     const failed: Operation = { ...okOperation(1, 0, 1, put("1")), outcome: "fail" };
     expect(checkLinearizable([failed, okOperation(2, 2, 3, get(null))]).verdict).toBe("ok");

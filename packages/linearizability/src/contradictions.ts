@@ -98,7 +98,7 @@ function findLostWrite(
 ): Contradiction | null {
   const isHere = (cell: KeyValueCell): boolean => cell.slot === slot;
   const writers = steps.filter(({ succeeds, writes }) => succeeds !== false && writes.some(isHere));
-  if (writers.some(({ writes }) => writes.find(isHere)!.value === ABSENT_VALUE)) return null;
+  if (writers.some(({ writes }) => writes.findLast(isHere)!.value === ABSENT_VALUE)) return null;
   const [first] = writers
     .filter(({ optional, requires }) => !optional && !requires.some(isHere))
     .toSorted((left, right) => left.return - right.return);
