@@ -17,7 +17,10 @@ export type Action =
   /** A read, where `value` is the result that the client received. */
   | { readonly kind: "get"; readonly key: string; readonly value: Value }
   | { readonly kind: "delete"; readonly key: string }
-  /** Compare-and-swap: writes `value` if the key holds `expected`. `swapped` is null if unknown. */
+  /**
+   * Compare-and-swap: writes `value` if the key holds `expected`. `swapped` may be null unless the
+   * outcome is `ok`.
+   */
   | {
       readonly kind: "cas";
       readonly key: string;
@@ -27,8 +30,8 @@ export type Action =
     }
   /**
    * A transaction: applies `writes` atomically if every `compare` holds, and otherwise writes
-   * nothing. `reads` are the returned values, as of after the writes. `succeeded` is null if
-   * unknown.
+   * nothing. `reads` are the returned values, as of after the writes. `succeeded` may be null
+   * unless the outcome is `ok`.
    */
   | {
       readonly kind: "txn";

@@ -21,7 +21,15 @@ test.each([
     '"key" to be a string, got [object Uint8Array]',
   ],
   [{ action: { kind: "get", key: "x" } }, '"value" to be a string, or null when absent'],
-  [{ action: { ...put("2"), kind: "cas", expected: "1" } }, '"swapped" to be true, false or null'],
+  [{ action: { ...put("2"), kind: "cas", expected: "1" } }, '"swapped" to be true or false'],
+  [
+    { action: { ...put("2"), kind: "cas", expected: "0", swapped: null } },
+    '"swapped" to be true or false with the outcome ok, got null',
+  ],
+  [
+    { action: { ...TXN, compare: [{ key: "x", value: "0" }], succeeded: null } },
+    '"succeeded" to be true or false with the outcome ok, got null',
+  ],
   [{ action: { ...put("2"), kind: "cas", swapped: true } }, '"expected" to be a string'],
   [{ action: { ...TXN, reads: undefined } }, '"reads" to be an array'],
   [{ action: { ...TXN, writes: [null] } }, '"key" to be a string'],
@@ -39,6 +47,11 @@ test("an operation of unknown outcome needs neither a return time nor a result",
   const open = { call: 0, outcome: "unknown" };
   const read = { ...open, action: { kind: "get", key: "x" } };
   expect(check({ ...open, action: put("1") }, read, READ).verdict).toBe("ok");
+});
+
+test("a completed transaction without comparisons needs no result", () => {
+  const action = { ...TXN, writes: [{ key: "x", value: "1" }], succeeded: null };
+  expect(check({ ...WRITE, action }, READ).verdict).toBe("ok");
 });
 
 test("numeric values get a verdict", () => {

@@ -69,9 +69,11 @@ function findActionProblem(action: Action, isUnknown: boolean): string | null {
     if (name !== undefined) return expected(`"${name}" to be an array`, action[name]);
   }
   const { succeeds, compare, writes, reads } = effectsOf(action, isUnknown);
-  if (succeeds !== null && typeof succeeds !== "boolean") {
+  // The search would assume that the comparisons of a completed operation have held.
+  const mayBeNull = isUnknown || compare.length === 0;
+  if (typeof succeeds !== "boolean" && !(succeeds === null && mayBeNull)) {
     const name = action.kind === "cas" ? "swapped" : "succeeded";
-    return expected(`"${name}" to be true, false or null`, succeeds);
+    return expected(`"${name}" to be true or false with the outcome ok`, succeeds);
   }
   return (
     findCellProblem(compare, action.kind === "cas" ? "expected" : "value") ??
