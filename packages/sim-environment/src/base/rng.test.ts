@@ -14,6 +14,10 @@ test("the RNG produces equal sequences for equal seeds and different ones for ad
   expect(samples(1)).not.toEqual(samples(2 ** 32 + 1));
 });
 
+test.each([0.5, Number.NaN, undefined, "first"])("the seed %o is refused", (seed) => {
+  expect(() => createRng(seed as number)).toThrow(`expected an integer as the seed, got ${seed}`);
+});
+
 test("integer() is uniform over its range, including both bounds", () => {
   const rng = createRng(3);
   const counts = [0, 0, 0, 0, 0];

@@ -25,6 +25,8 @@ export interface Rng extends Random {
 
 /** Creates an RNG. The seed may be any safe integer. */
 export function createRng(seed: number, label = 0): Rng {
+  // A seed such as `Math.random()` or a name would always repeat the run of seed 0.
+  if (seed % 1 !== 0) throw new RangeError(`expected an integer as the seed, got ${seed}`);
   const low = (seed % 0x1_0000_0000) | 0;
   const high = Math.floor(seed / 0x1_0000_0000) | 0;
   const a = mix(low ^ 0x2545f491);
