@@ -6,6 +6,7 @@ import {
   type CommandContext,
   type DefinedStateMachine,
   type MigrationContext,
+  unwrapMachine,
 } from "@raftarium/state-machine";
 import type { StateMachine } from "@raftarium/node";
 import type { VersionedMachine } from "@raftarium/state-machine/replica";
@@ -135,7 +136,7 @@ export function readLedger(machine: StateMachine): Ledger {
 export function ledgerText(machine: StateMachine): string {
   const { bookings, migrationCount, isMarked } = readLedger(machine);
   const rows = Array.from(bookings, ([id, { amount, atMs }]) => `${id} ${amount} ${atMs}`);
-  const defined = machine as VersionedMachine;
+  const defined = unwrapMachine(machine) as VersionedMachine;
   const timers = defined
     .timers()
     .earliest(Infinity)
