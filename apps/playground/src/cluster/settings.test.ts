@@ -67,6 +67,20 @@ test("an attached node that does not allow remote control receives no settings",
   expect(configuredIds).toEqual([1]);
 });
 
+test("the clients of attached nodes are not reported as absent", () => {
+  const stream = { onChange: () => {}, view: () => EMPTY_VIEW } as unknown as ObservationStream;
+  const create = (options: object) =>
+    createClusterSettings({} as Supervisor, {} as NodeConnections, {
+      ...OPTIONS,
+      stream,
+      ...options,
+    });
+  expect(create({}).listClients()).toEqual([]);
+  const attached = create({ attached: {} });
+  expect(() => attached.listClients()).toThrow("do not report their clients");
+  expect(() => attached.nameClient("7", "orders")).toThrow("do not report their clients");
+});
+
 test("the user is told if the end of a client's fault does not reach a node", async () => {
   let isReachable = true;
   const configure = async () => {
