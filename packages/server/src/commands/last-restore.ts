@@ -44,8 +44,8 @@ export function recordLastRestore(
   }
   if (errors.length < files.length) return;
   warn(
-    `cannot record this restore of node ${node.config.id} (${errors.join("; ")}), so nothing will ` +
-      "refuse the same command later, although its revisions would repeat",
+    `cannot record this restore or recovery of node ${node.config.id} (${errors.join("; ")}), so ` +
+      "nothing will keep a later restore from repeating its revisions",
   );
 }
 

@@ -8,13 +8,14 @@ import { RecordedDirectory } from "@raftarium/disk/testing";
 import { bytesOf, encodePut, type KvMachine } from "@raftarium/kv";
 import { encodeOpenSession, loggedCommand } from "@raftarium/node";
 import { encodeConfiguration } from "@raftarium/node/testing";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { createLog } from "../base/logger.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
 import { identifyProcess } from "../data-dir/process-identity.ts";
 import { loadStateMachine } from "../runtime/state-machine-loader.ts";
 import { bootstrap } from "./bootstrap.ts";
+import { readLastRestores } from "./last-restore.ts";
 import { recover } from "./recover.ts";
 import { replayLog } from "./replay.ts";
 
@@ -133,6 +134,24 @@ test("a recovery applies uncommitted entries, raises the revision and the index,
   expect(stats).toMatchObject({ revision: index, compactedRevision: index - 1, versionCount: 1 });
   const retry = loggedCommand(PUTS[0]!, { session: 1, sequence: 1, answeredThrough: 0 });
   expect(replicated.apply(retry, index + 1).result).toEqual({ session: "expired" });
+});
+
+test("a recovery records its number for the next restore only if it is ahead of the clock", async () => {
+  onTestFinished(() => void vi.useRealTimers());
+  const recoverAt = async (date: string) => {
+    vi.setSystemTime(date);
+    const { config: base, end } = await pair();
+    const config = { ...base, dataDir: join(base.dataDir, "data") };
+    await write(config);
+    await end();
+    await recover(config, "", true, log);
+    const { index } = await load(config);
+    return { index, recorded: readLastRestores([{ file: "", config }], "last-restore") };
+  };
+  expect((await recoverAt("2026-02-01T00:00:00Z")).recorded).toEqual([]);
+  // The clock's number is then as close to the log's index as it is soon after a restore.
+  const { index, recorded } = await recoverAt("2026-01-01T00:01:00Z");
+  expect(recorded).toEqual([index]);
 });
 
 test("after a failed recovery of a state on disk, no node starts until it is repeated", async () => {

@@ -88,3 +88,8 @@ test("each recovery of a recently restored log begins higher, until the clock de
   );
   expect(numbers).toEqual([1e9, 1e9 + 1e6, 1e9 + 2e6, HOUR_US]);
 });
+
+test("an older backup begins above the restore of a recently restored cluster's backup", () => {
+  const { index, usedNumber: lastUsedNumber = 0 } = startOf(0, { index: TAKEN_US });
+  expect(startOf(1e6, {}, { lastUsedNumber }).index).toBeGreaterThan(index);
+});

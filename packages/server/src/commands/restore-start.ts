@@ -101,7 +101,7 @@ export function restoreStartOf(
     first > lastUsedNumber ? first : lastUsedNumber + SKIPPED_NUMBERS;
   if (!isPartial) {
     const first = aboveUsed(Math.max(bumped, unused));
-    return { ...startAt(first), ...(first > unused && { usedNumber: first }) };
+    return { ...startAt(first), ...(isAheadOfClock(first, nowMs) && { usedNumber: first }) };
   }
   if (keepsRevisions) return startAt(highest + SKIPPED_NUMBERS);
   const isUnused = bumped > lastUsedNumber || bumped === options.unfinishedIndex;
@@ -113,6 +113,11 @@ export function restoreStartOf(
       "backup, replace this member instead (docs/guides/membership.md)";
   const found = bump === undefined ? "none" : `${bump}, ${reason}`;
   throw new MissingBumpError(found, aboveUsed(unused) - base);
+}
+
+/** Returns true if the number must be recorded, because the clock could give a later restore a lower one. */
+export function isAheadOfClock(number: number, nowMs: number): boolean {
+  return number > microsecondsAt(nowMs);
 }
 
 /** Returns 0 for an invalid date, and stays within 53 bits for a date that is centuries ahead. */
