@@ -68,7 +68,7 @@ export function createInitCommand(): Command {
     )
     .option(
       "--control",
-      "with --hosts: allow the web UI to cut links, and to slow down or freeze time",
+      "with --hosts: allow the web UI to inject link, disk and clock faults, and to slow down or freeze time",
     )
     .option(
       "--manual-bootstrap",
