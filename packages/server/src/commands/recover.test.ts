@@ -15,7 +15,7 @@ import { openDataDirectory } from "../data-dir/open.ts";
 import { identifyProcess } from "../data-dir/process-identity.ts";
 import { loadStateMachine } from "../runtime/state-machine-loader.ts";
 import { bootstrap } from "./bootstrap.ts";
-import { readLastRestores } from "./last-restore.ts";
+import { readLastRestores, recordLastRestore } from "./last-restore.ts";
 import { recover } from "./recover.ts";
 import { replayLog } from "./replay.ts";
 
@@ -152,6 +152,16 @@ test("a recovery records its number for the next restore only if it is ahead of 
   // The clock's number is then as close to the log's index as it is soon after a restore.
   const { index, recorded } = await recoverAt("2026-01-01T00:01:00Z");
   expect(recorded).toEqual([index]);
+});
+
+test("a recovery begins above the number that an earlier restore of its node has recorded", async () => {
+  const { config: base, end } = await pair();
+  const config = { ...base, dataDir: join(base.dataDir, "data") };
+  await write(config);
+  await end();
+  recordLastRestore({ file: "", config }, "last-restore", 2 ** 51, expect.fail);
+  await recover(config, "", true, log);
+  expect((await load(config)).index).toBeGreaterThan(2 ** 51);
 });
 
 test("after a failed recovery of a state on disk, no node starts until it is repeated", async () => {

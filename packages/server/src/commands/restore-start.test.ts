@@ -93,3 +93,8 @@ test("an older backup begins above the restore of a recently restored cluster's 
   const { index, usedNumber: lastUsedNumber = 0 } = startOf(0, { index: TAKEN_US });
   expect(startOf(1e6, {}, { lastUsedNumber }).index).toBeGreaterThan(index);
 });
+
+test("a restore leaves a gap above a recorded number that the clock has just passed", () => {
+  const lastUsedNumber = startOf(HOUR_US).index - 1;
+  expect(startOf(HOUR_US, {}, { lastUsedNumber }).index).toBe(lastUsedNumber + 1e9);
+});

@@ -97,8 +97,8 @@ export function restoreStartOf(
   const bumped = base + (bump ?? 0);
   const startAt = (first: number) => ({ index: first, term: term + SKIPPED_TERMS, timeMs });
   const unused = unusedAt(nowMs);
-  const aboveUsed = (first: number): number =>
-    first > lastUsedNumber ? first : lastUsedNumber + SKIPPED_NUMBERS;
+  // The record has the first number of a cluster, which has issued further ones since.
+  const aboveUsed = (first: number): number => Math.max(first, lastUsedNumber + SKIPPED_NUMBERS);
   if (!isPartial) {
     const first = aboveUsed(Math.max(bumped, unused));
     return { ...startAt(first), ...(isAheadOfClock(first, nowMs) && { usedNumber: first }) };
