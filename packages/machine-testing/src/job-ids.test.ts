@@ -176,6 +176,19 @@ test("in one switch, a later migration may use the key of a job that an earlier 
   ]);
 });
 
+test("a migration that converts a job which it has enqueued keeps that job's place", () => {
+  const replica = createShop(jobIds, ({ enqueue }) => {
+    for (const key of ["x", "y", "x"]) enqueue(key, { type: "mail" });
+  });
+  replica.versions.migrate(2, false, createContext(2, jobIds));
+  expect(
+    replica
+      .timers()
+      .all()
+      .map(({ key }) => key),
+  ).toEqual(["a", "b", "c", "x", "y"]);
+});
+
 test("a migration cannot pass a fourth argument to schedule, unless it replays cluster version 6", () => {
   const replica = createShop(separateJobs, ({ schedule, timeMs }) =>
     Reflect.apply(schedule, null, ["timer", timeMs + 1, { type: "mail" }, { repeat: true }]),
