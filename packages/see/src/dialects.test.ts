@@ -185,3 +185,53 @@ test("a committed initial entry of term 0 keeps index 1, and the later entries a
   cluster.state(0, { commit: 3, log: [initial, [1, "x"], [1, "y"]] });
   expect(findingsIn(cluster.text)).toEqual(["commit without a majority"]);
 });
+
+test.each([{ lastIncludedIndex: 5 }, { lastIncludedIndex: 5, lastIncludedTerm: 1 }])(
+  "a reply to InstallSnapshot that repeats %j is not read as a request",
+  (repeated) => {
+    const request = { term: 1, leaderId: 0, lastIncludedIndex: 5, lastIncludedTerm: 1 };
+    expect(exchange(request, { term: 1, ...repeated })).toMatchObject([
+      { kind: "snapshot", reply: false },
+      { kind: "snapshot", reply: true, success: true },
+    ]);
+  },
+);
+
+test("InstallSnapshot is a request if it comes from a leader, or answers nothing", () => {
+  const cluster = new PrintedCluster();
+  const snapshot = (term: number) => ({ term, lastIncludedIndex: 5, lastIncludedTerm: 1 });
+  cluster.elect(0, 1, [1, 2]);
+  cluster.send(0, 1, snapshot(1));
+  cluster.elect(1, 2, [2]);
+  cluster.send(1, 0, snapshot(2));
+  cluster.send(2, 0, snapshot(2));
+  const isReply: boolean[] = [];
+  const findings = findingsIn(cluster.text, {
+    onObservation({ body }) {
+      if (body.kind === "message-sent" && body.message.kind === "snapshot")
+        isReply.push(body.message.reply);
+    },
+  });
+  expect(isReply).toEqual([false, false, false]);
+  expect(findings).toEqual(["request from a non-leader"]);
+});
+
+test.each([
+  { written: null, response: { value: "" }, verdict: "no violation" },
+  { written: "1", response: { value: "" }, verdict: "violation" },
+  { written: "", response: { value: "" }, verdict: "no violation" },
+  { written: "", response: { value: null }, verdict: "violation" },
+  { written: null, response: {}, verdict: "no violation" },
+  { written: "1", response: { result: "1" }, verdict: "inconclusive" },
+])("a get that returns $response after $written was written: $verdict", (row) => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1, 2]);
+  cluster.replicate(0, [[1, "x"]], [1, 2]);
+  if (row.written !== null) {
+    cluster.print("call", 0, { client: "a", op: "put", key: "x", value: row.written });
+    cluster.print("return", 0, { client: "a" });
+  }
+  cluster.print("call", 0, { client: "a", op: "get", key: "x" });
+  cluster.print("return", 0, { client: "a", ...row.response });
+  expect(verdictOf(cluster.runs)).toBe(row.verdict);
+});

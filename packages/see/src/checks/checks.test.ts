@@ -176,3 +176,7 @@ test.each([
   cluster.lines.push(`{"raft":"applied","node":0,"index":1,"command":"${command}"}`);
   expect(cluster.runs[0]?.skipped).toHaveLength(count);
 });
+
+test.each([true, false])('a cas that expects "" of an absent key may return %s', (swapped) => {
+  expect(findings(operate([{ op: "cas", expected: "", value: "a" }, { swapped }]))).toEqual([]);
+});

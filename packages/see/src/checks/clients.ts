@@ -58,6 +58,22 @@ function parseAction(request: JsonObject, response: JsonObject): Action | null {
   }
 }
 
+/** Reads "" as an absent value, which Go's maps return for one, unless a client has written it. */
+function readEmptyAsAbsent(history: readonly PrintedOperation[]): readonly PrintedOperation[] {
+  const empty = valueOf("");
+  const writesEmpty = ({ action }: Operation): boolean =>
+    (action.kind === "put" || action.kind === "cas") && action.value === empty;
+  if (history.some(writesEmpty)) return history;
+  return history.map((operation) => {
+    const { action } = operation;
+    if (action.kind === "get" && action.value === empty)
+      return { ...operation, action: { ...action, value: null } };
+    if (action.kind === "cas" && action.expected === empty && action.swapped !== false)
+      return { ...operation, action: { ...action, expected: null } };
+    return operation;
+  });
+}
+
 export class ClientHistory {
   readonly #clients = new Map<string, number>();
   /** Pending calls, keyed by client name and by the call id that concurrent calls carry. */
@@ -65,6 +81,13 @@ export class ClientHistory {
   readonly #done: PrintedOperation[] = [];
   /** False once an event was skipped. The missing operation could explain any response. */
   #isComplete = true;
+  /** True once a get's response has had a `value`, so that a missing one means an absent key. */
+  #printsValues = false;
+
+  /** True if there are calls, but no response that the check could refute. */
+  get lacksResponses(): boolean {
+    return this.#clients.size > 0 && !this.#done.some(({ outcome }) => outcome === "ok");
+  }
 
   /** Records a `call` or `return` event. Returns the reason for skipping it, or null. */
   take(event: JsonObject, atUs: number, source: number): SkipReason | null {
@@ -89,6 +112,7 @@ export class ClientHistory {
     const pending = this.#open.get(key);
     if (pending === undefined) return SKIP_REASONS.unmatchedReturn;
     this.#open.delete(key);
+    this.#printsValues ||= pending.fields["op"] === "get" && "value" in event;
     this.#finish(pending.source === source ? pending : { ...pending, source: null }, event, atUs);
     const done = this.#done.at(-1);
     const lacksResult =
@@ -115,10 +139,15 @@ export class ClientHistory {
     for (const pending of this.#open.values()) this.#finish(pending, {}, null);
     this.#open.clear();
     if (this.#done.length === 0 || !this.#isComplete) return null;
-    const { verdict, sentence, window } = checkLinearizable(this.#done, { budget: BUDGET });
+    const operations = readEmptyAsAbsent(this.#done);
+    const { verdict, sentence, window } = checkLinearizable(operations, { budget: BUDGET });
     if (verdict !== "illegal") return verdict === "unknown" ? SKIP_REASONS.longHistory : null;
+    const hasReads = operations.some(
+      ({ action, outcome }) => action.kind === "get" && outcome === "ok",
+    );
+    if (hasReads && !this.#printsValues) return SKIP_REASONS.unknownRead;
     const atUs = Math.max(...window.map((operation) => operation.return ?? operation.call));
-    const proof = this.#isIllegalInEveryOrder() ? "proven" : "suggested";
+    const proof = this.#isIllegalInEveryOrder(operations) ? "proven" : "suggested";
     return {
       atUs,
       proof: () => proof,
@@ -136,11 +165,11 @@ export class ClientHistory {
   }
 
   /** Orders only the operations of one source at a time, and lets all others overlap them. */
-  #isIllegalInEveryOrder(): boolean {
-    const sources = new Set(this.#done.map(({ source }) => source));
+  #isIllegalInEveryOrder(operations: readonly PrintedOperation[]): boolean {
+    const sources = new Set(operations.map(({ source }) => source));
     if (sources.size === 1 && !sources.has(null)) return true;
     return [...sources].some((ordered) => {
-      const history = this.#done.map((each) =>
+      const history = operations.map((each) =>
         each.source === ordered && ordered !== null
           ? each
           : { ...each, call: 0, return: each.return && Number.MAX_SAFE_INTEGER },

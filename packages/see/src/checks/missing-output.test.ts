@@ -115,3 +115,14 @@ test("missing nodes that are known only by their addresses are counted", () => {
   cluster.print("state", 0, { role: "follower", term: 0 });
   expect(cluster.runs[0]?.missing).toContain("the state of 2 of 3 nodes");
 });
+
+test.each([
+  [null, ["a successful response to a client"]],
+  [{ outcome: "success" }, ["a successful response to a client"]],
+  [{ outcome: "ok" }, []],
+])("a run whose only call has the response %j lacks %j", (response, missing) => {
+  const cluster = completeRun();
+  cluster.print("call", 0, { client: "a", op: "put", key: "x", value: 1 });
+  if (response !== null) cluster.print("return", 0, { client: "a", ...response });
+  expect(cluster.runs[0]?.missing).toEqual(missing);
+});

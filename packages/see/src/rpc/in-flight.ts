@@ -70,7 +70,8 @@ export class InFlightMessages {
       (sent) =>
         (mayBeVote || sent.rpc !== "vote") &&
         sent.rpc === (rpc ?? sent.rpc) &&
-        sent.summary.reply === (isReply ?? sent.summary.reply),
+        // The fields of an InstallSnapshot message do not prove its direction.
+        (rpc === "snapshot" || sent.summary.reply === (isReply ?? sent.summary.reply)),
     );
     const sinceUs =
       atUs - Math.max(LOSS_TIMEOUT_US_MIN, this.#averageLatencyUs * LOSS_TIMEOUT_FACTOR);

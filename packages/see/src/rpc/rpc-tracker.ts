@@ -51,7 +51,11 @@ export class RpcTracker {
 
   send(node: NodeState, target: NodeState, message: PrintedMessage, atUs: number): TrackedSend {
     const pending = this.#answerable(node, target, message);
-    const isReply = message.isReply ?? (pending.length > 0 || node.role === "follower");
+    // A reply to InstallSnapshot may repeat the request's position, and then looks like a request.
+    const isLeading = node.role === "leader" && node.term === message.term;
+    const answersSnapshot = message.rpc === "snapshot" && pending.length > 0 && !isLeading;
+    const isReply =
+      answersSnapshot || (message.isReply ?? (pending.length > 0 || node.role === "follower"));
     const rpc = message.rpc ?? (isReply ? (pending[0]?.rpc ?? "append") : requestRpcOf(node));
     if (!isReply) {
       this.#lastRequests.set(`${node.nodeId}>${target.nodeId}`, rpc);
