@@ -12,6 +12,7 @@ import {
 import { ClientModel } from "./client.ts";
 import { ClusterState } from "./cluster-state.ts";
 import type { Moment } from "./concern.ts";
+import { rangeContainsKey } from "./keys.ts";
 import type { KeyRegistration } from "./lease-records.ts";
 import type { CommittedChange } from "./watch-records.ts";
 
@@ -127,6 +128,9 @@ export class ClientDefectDetector {
       if (rangeEnd === "")
         this.#changed({ ...now, key, revision: event.revision, deletes, clientId });
       for (const { leases } of others) leases.takenOver(change, now);
+      const isClaim =
+        change.leaseId !== "" && event.compared.some((it) => rangeContainsKey(it, key));
+      if (isClaim) for (const other of others) other.rivalClaimed(key);
     }
   }
 

@@ -163,6 +163,11 @@ export class LeaseTracker {
     return [...this.#reserved.values(), ...this.#locks.values()];
   }
 
+  /** Returns true if the client has leased this key at some time, other than as a known lock. */
+  hasLeased(key: string): boolean {
+    return this.#reserved.has(key);
+  }
+
   granted(leaseId: string, ttlSeconds: number, now: Moment): Lease {
     const lease: Lease = {
       leaseId,

@@ -177,6 +177,35 @@ describe("a client that has lost its lock", () => {
   });
 });
 
+describe("a client that works on a claimed shard", () => {
+  const SHARD = "shards/1";
+
+  test.each([
+    ["claims the shard", SHARD, RIVAL, true, []],
+    ["claims another shard", "shards/2", RIVAL, true, ["calls-not-resumed"]],
+    ["overwrites the key", SHARD, RIVAL, false, ["calls-not-resumed"]],
+    ["writes the key without a lease", SHARD, "", true, ["calls-not-resumed"]],
+  ])(
+    "the end of its writes after a failure is judged by whether a rival %s",
+    (_title, key, leaseId, isConditional, kinds) => {
+      const script = registered();
+      script.write([put(SHARD, OLD)], { compared: [singleKey(SHARD)] });
+      for (let count = 0; count < 6; count += 1) {
+        renewFor(script, OLD, 2);
+        script.write([put("progress/1")]);
+      }
+      fail(script);
+      script.event({ kind: "lease-revoked", leaseId: OLD });
+      script.register(KEY, NEW);
+      script.event({ kind: "lease-granted", leaseId: RIVAL, ttlSeconds: 10 }, "pid-8");
+      const compared = isConditional ? [singleKey(key)] : [];
+      script.write([put(key, leaseId)], { compared }, "pid-8");
+      renewFor(script, NEW, 40);
+      expect(script.kindsAfter(0).filter((kind) => kind === "calls-not-resumed")).toEqual(kinds);
+    },
+  );
+});
+
 describe("a client that only reads", () => {
   function poll(script: ScriptedCluster, seconds: number): ScriptedCluster {
     for (let second = 0; second < seconds; second += 1) {
