@@ -159,7 +159,7 @@ test("a recovery begins above the number that an earlier restore of its node has
   const config = { ...base, dataDir: join(base.dataDir, "data") };
   await write(config);
   await end();
-  recordLastRestore({ file: "", config }, "last-restore", 2 ** 51, expect.fail);
+  recordLastRestore({ file: "", config }, "last-restore", 2 ** 51, (text) => expect.fail(text));
   await recover(config, "", true, log);
   expect((await load(config)).index).toBeGreaterThan(2 ** 51);
 });
