@@ -61,10 +61,13 @@ test("every file that the docs mention exists", () => {
 test("the reference lists every method of the StateMachine interface", () => {
   const ports = readFileSync(join(root, "packages/node/src/ports.ts"), "utf8");
   const [, contract = ""] = /^export interface StateMachine<.*?\{$(.*?)^\}$/ms.exec(ports) ?? [];
-  // A server requires `stateHash`, which the type leaves optional for `startRaftNode`.
-  const methods = [
-    ...contract.replace("stateHash?(", "stateHash(").matchAll(/^ {2}(\w+)(\?)?\(/gm),
-  ].map(([, name, optional]) => `\`${name}\`${optional === undefined ? "" : " (optional)"}`);
+  // The type of `raftarium/server` differs from the port in these members.
+  const served = contract
+    .replace("stateHash?(", "stateHash(")
+    .replaceAll(/^( {2}(?:describe|rows))\(/gm, "$1?(");
+  const methods = [...served.matchAll(/^ {2}(\w+)(\?)?\(/gm)].map(
+    ([, name, optional]) => `\`${name}\`${optional === undefined ? "" : " (optional)"}`,
+  );
   const document = readFileSync(join(root, "docs/reference/byte-level-state-machines.md"), "utf8");
   const [, section = ""] = /^## The StateMachine interface$(.*?)^#/ms.exec(document) ?? [];
   const listed = [...section.matchAll(/^- (`\w+`(?: \(optional\))?) /gm)].map(([, name]) => name);
