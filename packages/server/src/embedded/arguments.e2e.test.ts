@@ -85,6 +85,9 @@ test.each([
   ["commands", [{ timeoutMs: 1 }], '"timeoutMs"'],
   ["stop", [{ signal: AbortSignal.abort() }], '"signal"'],
   ["propose", [{}, { serializable: true }], '"serializable"'],
+  ["propose", [{}, null], "options such as"],
+  ["propose", [{}, { timeoutMs: 0 }], "a number above 0"],
+  ["propose", [{}, { signal: true }], "an AbortSignal"],
   ["query", [null, { serializable: "true" }], "true or false"],
 ])("%s refuses the options %j, which it cannot follow", async (name, args, text) => {
   await expect(call(name, args)).rejects.toMatchObject({

@@ -90,8 +90,6 @@ export function* embeddedScript(api: ApiClient): Coroutine {
     api.expect("the error of an embedded request", result, [code, "failed"]);
   }
   const { put } = KV.method;
-  for (const options of [null, { timeoutMs: 0 }, { signal: true }])
-    yield* expectFailure("invalid", start(put, { key }, options));
   yield* expectFailure("invalid", start(put, {}));
   yield* expectFailure("refused", start(Cluster.method.memberRemove, { ID: 51n }));
 
