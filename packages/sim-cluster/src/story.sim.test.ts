@@ -148,16 +148,18 @@ test.each([
   { revision: 0, isForwarded: false, outcome: "committed" },
   { revision: 7, isForwarded: false, outcome: "failed" },
   { revision: 7, isForwarded: true, outcome: "failed" },
+  // Unlike the page's, a program's transaction may have an else branch.
+  { revision: 7, isForwarded: false, outcome: "committed", requestId: "put" },
 ])(
   "a canceled transaction shows the branch that it took: %o",
-  ({ revision, isForwarded, outcome }) => {
+  ({ revision, isForwarded, outcome, requestId = "page-put" }) => {
     const { sim, leaderId, followers, lineOf } = start();
     const nodeId = isForwarded ? followers[0]! : leaderId;
-    sim.cluster.ask({ ...PUT_REQUEST, nodeId, fence: { key: "lock", revision } });
-    sim.act({ kind: "cancel-request", requestId: "put" });
-    expect(lineOf("put").outcome).toBe("unknown");
+    sim.cluster.ask({ ...PUT_REQUEST, nodeId, requestId, fence: { key: "lock", revision } });
+    sim.act({ kind: "cancel-request", requestId });
+    expect(lineOf(requestId).outcome).toBe("unknown");
     sim.run(0.5);
-    expect(lineOf("put")).toMatchObject({
+    expect(lineOf(requestId)).toMatchObject({
       outcome,
       note: expect.stringContaining("The client got no response."),
     });
