@@ -186,7 +186,7 @@ describe("a client that works on a claimed shard", () => {
     ["overwrites the key", SHARD, RIVAL, false, ["calls-not-resumed"]],
     ["writes the key without a lease", SHARD, "", true, ["calls-not-resumed"]],
   ])(
-    "the end of its writes after a failure is judged by whether a rival %s",
+    "the verdict on the end of its writes after a failure depends on whether a rival %s",
     (_title, key, leaseId, isConditional, kinds) => {
       const script = registered();
       script.write([put(SHARD, OLD)], { compared: [singleKey(SHARD)] });

@@ -1,5 +1,5 @@
 /**
- * Outlines the controls that the guide or a lesson asks for. A control takes part by having its
+ * Outlines the controls that the guide or a lesson asks for. A control participates by having its
  * label in a `data-control` attribute.
  */
 

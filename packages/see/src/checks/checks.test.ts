@@ -38,7 +38,7 @@ test.each([
   ]);
 });
 
-test("a restart is no repeated line, even if the clock stands still", () => {
+test("a restart is no repeated line, even if the clock stalls", () => {
   const cluster = new PrintedCluster();
   cluster.start(0);
   expect(runsOf(cluster.text.replaceAll(/"us":\d+/g, '"us":1'))[0]?.skipped).toEqual([]);

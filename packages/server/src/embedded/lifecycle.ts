@@ -17,7 +17,7 @@ export type Lifecycle =
 export const isServing = ({ state }: Lifecycle): boolean =>
   state === "running" || state === "draining";
 
-/** Returns true if the node takes part in its cluster. */
+/** Returns true if the node participates in its cluster. */
 export const isOpen = (lifecycle: Lifecycle): boolean =>
   isServing(lifecycle) || lifecycle.state === "leaving";
 
